@@ -2,6 +2,7 @@ import type { Wording } from './advice.ts';
 import type { ForeignGuest } from './backup-owner.ts';
 import type { CommandOffer } from './card.ts';
 import type { ClusterSite } from './locations.ts';
+import type { RightsTable } from './monitoring-rights.ts';
 import type { DataLoss, GuestName, NewsFacts } from './news-facts.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { CurvesPicture } from './picture.ts';
@@ -40,6 +41,8 @@ export interface Observation {
   readonly damagedVolids?: readonly string[];
   /** A job of this cluster writes notes without the guest's name to the storage of this list. */
   readonly hasNamelessNotes?: boolean;
+  /** With the rights of a token comes its id, without the secret. */
+  readonly tokenId?: string;
   /** The IANA time zone in which mails write their times, if that is known. */
   readonly zone?: string;
 }
@@ -182,6 +185,10 @@ export interface DetectorWorld {
   readonly memory: Readonly<Record<string, { readonly used: number; readonly total: number }>>;
   /** The storages in /cluster/resources, by id. */
   readonly storages: Readonly<Record<string, { readonly shared: boolean }>>;
+  /** The rights of the tokens, by `pve` or `pbs:<name>`. There is no table while they cannot be read. */
+  readonly rights?: Readonly<Record<string, { readonly table?: RightsTable; readonly isGapAccepted?: boolean }>>;
+  /** The datastores that each `pbs:<name>` has shown with their space, until they are known to be removed. */
+  readonly datastores?: Readonly<Record<string, readonly string[]>>;
   /** For each replication job, the last `last_sync` that was seen while all was OK. */
   readonly syncs: Readonly<
     Record<

@@ -2,12 +2,11 @@ import type { MonitoringRules } from '../config/schema.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import { createPacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
-import type { PbsConnection } from '../core/pbs.ts';
 import { toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
+import { pollBackupServer } from './backup-server-poll.ts';
 import { ClusterMemory } from './cluster-memory.ts';
 import { corosyncPollInterval, hasCorosyncCuts } from './conditions/corosync-links.ts';
-import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './detectors/backup-server/index.ts';
 import { followUpEndpoints, memoryOf } from './detectors/detector-list.ts';
 import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
@@ -30,6 +29,7 @@ import {
 } from './poll-schedule.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { RestingNodes } from './resting-nodes.ts';
+import { ClusterRightsReader } from './rights-reader.ts';
 import { SystemPoller } from './system-poller.ts';
 import { corosyncLinksWholeAt } from './systems/index.ts';
 
@@ -37,8 +37,6 @@ import { corosyncLinksWholeAt } from './systems/index.ts';
 const MAX_FOLLOW_UP_DEPTH = 3;
 /** This many follow-up questions are asked at a time, and one more for each node. */
 const MAX_FOLLOW_UPS = 20;
-/** One backup server is asked for this many lists at a time, since each makes it read many files. */
-const MAX_PBS_LISTS = 5;
 
 /** Monitors one cluster: it asks the questions that are due, and hands the answers to the detectors. */
 export class ClusterPoller {
@@ -54,6 +52,7 @@ export class ClusterPoller {
   readonly #pbsSchedule = new PollSchedule();
   readonly #linkPoller: CorosyncLinkPoller | undefined;
   readonly #missingNodes: MissingNodes;
+  readonly #rights: ClusterRightsReader;
   readonly #late = new LateAnswers((work) => void this.#publishAfter(work));
   /** HA's status as it was when its manager was last asked. */
   #haAtManagerPoll: KnownCluster['ha'];
@@ -74,6 +73,7 @@ export class ClusterPoller {
     this.#missingNodes = new MissingNodes(connection, parts.clock, async (answer) => {
       if (!this.#ended) await this.#memory.see(answer);
     });
+    this.#rights = new ClusterRightsReader(connection, parts.config.clusters[cluster]?.token ?? '');
     const nodes = parts.nodes?.get(cluster);
     this.#linkPoller = nodes && new CorosyncLinkPoller({ cluster, nodes, clock: parts.clock, log: parts.log });
   }
@@ -217,6 +217,8 @@ export class ClusterPoller {
    * other nodes are asked. The result is the answer that counts.
    */
   async #processAnswer(answer: Observation): Promise<Observation> {
+    const rights = await this.#rights.readFor(answer, this.#memory.loaded.world);
+    if (rights) await this.#memory.see(rights);
     await this.#memory.see(answer);
     this.#schedule.noteOutcome(answer, this.#parts.clock.now());
     let trusted = answer;
@@ -255,22 +257,18 @@ export class ClusterPoller {
       .map(([name, { every }]) => ({ endpoint: name, every }));
     const due = this.#pbsSchedule.takeDue(serverQuestions, clock.now(), (name) => this.#late.isUnderWay(`pbs:${name}`));
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
-    await this.#late.inOrder(servers.map((server) => [`pbs:${server.name}`, () => this.#pollBackupServer(server)]));
-  }
-
-  async #pollBackupServer(server: PbsConnection): Promise<void> {
-    const see = async (answers: readonly Omit<Observation, 'cluster'>[]) => {
-      for (const answer of answers) if (!this.#ended) await this.#memory.see({ ...answer, cluster: this.cluster });
+    const monitor = {
+      memory: () => this.#memory.loaded,
+      see: async (answer: Observation) => {
+        if (!this.#ended) await this.#memory.see(answer);
+      },
     };
-    const read = (endpoints: readonly string[]) =>
-      Promise.all(endpoints.map((endpoint) => server.read(endpoint, { isSlow: true })));
-    await see(await server.observe());
-    await see(await read(pbsLogsToAsk(memoryOf(this.#memory.loaded.parts, pbsDetector), server.name)));
-    // This takes two passes, because only the list of namespaces shows which lists of backups there are.
-    for (let pass = 0; pass < 2; pass += 1) {
-      const lists = pbsListsToAsk(memoryOf(this.#memory.loaded.parts, pbsDetector), server.name, this.#nowInSeconds());
-      await see(await read(lists.slice(0, MAX_PBS_LISTS)));
-    }
+    await this.#late.inOrder(
+      servers.map((server) => [
+        `pbs:${server.name}`,
+        () => pollBackupServer(server, config.pbs[server.name]?.token ?? '', monitor),
+      ]),
+    );
   }
 
   /** The poll does not wait for this, since an SSH connection that hangs must not hold up monitoring. */

@@ -45,7 +45,9 @@ function orUnreadRow(place: string, reading: Promise<Row[]>): Promise<Row[]> {
 
 async function readServer(server: PbsConnection): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const { store } of await readList(server, '/status/datastore-usage', datastoresSchema))
+  const datastores = await readList(server, '/status/datastore-usage', datastoresSchema);
+  if (datastores.length === 0) throw new UnreadableError('its token sees no datastore');
+  for (const { store } of datastores)
     rows.push(...(await orUnreadRow(`PBS ${server.name}, ${store}`, readDatastore(server, store))));
   return rows;
 }

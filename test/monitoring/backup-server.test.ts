@@ -319,9 +319,11 @@ test('a failure that is listed after a later success opens nothing', () => {
 test('the alert of a job that was removed ends as no longer seen', () => {
   const pbs = server();
   pbs.ran(task('syncjob', 'a:b:c::s', 'timeout'));
-  const [list] = pbs.asks();
-  expect(pbs.answers(list!, [{ id: 's' }])).toEqual([]);
-  expect(pbs.answers(list!, [{ id: 'other' }])).toEqual([
+  const list = '/admin/sync?sync-direction=all';
+  expect(pbs.answers(list, [])).toEqual([]);
+  pbs.answers('/access/permissions', { '/': { 'Datastore.Audit': true, 'Sys.Audit': true, 'Remote.Audit': true } });
+  expect(pbs.answers(list, [{ id: 's' }])).toEqual([]);
+  expect(pbs.answers(list, [{ id: 'other' }])).toEqual([
     'unseen failed sync of datastore c with a\nJob s was removed or disabled.',
   ]);
 });

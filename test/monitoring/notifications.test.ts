@@ -245,7 +245,7 @@ describe('a backup server', () => {
         jobId: 's-8d21',
         facts: { datastore: 'zpool', remote: 'offsite' },
       },
-      { kind: 'datastore-prune-finished', severity: 'warning' },
+      { kind: 'datastore-prune-failed', severity: 'warning' },
     ]);
   });
 });

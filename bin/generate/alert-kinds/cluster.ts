@@ -138,8 +138,12 @@ export const BACKUPS = {
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
   'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
-  'datastore-gc-failed': [['Garbage collection on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
-  'datastore-prune-failed': [['A prune job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
+  'datastore-gc-failed': [
+    ['Garbage collection on a Backup Server failed, warned or missed chunks.', ['warning', 'error'], JOB_SUCCEEDS],
+  ],
+  'datastore-prune-failed': [
+    ['A prune job on a Backup Server failed or could not delete.', ['warning', 'error'], JOB_SUCCEEDS],
+  ],
   'system-backup-missing': [
     ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],
   ],
@@ -190,6 +194,7 @@ export const MONITORING = {
   ],
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
+    ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],
     ['Backups cannot be listed for 1 h.', 'error', 'The check works.'],
     [
       'Another check fails three times and for 15 min (1 h for certificates and updates, 6 h for a guest agent).',

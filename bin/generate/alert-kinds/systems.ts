@@ -22,7 +22,10 @@ export const STORAGE = {
     ],
     ['It grows steadily and [will be full soon](#growth-forecasts).', ['warning', 'error'], 'The growth stops.'],
   ],
-  'storage-offline': [['A storage, a Backup Server or a datastore is not available.', ['warning', 'error'], WORKS]],
+  'storage-offline': [
+    ['A storage, a Backup Server or a datastore is not available.', ['warning', 'error'], WORKS],
+    ['A datastore has been in maintenance mode for a day.', 'warning', WORKS],
+  ],
   'share-trouble': [
     [
       'An NFS or CIFS mount fails two checks, or is not mounted for 3 min (SSH). This is critical if running guests use it.',

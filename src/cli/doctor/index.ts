@@ -16,6 +16,7 @@ import { Failed } from '../../core/failure.ts';
 import { HttpClient } from '../../core/http.ts';
 import { makeLog } from '../../core/log.ts';
 import { describeVoteCount, isSingleNode } from '../../core/membership.ts';
+import { findMonitoringGaps, rightsTableFrom } from '../../core/monitoring-rights.ts';
 import { siteConnector } from '../../core/network/connectors.ts';
 import { allowancesOfNode } from '../../core/node-allowances.ts';
 import { volumeFindings } from '../../core/old-programs/volume-findings.ts';
@@ -37,6 +38,7 @@ import { containerNetworkFindings } from './container-network.ts';
 import { externalCephChecks } from './external-ceph.ts';
 import { guestAgentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
+import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { networkChecks } from './network.ts';
 import { readingTokenFindings } from './reading-token.ts';
 import { siteChecks } from './sites.ts';
@@ -196,8 +198,11 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
   findings.push(...readingTokenFindings(`${name}: token`, entry.token, permissions, readonly));
   if (!readonly && hasPrivilegeOnPath(permissions, '/vms', 'VM.Allocate'))
     findings.push(...(await containerNetworkFindings(`${name}: new containers`, entry.house.ct, reader)));
-  if (permissions.size > 0)
+  if (permissions.size > 0) {
+    const gaps = findMonitoringGaps('pve', rightsTableFrom(permissions), entry.token);
+    findings.push(...monitoringGapFindings(`${name}: token`, gaps));
     findings.push(...(await guestAgentFindings(`${name}: token`, entry, permissions, version.major, reader)));
+  }
   for (const finding of await examineClocks(reader)) findings.push({ ...finding, about: `${name}: ${finding.about}` });
   return findings;
 }
@@ -293,7 +298,7 @@ const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): 
     if (!connection) throw new Error(`there is no connection to PBS ${name}`);
     try {
       const failedAnswer = (await connection.observe()).find(({ status }) => status !== 200);
-      if (!failedAnswer) return [okFinding(`PBS ${name}`, 'its tasks and datastores can be read')];
+      if (!failedAnswer) return await pbsRightsFindings(connection, server.token);
       const says = `${failedAnswer.endpoint}: ${failedAnswer.error ?? `HTTP ${failedAnswer.status}`}`;
       if (failedAnswer.status === 401 || failedAnswer.status === 403)
         return [failedFinding(`PBS ${name}`, says, 'give its token the role Audit on /')];

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { connectPbs, PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { systemClock } from '../../core/clock.ts';
+import { explainMonitoringGap, findMonitoringGaps, readRightsTable } from '../../core/monitoring-rights.ts';
 import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { readPastedToken } from './pasted-token.ts';
@@ -79,7 +80,7 @@ ${PBS_TOKEN_LINES}
     async check(text) {
       const read = readPastedToken(text, 'pbs');
       if ('problem' in read) return read.problem;
-      const problem = await tokenProblem(url, tls, read.token).catch(explainInitError);
+      const problem = await examineToken(prompter, url, tls, read.token).catch(explainInitError);
       if (problem === undefined) token = read.token;
       return problem;
     },
@@ -88,7 +89,13 @@ ${PBS_TOKEN_LINES}
   return token;
 }
 
-async function tokenProblem(url: string, tls: TlsTrust, token: string): Promise<string | undefined> {
+/** Returns why the token cannot be used. Of one that can, it says what is not monitored. */
+async function examineToken(
+  prompter: Prompter,
+  url: string,
+  tls: TlsTrust,
+  token: string,
+): Promise<string | undefined> {
   const connection = connectPbs({ name: 'new', url, token, tls, clock: systemClock });
   try {
     const answers = await connection.observe();
@@ -97,10 +104,12 @@ async function tokenProblem(url: string, tls: TlsTrust, token: string): Promise<
       return `${url} does not accept this token. Check that this is the Backup Server on which you made it.`;
     if (failed && failed.status !== 403)
       return `${url} did not answer like a Proxmox Backup Server: ${failed.error ?? `HTTP ${failed.status}`}.`;
-    // A token without rights gets empty lists, and not an error.
-    const seesNothing = answers.every(({ data }) => Array.isArray(data) && data.length === 0);
-    if (!failed && !seesNothing) return undefined;
-    return 'This token sees no datastore. Both it and its user need the role Audit on /, and the server needs a datastore.';
+    const rights = await readRightsTable((endpoint) => connection.read(endpoint), 'pbs');
+    if (!rights) return `${url} did not say which rights this token has. Try again.`;
+    if (failed || Object.keys(rights).length === 0)
+      return 'This token sees no datastore. Both it and its user need the role Audit on /.';
+    for (const gap of findMonitoringGaps('pbs', rights, token)) prompter.say(explainMonitoringGap(gap));
+    return undefined;
   } finally {
     await connection.close();
   }

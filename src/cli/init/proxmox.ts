@@ -6,6 +6,7 @@ import { commands } from '../../../handlers/index.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
+import { explainMonitoringGap, findMonitoringGaps, rightsTableFrom } from '../../core/monitoring-rights.ts';
 import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/operations/privileges.ts';
 import { UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { VmRules } from '../../core/vm-rules.ts';
@@ -161,6 +162,8 @@ export async function askForProxmoxToken(
     try {
       const problem = await privilegeProblem(connection, changes, replicates);
       if (problem) return problem;
+      const rights = rightsTableFrom(await connection.reader().permissions());
+      for (const gap of findMonitoringGaps('pve', rights, read.token)) prompter.say(explainMonitoringGap(gap));
       await inspect(connection);
       token = read.token;
       return undefined;

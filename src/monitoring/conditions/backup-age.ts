@@ -10,6 +10,7 @@ import { HOUR } from '../../core/time-units.ts';
 import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups/archives.ts';
 import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
 import { guestList } from '../detectors/guest-names.ts';
+import { isGuestOutOfSight } from '../detectors/rights/sight.ts';
 import type { SystemContext } from '../systems/system.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 
@@ -163,8 +164,9 @@ function findOldBackups(
   storage: string,
   storageJobs: readonly MonitoredBackupJob[],
   guests: readonly ListedGuest[],
-  { at, world: { limits, trouble, isSilent } }: SystemContext,
+  { at, world }: SystemContext,
 ): OldBackup[] {
+  const { limits, trouble, isSilent } = world;
   const { begun = at, old = {} } = memory;
   const emptyList = memory.empty?.[storage];
   const isStorageEmpty = emptyList !== undefined && memory.listed[storage] === undefined;
@@ -179,7 +181,8 @@ function findOldBackups(
     const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
     if (covering.length === 0) return false;
     // What cannot be seen now stays as it was reported.
-    if (isUnknown || isSilent || guest.node in trouble) return backupKey(guest.vmid, storage) in old;
+    if (isUnknown || isSilent || guest.node in trouble || isGuestOutOfSight(world, guest.vmid))
+      return backupKey(guest.vmid, storage) in old;
 
     const jobs = covering.map(({ job }) => job);
     const shortestGap = Math.min(...covering.map(({ gap }) => gap));

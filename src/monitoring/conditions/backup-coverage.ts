@@ -12,6 +12,7 @@ import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../detectors/b
 import { guestList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows, strictName } from '../detectors/read-answers.ts';
 import { guestRows } from '../detectors/resources.ts';
+import { isGuestOutOfSight } from '../detectors/rights/sight.ts';
 import type { Trouble } from '../systems/tracking.ts';
 import {
   assessBackupAges,
@@ -91,7 +92,9 @@ function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, 
     memory.jobs = jobs;
   } else if (path === NOT_BACKED_UP_PATH) {
     memory.noneAt = at;
-    memory.none = readableRows(NotBackedUpRow, data);
+    const listed = readableRows(NotBackedUpRow, data);
+    const isHidden = (vmid: number) => isGuestOutOfSight(world, vmid) && !listed.some((row) => row.vmid === vmid);
+    memory.none = [...listed, ...(memory.none ?? []).filter(({ vmid }) => isHidden(vmid))];
   } else {
     rememberGuests(memory, data, at, world);
   }
@@ -102,7 +105,8 @@ function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number,
   const listed = guestRows(data);
   if (listed.length === 0) return;
   memory.guestsAt = at;
-  memory.templates = listed.filter(({ template }) => template).map(({ vmid }) => vmid);
+  const wasTemplate = (vmid: number) => memory.templates.includes(vmid) && isGuestOutOfSight(world, vmid);
+  memory.templates = listed.filter(({ vmid, template }) => template || wasTemplate(vmid)).map(({ vmid }) => vmid);
   for (const vmid of Object.keys(memory.since).map(Number)) {
     if (!world.guests[vmid]) delete memory.since[vmid];
   }

@@ -2,8 +2,10 @@ import type { Detector, DetectorWorld } from '../../core/news.ts';
 import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { certificatesDetector } from '../conditions/certificates.ts';
 import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
+import { datastoreMaintenanceDetector } from '../conditions/datastore-maintenance.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
+import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector, stoppedGuestsToAsk } from '../conditions/stopped-guests.ts';
@@ -51,6 +53,8 @@ export const allDetectors: readonly Detector[] = [
   restartedGuestsDetector,
   createdContainersDetector,
   pbsDetector,
+  datastoreMaintenanceDetector,
+  missingRightsDetector,
   certificatesDetector,
   updatesDetector,
   ...systemDetectors.map(withImmediateCephAssessment).map(withCompatibleStorageNews),

@@ -15,6 +15,7 @@ import { haDetector, nodeTables } from './ha/index.ts';
 import { maskObservation } from './mask-observation.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
+import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -95,7 +96,9 @@ export function* detectNewsInSteps(
   onDefect = rethrow,
 ): Stepwise<DetectionResult> {
   // Proxmox counts whole seconds.
-  const observation = yield* maskObservation({ ...received, at: Math.floor(received.at) });
+  const masked = yield* maskObservation({ ...received, at: Math.floor(received.at) });
+  rememberRights(memory.world, masked, new World(memory, limits));
+  const observation = withGuestsOutOfSight(memory.world, masked);
   const { endpoint, data, via } = observation;
   yield;
   // Detectors cannot give way, so long lists are read for them in advance.
@@ -193,6 +196,8 @@ class World implements DetectorWorld {
   readonly memory;
   readonly storages;
   readonly syncs;
+  readonly rights;
+  readonly datastores;
   readonly #parts;
 
   constructor({ cluster, world, parts }: DetectorMemory, limits: MonitoringLimits) {
@@ -202,6 +207,8 @@ class World implements DetectorWorld {
     this.memory = world.memory;
     this.storages = world.storages;
     this.syncs = world.syncs;
+    this.rights = world.rights;
+    this.datastores = world.datastores;
     this.#parts = parts;
   }
 

@@ -4,6 +4,7 @@ import { MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
+import { isStorageOutOfSight } from './rights/sight.ts';
 
 /**
  * Keeps what every detector may know of the cluster, such as the names of guests and the last successful run of each
@@ -22,6 +23,8 @@ export interface WorldMemory {
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
+  rights?: DetectorWorld['rights'];
+  datastores?: DetectorWorld['datastores'];
   readonly syncs: Record<string, LastSync>;
 }
 
@@ -41,7 +44,8 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   updateNodeRam(world, data);
   const storages = yield* storageRows.inSteps(data);
   if (storages.length > 0) {
-    world.storages = Object.fromEntries(storages.map(({ storage, shared }) => [storage, { shared }]));
+    const hidden = Object.entries(world.storages).filter(([id]) => isStorageOutOfSight(world, id));
+    world.storages = Object.fromEntries([...hidden, ...storages.map(({ storage, shared }) => [storage, { shared }])]);
   }
 }
 

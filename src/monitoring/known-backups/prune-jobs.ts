@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { BackupStorage, ServerPruneJob } from '../../core/backups.ts';
 import { fail } from '../../core/failure.ts';
+import { parseRightsTable } from '../../core/monitoring-rights.ts';
 import { retentionFromProxmox } from '../../core/pve/retention.ts';
 import { type ConfiguredBackupServer, isServerOf } from './backup-server.ts';
 
@@ -14,9 +15,6 @@ const PruneJobRow = z.looseObject({
   ns: z.string().default(''),
   'max-depth': z.number().optional(),
 });
-
-/** For each path, the privileges of the token and whether each propagates. */
-const Permissions = z.record(z.string(), z.record(z.string(), z.boolean()));
 
 /** It throws Failed wherever a job could be missing from the list. */
 export async function readServerPruneJobs(
@@ -35,7 +33,7 @@ export async function readServerPruneJobs(
     server.connection.read(`/access/permissions?path=${encodeURIComponent(path)}`),
   ]);
   const rows = z.array(PruneJobRow).safeParse(list.data).data;
-  const privileges = Permissions.safeParse(rights.data).data;
+  const privileges = parseRightsTable(rights.data);
   if (!rows || !privileges) {
     const why = list.error ?? rights.error ?? 'the answer of its server cannot be read';
     return fail('unavailable', { what, why, next: 'check the Backup Server' });

@@ -14,6 +14,7 @@ import {
 import { capitalize, formatBytes } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
+import { DATASTORE_MAINTENANCE } from '../conditions/datastore-maintenance.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import {
   groupRowsByStorage,
@@ -22,6 +23,7 @@ import {
   type StorageRow,
   storageRows,
 } from '../detectors/resources.ts';
+import { isStorageOutOfSight } from '../detectors/rights/sight.ts';
 import { isPostedAsShare } from './shares/troubles.ts';
 import { storageSpaceKey } from './space/memory.ts';
 import { datastoreRows } from './space/record-storages.ts';
@@ -125,7 +127,7 @@ function endUnlisted(
 ): DetectedNews[] {
   const before = memory.missed ?? [];
   const open = Object.keys({ ...memory.full, ...memory.offline, ...memory.away });
-  const missing = open.filter((key) => isOfThisList(key) && !listed.has(key));
+  const missing = open.filter((key) => isOfThisList(key) && !listed.has(key) && !isStorageOutOfSight(world, key));
   memory.missed = [...before.filter((key) => !isOfThisList(key)), ...missing.filter((key) => !before.includes(key))];
   const news: DetectedNews[] = [];
   for (const key of missing) {
@@ -174,16 +176,13 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   return worded(`Backup server ${problem}: ${server}`, lines, advice);
 }
 
-/** Somebody switched the datastore off for a while (PBS 3.2: `offline maintenance mode`). */
-const MAINTENANCE_MODE = /maintenance mode/i;
-
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
 function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: string, poll: Poll): DetectedNews[] {
   const server = via.replace(/^pbs:/, '');
   return datastoreRows(data, via).flatMap(({ storage: key, store, total, error }): DetectedNews | [] => {
     const wasPosted = key in memory.offline;
     const facts = { storage: store, server, shared: true };
-    if (error && !MAINTENANCE_MODE.test(error)) {
+    if (error && !DATASTORE_MAINTENANCE.test(error)) {
       if (wasPosted) return [];
       memory.offline[key] = [via];
       const lines = [

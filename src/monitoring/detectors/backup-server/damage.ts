@@ -68,6 +68,7 @@ export function seePbsSnapshotList(
   query: URLSearchParams,
   data: readonly unknown[],
   allNamespaces: readonly string[],
+  seesAllOwners: boolean,
 ): void {
   const namespace = query.get('ns') ?? '';
   const onlyType = query.get('backup-type');
@@ -84,8 +85,8 @@ export function seePbsSnapshotList(
     addDamagedBackups(damage, [...stateByBackup.keys()].filter(hasFailed));
   }
 
-  // A row that cannot be read may be that of a damaged backup, so none counts as gone.
-  if (listed.length < data.length) return;
+  // A row that cannot be read, or is hidden from the token, may be that of a damaged backup, so none counts as gone.
+  if (listed.length < data.length || !seesAllOwners) return;
   clearDamagedBackups(damage, 'gone', (backup) => {
     const group = parseKnownSnapshotName(backup);
     const wouldBeListed =

@@ -1,10 +1,9 @@
 import { z } from 'zod';
 import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
-import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
-import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
+import { wouldBeListed } from '../rights/sight.ts';
 import {
   changeDatastoreDamage,
   endPbsAlertsWithoutProof,
@@ -13,10 +12,13 @@ import {
   upgradeOldPbsAlerts,
 } from './alerts.ts';
 import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
+import { endAlertsOfRemovedJobs, namespaceAclPath, PBS_JOBS_PATH, takeLastPbsRuns } from './jobs.ts';
 import { readPbsRunFromMail } from './mails.ts';
 import {
   alertsOfDatastore,
   type FullPbsMemory,
+  isPbsListDue,
+  LIST_PBS_EVERY,
   type PbsAlert,
   type PbsDatastore,
   type PbsMemory,
@@ -31,18 +33,18 @@ import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
 
 /**
  * Reports what a backup server does with its datastores: verification, prune, garbage collection, sync and tape backup.
- * It learns of them from the server's tasks or its mails.
+ * It learns of them from the server's tasks, its lists of jobs, or its mails.
  */
 
 const TASKS_PATH = /^\/nodes\/[^/]+\/tasks$/;
 const LOG_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/;
 const DATASTORES_PATH = /^\/status\/datastore-usage$/;
 const CONTENT_PATH = /^\/admin\/datastore\/([^/]+)\/(snapshots|namespace)$/;
-const JOBS_PATH = /^\/admin\/(sync|verify|prune)$/;
-const ALL_PATHS = [TASKS_PATH, LOG_PATH, DATASTORES_PATH, CONTENT_PATH, JOBS_PATH];
+const SETTINGS_PATH = /^\/admin\/datastore$/;
+const ALL_PATHS = [TASKS_PATH, LOG_PATH, DATASTORES_PATH, CONTENT_PATH, PBS_JOBS_PATH, SETTINGS_PATH];
 
-/** The backups and jobs that an open alert is about are listed this often. */
-const LIST_EVERY = 10 * MINUTE;
+/** Says whether the server's lists show what is at a path of its ACL. */
+type IsVisible = (path: string) => boolean;
 
 export const pbsDetector: Detector<PbsMemory> = {
   name: 'pbs',
@@ -53,7 +55,7 @@ export const pbsDetector: Detector<PbsMemory> = {
     const { endpoint, via } = observation;
     if (isWebhookEndpoint(endpoint)) return seeMail(upgradePbsMemory(memory), observation, world);
     if (!via.startsWith('pbs:')) return [];
-    return seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation);
+    return seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation, world);
   },
   passTime(memory, at, world) {
     if (!memory.troubles?.length) return [];
@@ -97,32 +99,50 @@ function takeInRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNew
   return seePbsRuns(memory, runs);
 }
 
-function seeAnswer(memory: FullPbsMemory, server: string, observation: Observation): DetectedNews[] {
-  const { endpoint, status, at } = observation;
+function seeAnswer(
+  memory: FullPbsMemory,
+  server: string,
+  observation: Observation,
+  world: DetectorWorld,
+): DetectedNews[] {
+  const { endpoint, status, at, via } = observation;
+  const isVisible: IsVisible = (aclPath) => wouldBeListed(world, via, aclPath);
   const path = pathWithoutQuery(endpoint);
   const list = status === 200 && Array.isArray(observation.data) ? observation.data : undefined;
   const [, upid] = LOG_PATH.exec(path) ?? [];
   if (upid) return seeTaskLog(memory, server, decodePathPart(upid), list, at);
 
-  const [, work] = JOBS_PATH.exec(path) ?? [];
+  const [, work] = PBS_JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
-  if (work || datastore) noteAnswered(memory, server, endpoint, at);
-  if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at);
-  if (!list) return [];
+  if (path.startsWith('/admin/')) noteAnswered(memory, server, endpoint, at);
+  if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at, isVisible);
+  if (!list || SETTINGS_PATH.test(path)) return [];
 
   const query = new URLSearchParams(endpoint.slice(path.length));
-  if (work) return seeJobList(memory, { server, work, query }, list, at);
+  if (work) {
+    const jobs = { server, work, query, data: list };
+    return [
+      ...takeInRuns(memory, takeLastPbsRuns(memory, jobs)),
+      ...endAlertsOfRemovedJobs(memory, jobs, at, isVisible),
+    ];
+  }
   if (datastore) {
     const place = { server, datastore };
-    const namespaces = memory.namespaces[pbsDatastoreKey(place)] ?? [''];
-    return changeDatastoreDamage(memory, place, at, (damage) => seePbsSnapshotList(damage, query, list, namespaces));
+    const seesAllNamespaces = isVisible(namespaceAclPath(datastore, '*'));
+    const namespaces = seesAllNamespaces ? (memory.namespaces[pbsDatastoreKey(place)] ?? ['']) : [];
+    const seesAllOwners = isVisible(namespaceAclPath(datastore, query.get('ns') ?? ''));
+    return changeDatastoreDamage(memory, place, at, (damage) =>
+      seePbsSnapshotList(damage, query, list, namespaces, seesAllOwners),
+    );
   }
   if (TASKS_PATH.test(path)) return takeInRuns(memory, takeNewPbsRuns(memory, server, list, at));
-  return seeDatastores(memory, server, list, at);
+  // A token without any right gets an empty list, and a recording may not say which rights it had.
+  if (list.length === 0 && !world.rights?.[via]) return [];
+  return seeDatastores(memory, server, list, at, isVisible);
 }
 
 function noteAnswered(memory: FullPbsMemory, server: string, endpoint: string, at: number): void {
-  const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_EVERY);
+  const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_PBS_EVERY);
   memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
 }
 
@@ -149,13 +169,20 @@ function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, data: u
 }
 
 /** A datastore in maintenance is still listed, so its alerts stay open. */
-function seeDatastores(memory: FullPbsMemory, server: string, data: readonly unknown[], at: number): DetectedNews[] {
+function seeDatastores(
+  memory: FullPbsMemory,
+  server: string,
+  data: readonly unknown[],
+  at: number,
+  isVisible: IsVisible,
+): DetectedNews[] {
   const datastores = readableRows(z.object({ store: strictName }), data).map(({ store }) => store);
   for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
   if (datastores.length < data.length) return [];
   return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run } = alert;
     if (run.server !== server || datastores.includes(run.datastore)) return undefined;
+    if (!isVisible(namespaceAclPath(run.datastore))) return undefined;
     return `Backup server ${server} no longer lists this datastore.`;
   });
 }
@@ -165,48 +192,19 @@ function seeNamespaces(
   place: PbsDatastore,
   data: readonly unknown[] | undefined,
   at: number,
+  isVisible: IsVisible,
 ): DetectedNews[] {
   const listed = readableRows(z.object({ ns: strictText }), data).map(({ ns }) => ns);
   const isWholeList = listed.length > 0 && listed.length === data?.length;
   memory.namespaces[pbsDatastoreKey(place)] = isWholeList ? listed : [];
   if (!isWholeList) return [];
-  const isInRemovedNamespace = (backup: string) => !listed.includes(parseKnownSnapshotName(backup).namespace);
+  const isInRemovedNamespace = (backup: string) => {
+    const { namespace } = parseKnownSnapshotName(backup);
+    return !listed.includes(namespace) && isVisible(namespaceAclPath(place.datastore, namespace));
+  };
   return changeDatastoreDamage(memory, place, at, (damage) =>
     clearDamagedBackups(damage, 'gone', isInRemovedNamespace),
   );
-}
-
-interface JobList {
-  readonly server: string;
-  readonly work: string;
-  readonly query: URLSearchParams;
-}
-
-const JobListRow = z.object({ id: strictName, disable: maybe(flag) });
-
-/** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
-function seeJobList(memory: FullPbsMemory, { server, work, query }: JobList, data: readonly unknown[], at: number) {
-  const jobs = readableRows(JobListRow, data);
-  if (jobs.length < data.length) return [];
-  return endPbsAlertsWithoutProof(memory, at, (alert) => {
-    const { run } = alert;
-    const names = failingJobNames(alert);
-    if (run.server !== server || run.work !== work || names.length === 0) return undefined;
-    if ((query.get('store') ?? run.datastore) !== run.datastore) return undefined;
-    // Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them.
-    if (mayPush(alert) && query.get('sync-direction') !== 'all') return undefined;
-    if (jobs.some(({ id, disable }) => names.includes(id) && !disable)) return undefined;
-    return `Job ${names.join(', ')} was removed or disabled.`;
-  });
-}
-
-const mayPush = ({ run, way }: PbsAlert): boolean => run.work === 'sync' && !way?.startsWith('from ');
-
-/** Returns the jobs whose removal would end the alert. */
-function failingJobNames({ run, damage, names }: PbsAlert): readonly string[] {
-  if (damage || run.isUnscheduled || !JOBS_PATH.test(`/admin/${run.work}`)) return [];
-  if (run.work === 'prune') return names;
-  return run.id ? [run.id] : [];
 }
 
 /** Returns the endpoint of each log that is waited for. Each is asked only once. */
@@ -215,21 +213,16 @@ export const pbsLogsToAsk = ({ unread = {} }: PbsMemory, server: string): string
     .filter(([, run]) => run.server === server)
     .map(([upid]) => `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`);
 
-/** Returns the endpoints of the lists that show whether the open alerts still hold, and none while no alert is open. */
+/** Returns the endpoints of the lists that show whether damaged backups are still there. */
 export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): string[] {
-  const { troubles = [], namespaces = {}, answered = {} } = memory;
+  const { troubles = [], namespaces = {} } = memory;
   const endpoints = new Set<string>();
-  for (const alert of troubles) {
-    const { run, damage } = alert;
-    if (run.server !== server) continue;
-    if (damage) {
-      const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;
-      for (const list of damageListsToAsk(damage, namespaces[pbsDatastoreKey(run)])) endpoints.add(`${base}/${list}`);
-    } else if (failingJobNames(alert).length > 0) {
-      endpoints.add(mayPush(alert) ? '/admin/sync?sync-direction=all' : `/admin/${run.work}`);
-    }
+  for (const { run, damage } of troubles) {
+    if (run.server !== server || !damage) continue;
+    const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;
+    for (const list of damageListsToAsk(damage, namespaces[pbsDatastoreKey(run)])) endpoints.add(`${base}/${list}`);
   }
-  return [...endpoints].filter((endpoint) => at - (answered[`${server} ${endpoint}`] ?? 0) >= LIST_EVERY);
+  return [...endpoints].filter((endpoint) => isPbsListDue(memory, server, endpoint, at));
 }
 
 /** Lists the backups of which garbage collection has missed a chunk. `name` reads `ct/117/2026-12-29T06:13:56Z`. */

@@ -1,5 +1,5 @@
 import type { FactsToReport } from '../../../core/news-kinds.ts';
-import { DAY } from '../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../core/time-units.ts';
 
 /** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
@@ -92,6 +92,8 @@ export interface PbsMemory {
   troubles?: PbsAlert[];
   /** This says for each job when it last worked. */
   worked?: Record<string, number>;
+  /** This is the UPID that the list of jobs last showed for each `server/type/job`. */
+  lastRuns?: Record<string, string>;
   /** These are the runs whose log says more, by UPID, until it was read or refused. */
   unread?: Record<string, PbsRun>;
   /** This says for each server and endpoint when it was last answered, for as long as it is not asked again. */
@@ -106,6 +108,7 @@ export type FullPbsMemory = Required<PbsMemory>;
 export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
   memory.troubles ??= [];
   memory.worked ??= {};
+  memory.lastRuns ??= {};
   memory.unread ??= {};
   memory.answered ??= {};
   memory.namespaces ??= {};
@@ -123,3 +126,9 @@ export function pbsJobKey(job: PbsJob): string {
 
 export const alertsOfDatastore = ({ troubles }: FullPbsMemory, place: PbsDatastore): PbsAlert[] =>
   troubles.filter(({ run }) => pbsDatastoreKey(run) === pbsDatastoreKey(place));
+
+/** The jobs, and the backups that an open alert is about, are listed this often. */
+export const LIST_PBS_EVERY = 10 * MINUTE;
+
+export const isPbsListDue = ({ answered = {} }: PbsMemory, server: string, endpoint: string, at: number): boolean =>
+  Math.abs(at - (answered[`${server} ${endpoint}`] ?? 0)) >= LIST_PBS_EVERY;

@@ -70,6 +70,9 @@ export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unkn
   return runs;
 }
 
+export const readPbsRuns = (server: string, data: unknown): PbsRun[] =>
+  readEndedTasks(data).map((task) => runFromTask(server, task));
+
 function readEndedTasks(data: unknown): EndedTask[] {
   return readableRows(EndedTaskRow, data).flatMap((row) => {
     const upid = readUpid(row.upid);

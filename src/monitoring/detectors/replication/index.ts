@@ -13,6 +13,7 @@ import { HOUR } from '../../../core/time-units.ts';
 import { jobList } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
+import { isGuestOutOfSight } from '../rights/sight.ts';
 import { logTexts } from '../task-rows.ts';
 import {
   configuredReplicationJobs,
@@ -80,7 +81,7 @@ function seeAnswer(memory: ReplicationMemory, observation: Observation, world: D
   if (isWebhookEndpoint(path)) return reportReplicationMail(memory, observation, world);
   const [, jobOfLog] = LOG_PATH.exec(path) ?? [];
   if (jobOfLog) return seeJobLog(memory, jobOfLog, data, at, world);
-  if (path === '/cluster/replication') return seeConfiguredJobs(memory, data, at);
+  if (path === '/cluster/replication') return seeConfiguredJobs(memory, data, at, world);
   return seeJobStates(memory, path, data, at, world);
 }
 
@@ -205,13 +206,13 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
 }
 
 /** A job that is no longer listed was removed. But a list that is empty once may come from a service that restarts. */
-function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number): DetectedNews[] {
+function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number, world: DetectorWorld): DetectedNews[] {
   if (!Array.isArray(data)) return [];
   memory.begun = true;
   const listedIds = new Set(configuredReplicationJobs(data).map(({ id }) => id));
   const news: DetectedNews[] = [];
   for (const [id, job] of Object.entries(memory.jobs)) {
-    if (listedIds.has(id)) {
+    if (listedIds.has(id) || isGuestOutOfSight(world, vmidOfReplicationJob(job.row))) {
       job.missed = 0;
       continue;
     }

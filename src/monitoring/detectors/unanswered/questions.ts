@@ -50,6 +50,7 @@ const TOPICS: readonly (readonly [RegExp, Topic])[] = [
   [/^cluster\/backup/,                  { what: 'backup jobs', limit: HOUR }],
   [/^tasks$/,                           { what: 'earlier backup runs', limit: HOUR }],
   [/^storage$/,                         { what: 'settings of storages', limit: HOUR }],
+  [/^access\/permissions$/,             { what: 'rights of the token', limit: HOUR, isOptional: true }],
   [/^certificates\//,                   { what: 'certificates', limit: HOUR }],
   [/^apt\/|^ssh\/kernelpin$/,           { what: 'updates', limit: HOUR, needsExtraRight: true }],
   [/^netstat$/,                         { what: 'guests that run twice', limit: HOUR }],

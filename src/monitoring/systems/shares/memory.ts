@@ -4,6 +4,7 @@ import { MINUTE } from '../../../core/time-units.ts';
 import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../../detectors/backups/jobs.ts';
 import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
 import { onlineStateByNode, storageRows } from '../../detectors/resources.ts';
+import { isStorageOutOfSight } from '../../detectors/rights/sight.ts';
 import type { AffectedByKey } from '../affected.ts';
 import { lastGoodReadings, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
@@ -66,7 +67,7 @@ export const readsEndpoint = (endpoint: string): boolean =>
   ['/cluster/resources', '/cluster/backup'].includes(pathWithoutQuery(endpoint)) ||
   parseNodeQuestion(endpoint)?.question === 'shares';
 
-export function record(memory: SharesMemory, observation: Observation): void {
+export function record(memory: SharesMemory, observation: Observation, { world }: SystemContext): void {
   const { endpoint, data, status, at } = observation;
   if (parseNodeQuestion(endpoint)) {
     recordNodeReading(memory.nodes, answer, observation);
@@ -83,11 +84,15 @@ export function record(memory: SharesMemory, observation: Observation): void {
   const nodes = new Set(shares.map(({ node }) => node));
   memory.unreported = [...nodes].filter((node) => online[node] === false);
   memory.listedAt = at;
-  memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
+  const hidden = (memory.listed ?? []).filter(
+    ({ storage }) => isStorageOutOfSight(world, storage) && !shares.some((row) => row.storage === storage),
+  );
+  const listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
     storage,
     ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
     away: rows.filter((row) => row.status !== 'available' && online[row.node] !== false).map(({ node }) => node),
   }));
+  memory.listed = [...listed, ...hidden];
 }
 
 const shareNameOf = ({ path, storages }: ShareMount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;

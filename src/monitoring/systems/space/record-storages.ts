@@ -10,6 +10,7 @@ import {
   type StorageRow,
   storageRows,
 } from '../../detectors/resources.ts';
+import { isStorageOutOfSight } from '../../detectors/rights/sight.ts';
 import type { SystemContext } from '../system.ts';
 import { updateGauge } from './gauge.ts';
 import type { FillLevel } from './history.ts';
@@ -42,7 +43,7 @@ export function recordStorageLevels(
   }
   if (!listsAllResourcesOf(endpoint, 'storage')) return;
   const hasServers = context.world.limits.systems.hasPbs !== false;
-  forgetUnlisted(memory, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
+  forgetUnlisted(memory, context, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
 }
 
 function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: SystemContext): void {
@@ -55,15 +56,21 @@ function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, w
 }
 
 /** One list without it is not enough: a node whose pvestatd restarts leaves rows out. */
-function forgetUnlisted({ storages }: SpaceMemory, isListed: (id: string) => boolean): void {
+function forgetUnlisted({ storages }: SpaceMemory, { world }: SystemContext, isListed: (id: string) => boolean): void {
   for (const [id, storage] of Object.entries(storages)) {
-    if (isListed(id)) continue;
+    if (isListed(id) || isStorageOutOfSight(world, id)) continue;
     if (storage.isMissed) delete storages[id];
     else storage.isMissed = true;
   }
 }
 
-const datastore = z.object({ store: strictName, used: maybe(num), total: maybe(num), error: maybe(strictName) });
+const datastore = z.object({
+  store: strictName,
+  used: maybe(num),
+  avail: maybe(num),
+  total: maybe(num),
+  error: maybe(strictName),
+});
 
 /** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
 export function datastoreRows(data: unknown, via: string): (StorageRow & z.output<typeof datastore>)[] {
@@ -73,7 +80,8 @@ export function datastoreRows(data: unknown, via: string): (StorageRow & z.outpu
     ...common,
     storage: `${via}/${row.store}`,
     disk: row.used,
-    maxdisk: row.total,
+    // The server does not run as root, so it cannot use the blocks that ext4 reserves.
+    maxdisk: row.used !== undefined && row.avail !== undefined && row.avail >= 0 ? row.used + row.avail : row.total,
   }));
 }
 
@@ -83,7 +91,7 @@ export function recordDatastoreLevels(memory: SpaceMemory, { data, via }: Observ
     if (!row.error && (row.total ?? 0) > 0) recordStorage(memory, id, row, context);
     delete memory.storages[id]?.isMissed;
   }
-  forgetUnlisted(memory, (id) => listed.has(id) || !id.startsWith(`${via}/`));
+  forgetUnlisted(memory, context, (id) => listed.has(id) || !id.startsWith(`${via}/`));
 }
 
 export function recordNodeRootDisks(

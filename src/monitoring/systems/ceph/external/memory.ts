@@ -4,6 +4,7 @@ import { maybe } from '../../../../core/pve/answers/fields.ts';
 import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../../../detectors/read-answers.ts';
 import { storageRows } from '../../../detectors/resources.ts';
+import { isStorageOutOfSight } from '../../../detectors/rights/sight.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, parseNodeQuestion, UNKNOWN_FORM } from '../../readings.ts';
 import type { SystemContext, SystemQuery } from '../../system.ts';
 import { summarizeCephStatus } from '../answers.ts';
@@ -117,7 +118,7 @@ export function record(memory: ExternalCephMemory, observation: Observation, con
   if (status !== 200) return;
   if (isCephStatusEndpoint(endpoint)) memory.ownId = summarizeCephStatus(data)?.id ?? memory.ownId;
   else if (pathWithoutQuery(endpoint) === RESOURCES) recordResources(memory, data);
-  else if (Array.isArray(data) && !endpoint.includes('type=')) recordStorageConfig(memory, data);
+  else if (Array.isArray(data) && !endpoint.includes('type=')) recordStorageConfig(memory, data, context);
 }
 
 function recordResources(memory: ExternalCephMemory, data: unknown): void {
@@ -135,8 +136,10 @@ export const externalCephStorages = (data: unknown): ExternalCephMemory['storage
     .filter(({ monhost }) => monhost)
     .map(({ storage, nodes }) => ({ id: storage, nodes: nodes?.split(',') }));
 
-function recordStorageConfig(memory: ExternalCephMemory, data: unknown): void {
-  const external = externalCephStorages(data);
+function recordStorageConfig(memory: ExternalCephMemory, data: unknown, { world }: SystemContext): void {
+  const listed = externalCephStorages(data);
+  const isHidden = (id: string) => isStorageOutOfSight(world, id) && !listed.some((storage) => storage.id === id);
+  const external = [...listed, ...memory.storages.filter(({ id }) => isHidden(id))];
   const gone = memory.storages
     .filter(({ id }) => !external.some((candidate) => candidate.id === id))
     .map(({ id }) => id);

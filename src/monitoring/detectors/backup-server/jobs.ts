@@ -1,0 +1,112 @@
+import { z } from 'zod';
+import { flag, maybe, num } from '../../../core/pve/answers/fields.ts';
+import { readableRows, strictName } from '../read-answers.ts';
+import { endPbsAlertsWithoutProof } from './alerts.ts';
+import {
+  alertsOfDatastore,
+  type FullPbsMemory,
+  isPbsListDue,
+  type PbsAlert,
+  type PbsMemory,
+  type PbsRun,
+} from './memory.ts';
+import { parseKnownSnapshotName } from './snapshots.ts';
+import { readPbsRuns, unescapePbsTaskId } from './tasks.ts';
+
+/** Reads the lists of jobs. They say which jobs exist, and how each last ended, however long ago that was. */
+
+export const PBS_JOBS_PATH = /^\/admin\/(sync|verify|prune)$/;
+/** Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them. */
+export const ALL_SYNC_JOBS = '/admin/sync?sync-direction=all';
+
+export const pbsStateToAsk = (memory: PbsMemory, server: string, at: number): string[] =>
+  [ALL_SYNC_JOBS, '/admin/verify', '/admin/prune', '/admin/datastore'].filter((endpoint) =>
+    isPbsListDue(memory, server, endpoint, at),
+  );
+
+interface JobList {
+  readonly server: string;
+  readonly work: string;
+  readonly query: URLSearchParams;
+  readonly data: readonly unknown[];
+}
+
+const JobRow = z.object({
+  id: strictName,
+  disable: maybe(flag),
+  'last-run-upid': maybe(strictName),
+  'last-run-state': maybe(strictName),
+  'last-run-endtime': maybe(num),
+});
+
+/** Returns the last runs that the list of tasks has not shown, because of their age or of the token's rights. */
+export function takeLastPbsRuns(memory: FullPbsMemory, { server, work, data }: JobList): PbsRun[] {
+  const runs = readableRows(JobRow, data).flatMap((job) => {
+    const { 'last-run-upid': upid, 'last-run-state': status, 'last-run-endtime': endtime } = job;
+    const [run] = readPbsRuns(server, [{ upid, status, endtime }]);
+    const key = `${server}/${work}/${job.id}`;
+    if (!run || !upid || job.disable || memory.lastRuns[key] === upid) return [];
+    const alerts = alertsOfDatastore(memory, run).filter((alert) => alert.run.work === work);
+    memory.lastRuns[key] = upid;
+    if (run.good ? alerts.length === 0 : alerts.some((alert) => alert.run.upid === upid)) return [];
+    // Earlier releases ended the alert of a sync that they could not list, so a known failure may have none.
+    const lacksAlert = work === 'sync' && !run.good && !alerts.some((alert) => alert.run.id === run.id);
+    if (upid in memory.told && !lacksAlert) return [];
+    memory.told[upid] = run.startedAt ?? run.at;
+    return work === 'prune' ? { ...run, name: job.id } : run;
+  });
+  return runs.sort((a, b) => a.at - b.at);
+}
+
+/** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
+export function endAlertsOfRemovedJobs(
+  memory: FullPbsMemory,
+  { server, work, query, data }: JobList,
+  at: number,
+  isVisible: (path: string) => boolean,
+) {
+  const jobs = readableRows(JobRow, data);
+  if (jobs.length < data.length) return [];
+  return endPbsAlertsWithoutProof(memory, at, (alert) => {
+    const { run, way } = alert;
+    const names = failingJobNames(alert);
+    if (run.server !== server || run.work !== work || names.length === 0) return undefined;
+    if ((query.get('store') ?? run.datastore) !== run.datastore) return undefined;
+    const mayPush = work === 'sync' && !way?.startsWith('from ');
+    if (mayPush && query.get('sync-direction') !== 'all') return undefined;
+    const listed = jobs.filter(({ id }) => names.includes(id));
+    if (listed.some(({ disable }) => !disable)) return undefined;
+    if (listed.length < names.length && !aclPathsOfJob(run).every(isVisible)) return undefined;
+    return `Job ${names.join(', ')} was removed or disabled.`;
+  });
+}
+
+/** Returns the jobs whose removal would end the alert. */
+function failingJobNames({ run, damage, names }: PbsAlert): readonly string[] {
+  if (damage || run.isUnscheduled) return [];
+  if (run.work === 'prune') return names;
+  return run.id ? [run.id] : [];
+}
+
+export const namespaceAclPath = (datastore: string, namespace = ''): string =>
+  ['/datastore', datastore, namespace].filter(Boolean).join('/');
+
+/** A job is listed only for a token that sees its namespace and, for a sync, its other side too. */
+function aclPathsOfJob({ work, datastore, facts, upid = '' }: PbsRun): string[] {
+  if (work !== 'sync')
+    return [namespaceAclPath(datastore, typeof facts.namespace === 'string' ? facts.namespace : '*')];
+  const [remote, source = '*', , namespace = '*'] = unescapePbsTaskId(upid.split(':').at(-3) ?? '').split(':');
+  const remoteName = typeof facts.remote === 'string' ? facts.remote : '*';
+  return [namespaceAclPath(datastore, namespace), remote === '-' ? namespaceAclPath(source) : `/remote/${remoteName}`];
+}
+
+/** Lists the paths whose rights decide whether the open alerts of a server may end. */
+export function aclPathsOfPbsAlerts({ troubles = [] }: PbsMemory, server: string): string[] {
+  const paths = troubles
+    .filter(({ run }) => run.server === server)
+    .flatMap(({ run, damage }) => [
+      ...aclPathsOfJob(run),
+      ...(damage?.backups ?? []).map((name) => namespaceAclPath(run.datastore, parseKnownSnapshotName(name).namespace)),
+    ]);
+  return [...new Set(paths.map((path) => path.replace(/\/\*$/, '')))];
+}

@@ -1,0 +1,31 @@
+import { mayAudit, type RightsTable } from '../../../core/monitoring-rights.ts';
+import type { DetectorWorld } from '../../../core/news.ts';
+
+/** Decides whether it proves anything that a list lacks something. A source is `pve` or `pbs:<name>`. */
+
+export const rightsSourceOf = (via: string): string => (via.startsWith('pbs:') ? via : 'pve');
+
+type Sight = Pick<DetectorWorld, 'rights'>;
+
+/** The poller reads the rights before a list that lacks something. A recording without them gets those of Audit. */
+const RIGHTS_OF_RECORDINGS: RightsTable = { '/': { 'VM.Audit': true, 'Datastore.Audit': true, 'Sys.Audit': true } };
+
+export function wouldBeListed({ rights }: Sight, source: string, path: string): boolean {
+  const { table, isGapAccepted } = rights?.[source] ?? { table: RIGHTS_OF_RECORDINGS };
+  // Where the config accepts a gap, the guests and storages that fall into it are given up.
+  if (isGapAccepted && /^\/(vms|storage)\//.test(path)) return true;
+  return table !== undefined && mayAudit(table, path);
+}
+
+export const isGuestOutOfSight = (world: Sight & Pick<DetectorWorld, 'guests'>, vmid: number): boolean =>
+  !wouldBeListed(world, 'pve', `/vms/${vmid}`) && vmid in world.guests;
+
+/** `key` is `nas`, `ovh1/local` or `pbs:vault/main`. */
+export function isStorageOutOfSight(world: Sight, key: string): boolean {
+  const [first = '', name = first] = key.split('/');
+  const source = rightsSourceOf(first);
+  return !wouldBeListed(world, source, `${source === 'pve' ? '/storage' : '/datastore'}/${name}`);
+}
+
+/** This is the key of the alert about missing rights, and of its entry in `systems.ignore`. */
+export const missingRightsKey = (source: string): string => `unanswered/rights/${source.replace(':', '/')}`;

@@ -1,0 +1,108 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { connectPbs } from '../../adapters/proxmox/pbs.ts';
+import { pbsRightsFindings } from '../../src/cli/doctor/monitoring-rights.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { DAY, HOUR } from '../../src/core/time-units.ts';
+import { pollBackupServer } from '../../src/monitoring/backup-server-poll.ts';
+import { startBackupServer } from '../support/fakes/backup-server.ts';
+import { LivingAlone } from './detector-driver.ts';
+
+/** Monitoring polls a simulated Backup Server, whose token gains and loses rights. */
+async function monitored() {
+  let now = 1_797_000_000_000;
+  const clock = { ...systemClock, now: () => now };
+  const server = await startBackupServer({ clock, datastores: ['main', 'second'] });
+  const { url, token, fingerprint } = server;
+  const connection = connectPbs({ name: 'vault', url, token, tls: { fingerprints: [fingerprint] }, clock });
+  onTestFinished(() => connection.close().then(() => server.close()));
+  const watch = new LivingAlone();
+  /** Returns the alerts that open or end. */
+  async function poll(after = HOUR) {
+    now += after * 1000;
+    const known = watch.news.length;
+    await pollBackupServer(connection, token, {
+      memory: () => watch.memory,
+      see: async (answer) => void watch.sees(answer.endpoint, answer.data, answer.at, answer),
+    });
+    const changes = watch.news.slice(known).filter(({ phase }) => phase === 'opens' || phase === 'ends');
+    return changes.map(({ phase, unseen, incident }) => `${unseen ? 'unseen' : phase} ${incident}`);
+  }
+  return { server, watch, poll, doctor: () => pbsRightsFindings(connection, token) };
+}
+
+const SYNC = 'pbs/vault/main/sync/s-1';
+const RIGHTS = 'unanswered/rights/pbs/vault';
+
+test.each(['pull', 'push'] as const)(
+  'without RemoteAudit, a failed %s stays open until it works',
+  async (direction) => {
+    const { server, poll } = await monitored();
+    server.access.revoke('/remote');
+    server.jobs.add({ kind: 'sync', id: 's-1', remote: 'far', direction });
+    server.jobs.run('s-1', { error: 'connection refused' });
+    expect([await poll(), await poll(9 * DAY)]).toEqual([[`opens ${SYNC}`], []]);
+    server.jobs.run('s-1');
+    expect(await poll()).toEqual([`ends ${SYNC}`]);
+  },
+);
+
+test('a sync that failed weeks ago is posted, and ends when its job is removed but not when it is hidden', async () => {
+  const { server, poll } = await monitored();
+  server.jobs.add({ kind: 'sync', id: 's-1', remote: 'far' });
+  server.jobs.run('s-1', { error: 'connection refused' });
+  expect(await poll(20 * DAY)).toEqual([`opens ${SYNC}`]);
+  server.access.grant('/remote/far', 'NoAccess');
+  expect(await poll()).toEqual([]);
+  server.access.revoke('/remote/far');
+  server.jobs.remove('s-1');
+  expect(await poll()).toEqual([`unseen ${SYNC}`]);
+});
+
+test('lost rights end no alert, and the lines on their card bring them back', async () => {
+  const { server, watch, poll } = await monitored();
+  server.jobs.collectGarbage('main', { error: 'EIO' });
+  server.datastore('main').fill(1);
+  server.datastore('second').setDiskMissing(true);
+  expect(await poll()).toHaveLength(3);
+  server.access.revoke('/', 'bascule@pbs');
+  expect([await poll(), await poll(), await poll()]).toEqual([[`opens ${RIGHTS}`], [], []]);
+  server.access.run(watch.news.find(({ incident }) => incident === RIGHTS)!.advice!.shell!.join('\n'));
+  expect(await poll()).toEqual([`ends ${RIGHTS}`]);
+  expect(JSON.stringify(watch)).not.toContain(server.token.split(':')[1]);
+});
+
+test('a datastore under NoAccess is told from one that was removed', async () => {
+  const { server, poll } = await monitored();
+  server.jobs.collectGarbage('second', { error: 'EIO' });
+  await poll();
+  server.access.grant('/datastore/second', 'NoAccess');
+  expect([await poll(), await poll()]).toEqual([[`opens ${RIGHTS}`], []]);
+  server.access.revoke('/datastore/second');
+  server.datastores.pop();
+  expect(await poll()).toEqual([`ends ${RIGHTS}`, 'unseen pbs/vault/second/gc']);
+});
+
+test('doctor says what a token for one namespace does not see, and its lines add that', async () => {
+  const { server, doctor } = await monitored();
+  expect(await doctor()).toMatchObject([{ state: 'ok' }]);
+  server.access.revoke();
+  expect(await doctor()).toMatchObject([{ state: 'wrong' }]);
+  server.access.grant('/datastore/main/off', 'Audit');
+  const findings = await doctor();
+  expect(findings.map(({ says }) => /lacks (\S+)/.exec(says)?.[1])).toEqual([
+    'Sys.Audit',
+    'Datastore.Audit',
+    'Remote.Audit',
+  ]);
+  for (const { remedy } of findings) server.access.run(remedy!);
+  expect(await doctor()).toMatchObject([{ state: 'ok' }]);
+});
+
+test.each(['offline', 'read-only'] as const)('%s maintenance is posted once after a day', async (mode) => {
+  const { server, poll } = await monitored();
+  const key = `pbs/vault/second/maintenance/${mode}`;
+  server.datastore('second').setMaintenance(mode, 'disk swap');
+  expect([await poll(), await poll(23 * HOUR), await poll(), await poll()]).toEqual([[], [], [`opens ${key}`], []]);
+  server.datastore('second').setMaintenance(undefined);
+  expect(await poll()).toEqual([`ends ${key}`]);
+});
