@@ -45,9 +45,7 @@ function orUnreadRow(place: string, reading: Promise<Row[]>): Promise<Row[]> {
 
 async function readServer(server: PbsConnection): Promise<Row[]> {
   const rows: Row[] = [];
-  const datastores = await readList(server, '/status/datastore-usage', datastoresSchema);
-  if (datastores.length === 0) throw new UnreadableError('its token sees no datastore');
-  for (const { store } of datastores)
+  for (const { store } of await readList(server, '/status/datastore-usage', datastoresSchema))
     rows.push(...(await orUnreadRow(`PBS ${server.name}, ${store}`, readDatastore(server, store))));
   return rows;
 }
