@@ -44,7 +44,7 @@ const MAX_JOB_LINES = 3;
 /** A guest may be in several jobs, so the card says which one failed, and where that writes to. */
 export function failedJobLines(open: readonly News[]): readonly CardText[] {
   const failures = open.filter(({ kind }) => isFailedBackup(kind));
-  const distinct = new Map(failures.map((news) => [`${news.jobId} ${news.facts?.storage}`, news]));
+  const distinct = new Map(failures.map((news) => [[news.jobId, news.facts?.storage].join(), news]));
   return [...distinct.values()].slice(0, MAX_JOB_LINES).flatMap(({ jobId, facts }): CardText[] => {
     const storage = facts?.storage;
     if (!jobId) return storage ? [`Storage: ${storage}`] : [];
