@@ -261,7 +261,9 @@ function toneOf({ membership, down }: QuorumState): Card['tone'] {
 function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership): readonly string[] {
   const lines: string[] = [];
   if (!quorate) {
-    lines.push('Nothing can be changed. Guests keep running, but nodes with active HA guests reset within 60 s.');
+    lines.push(
+      'Nothing can be changed. Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.',
+    );
     lines.push(`Only ${asked} says so: no node with quorum answered.`);
   }
   if (cutOff.length > 0) lines.push(`Cut off: ${cutOff.join(', ')}. It answers without quorum, so its data is old.`);

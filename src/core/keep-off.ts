@@ -24,6 +24,8 @@ export interface NodeOrders {
   readonly away: readonly string[];
   /** Without quorum it is unknown which nodes are unreachable. */
   readonly hasNoQuorum: boolean;
+  /** The unreachable nodes that alone have the newest changes of a guest whose failover waits. */
+  readonly awaited?: readonly string[];
 }
 
 export const NO_ORDERS: NodeOrders = { keepOff: [], away: [], hasNoQuorum: false };

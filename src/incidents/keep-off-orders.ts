@@ -44,6 +44,7 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
   const cleanups = open.filter(({ kind }) => kind === 'failover-cleanup');
   const keepOff: KeepOffOrder[] = [];
   const away: string[] = [];
+  const awaited: string[] = [];
   for (const incident of open.filter(isOfAbsentNode).toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
     const node = nodeOfAlertKey(incident.key) ?? incident.key;
     const forbidding = [incident, ...cleanups].find((alert) =>
@@ -53,8 +54,19 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
     // Without quorum HA takes no guest, and every node that comes back helps.
     else if (isAboutToLoseChanges(incident) && !hasNoQuorum) keepOff.push({ node, alert: incident.id, isSoon: true });
     else away.push(node);
+    if (hasGuestWaitingFor(node, incident)) awaited.push(node);
   }
-  return keepOff.length > 0 ? { keepOff, away, hasNoQuorum } : NO_ORDERS;
+  const orders = keepOff.length > 0 ? { keepOff, away, hasNoQuorum } : NO_ORDERS;
+  return awaited.length > 0 ? { ...orders, awaited } : orders;
+}
+
+/** The advice for a stalled recovery needs the guest's own node only if the guest is replicated. */
+function hasGuestWaitingFor(node: string, { news }: Incident): boolean {
+  const stalled = news.filter(({ kind }) => kind === 'recovery-stalled');
+  const latestByGuest = new Map(stalled.map((one) => [one.guest?.vmid, one]));
+  return [...latestByGuest.values()].some(
+    ({ endedAt, advice }) => endedAt === undefined && advice?.needs !== 'any' && advice?.needs.includes(node),
+  );
 }
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */

@@ -49,6 +49,11 @@ export function lostChangesLines(
   const order = orders.keepOff.find((one) => one.node === node);
   if (order) return [...lines, keepOffText(order)];
   if (!copies.some(({ nodeIs }) => nodeIs === 'away') || copies.some(({ state }) => state === 'unknown')) return lines;
+  const awaited = orders.awaited?.filter((other) => other !== node) ?? [];
+  if (awaited.length > 0) {
+    const risk = `If ${node} returns first, HA may start the waiting guests without their newest changes.`;
+    return [...lines, `A failover waits for ${awaited.join(', ')}. ${risk}`];
+  }
   const says = [claimed(`${node} may be started or reconnected now.`, { kind: 'rejoin', node, isSafe: true })];
   return [...lines, ...adviceLines({ id: 'may-rejoin', says, needs: [node] })];
 }

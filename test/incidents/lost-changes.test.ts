@@ -227,3 +227,13 @@ test('what an earlier release stored promises nothing, until the first poll brin
   expect(outage.minutes().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
   expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
 });
+
+test('the node with a replica is not cleared to start while the failover waits for the node with the newest changes', () => {
+  const outage = afterFailover({ rule: { nodes: 'ovh2,ovh3', strict: 1 } }).sets(DISABLED);
+  expect(outage.card().mayRejoin).toBe(true);
+  die(outage, 'ovh3');
+  outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
+  expect(outage.card().mayRejoin).not.toBe(true);
+  expect(outage.card().text).toContain('A failover waits for ovh3. If ovh2 returns first, HA may start');
+  expect(outage.rejoins('ovh3').card().text).not.toContain('A failover waits');
+});

@@ -232,7 +232,7 @@ const replayed = (observations: readonly Observation[]) =>
 
 describe('a node that has booted unseen', () => {
   const OWN_TASKS = '/nodes/ovh3/tasks?typefilter=stopall&source=all&limit=10';
-  const CRASHED = ['Node CRASHED: ovh3 went down without a shutdown, and is up again'];
+  const CRASHED = ['Node CRASHED: ovh3 went down without a shutdown, and restarted'];
   interface Boot {
     readonly stoppedAt?: number;
     readonly botReturnsAt?: number;

@@ -28,6 +28,7 @@ describe('quorum', () => {
     expect(status(watch, 'ovh1', 0, NOW + 30)).toEqual([]);
     expect(status(watch, 'ovh1', 0, NOW + 60)).toEqual(['quorum-lost critical opens']);
     expect(watch.news[0]).toMatchObject({ startedAt: NOW + 30 });
+    expect(JSON.stringify(watch.news[0]?.lines)).toContain('Guests on nodes that are up keep running');
     expect(status(watch, 'ovh1', 1, NOW + 90)).toEqual(['quorum-restored info ends']);
   });
 

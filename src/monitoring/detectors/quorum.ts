@@ -99,7 +99,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
   // Once a majority has answered, the others may just not have been asked yet.
   const presumedOffline = isMajority ? [] : members;
   const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
-  const means = 'Guests keep running, but nodes with active HA guests reset within 60 s.';
+  const means = 'Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.';
   return [
     {
       kind: 'quorum-lost',

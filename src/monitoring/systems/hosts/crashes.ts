@@ -71,7 +71,7 @@ function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedB
   const [title, cause] =
     wasShutDown === false
       ? [
-          `Node CRASHED: ${node} went down without a shutdown, and is up again`,
+          `Node CRASHED: ${node} went down without a shutdown, and restarted`,
           'It lost power, was reset or crashed. Its guests were stopped without warning, and lost what they had not saved.',
         ]
       : [
