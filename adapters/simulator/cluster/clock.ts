@@ -43,6 +43,12 @@ export class ManualClock implements SimulatorClock {
     }
     this.#now = end;
   }
+
+  /** Skips `ms`, as a machine that sleeps does: a repeating timer then runs only once. */
+  async jump(ms: number): Promise<void> {
+    this.#now += ms;
+    await this.advance(0);
+  }
 }
 
 /** Whole seconds since the epoch, as Proxmox writes times. */

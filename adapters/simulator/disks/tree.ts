@@ -16,6 +16,7 @@ import {
   utimesSync,
 } from 'node:fs';
 import { toSeconds } from '../../../src/core/time-units.ts';
+import { copyAssignedOwner } from './owners.ts';
 
 /**
  * Real folders that stand for a container's volume. A path inside one is bytes, one character each, without a slash
@@ -85,7 +86,7 @@ export function resolveInVolume(root: string, relative: string, followLast = fal
   return resolved.join('/');
 }
 
-/** Copies with modes, times, links as links, and hard links among themselves; shares blocks where the disk can. */
+/** Copies with owners, modes, times, symbolic links and hard links. It shares blocks where the disk can. */
 export function copyTree(
   fromRoot: string,
   from: string,
@@ -97,6 +98,7 @@ export function copyTree(
   const [source, target] = [hostPath(fromRoot, from), hostPath(toRoot, to)];
   if (stat.isDirectory()) {
     mkdirSync(target, { mode: 0o700 });
+    copyAssignedOwner(stat, target);
     for (const name of listFolderNames(fromRoot, from))
       copyTree(fromRoot, joinRelative(from, name), toRoot, joinRelative(to, name), copiedInodes);
     chmodSync(target, stat.mode & 0o7777);
@@ -116,6 +118,9 @@ export function copyTree(
     utimesSync(target, toSeconds(stat.atimeMs), toSeconds(stat.mtimeMs));
   } else closeSync(openSync(target, 'wx')); // a FIFO, socket or device becomes an empty file
   if (process.getuid?.() === 0) lchownSync(target, stat.uid, stat.gid);
+  // A change of owner clears the setuid and setgid bits.
+  if (stat.isFile() && stat.mode & 0o6000) chmodSync(target, stat.mode & 0o7777);
+  copyAssignedOwner(stat, target);
   if (stat.nlink > 1) copiedInodes.set(stat.ino, to);
 }
 

@@ -3,6 +3,7 @@ import { readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
+import { assignedOwnerOf } from '../disks/owners.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
@@ -46,9 +47,12 @@ function volumeFacts(volume: GuestDataset) {
 /** Makes up the number of bytes that no other snapshot shares. */
 const uniqueBytes = ({ guid }: DiskSnapshot): number => Number(BigInt(guid) % 40_000_000n);
 
-/** The simulator cannot give files to other owners, so it derives the owner from the path. */
+/** Unless an archive or a test has given a file its owner, that follows from the path. */
 export function simulatedOwnerOf(root: string, relative: string): { uid: number; gid: number } {
   if (isCopyRestrictedToRoot(root, relative)) return { uid: 0, gid: 0 };
+  const stat = lstatOf(root, relative);
+  const assigned = stat && assignedOwnerOf(stat);
+  if (assigned) return assigned;
   const [top, name] = relative.split('/');
   if (top === 'home' && name !== undefined) {
     const passwd = resolveInVolume(root, 'etc/passwd', true);
