@@ -108,6 +108,7 @@ export function claimsOn(card: Card): Pick<Statement, 'claim' | 'says'>[] {
 }
 
 export function textOf(card: Card): string {
+  const rows = (card.table?.rows ?? []).map((row) => row.join(' · '));
   const buttons = (card.actions ?? []).map(({ label }) => `[${label}]`).join(' ');
-  return [`${card.title} (${card.tone})`, ...textsOn(card).map(cardTextAsString), buttons].join('\n').trim();
+  return [`${card.title} (${card.tone})`, ...textsOn(card).map(cardTextAsString), ...rows, buttons].join('\n').trim();
 }

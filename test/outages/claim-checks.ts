@@ -1,8 +1,8 @@
 import type { Claim } from '../../src/core/claims.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import type { Statement } from './channel.ts';
+import { timeOfDay } from './story-world.ts';
 import type { OldCopy, Truth } from './truth.ts';
-import { timeOfDay } from './world.ts';
 
 /** One check for each kind of claim. A claim is `untested` where the story took a turn that it did not speak of. */
 export type Verdict = 'true' | 'untested' | { readonly but: string };

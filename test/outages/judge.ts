@@ -11,7 +11,8 @@ import {
 } from './claim-checks.ts';
 import type { Person } from './person.ts';
 import { GUESTS } from './scenario.ts';
-import { type OutageWorld, timeOfDay } from './world.ts';
+import { timeOfDay } from './story-world.ts';
+import type { OutageWorld } from './world.ts';
 
 /** The judge compares what the cards claimed with what happened. Of the bot, it knows only the types of the claims. */
 

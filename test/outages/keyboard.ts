@@ -4,7 +4,7 @@ import type { StoredOffer } from '../../src/core/store.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { PEOPLE } from '../support/fakes/bot-world.ts';
 import { type Message, PLACE } from './channel.ts';
-import type { OutageWorld } from './world.ts';
+import type { StoryWorld } from './story-world.ts';
 
 export interface Button extends StoredOffer {
   readonly label: string;
@@ -23,11 +23,11 @@ const NAMED_LOSSES = ['overwrites-target', 'deletes-lost-changes'];
 
 /** Oscar types commands and presses buttons. He confirms every plan, and his colleagues approve it. */
 export class Keyboard {
-  readonly #world: OutageWorld;
+  readonly #world: StoryWorld;
   #deliveries = 0;
   #answer: Card | undefined;
 
-  constructor(world: OutageWorld) {
+  constructor(world: StoryWorld) {
     this.#world = world;
   }
 
@@ -75,8 +75,8 @@ export class Keyboard {
     const { target, risks } = request.plan;
     const current = async () => (await store.request(request.id))!;
     for (const { code, vmid = target.vmid } of risks)
-      if (NAMED_LOSSES.includes(code)) world.truth.interventions.push({ at: world.now(), vmid, acceptsLoss: true });
-    world.truth.interventions.push({ at: world.now(), vmid: target.vmid });
+      if (NAMED_LOSSES.includes(code)) world.interventions.push({ at: world.now(), vmid, acceptsLoss: true });
+    world.interventions.push({ at: world.now(), vmid: target.vmid });
     for (const name of ['oscar', 'nina', 'alice'] as const) {
       const verb = name === 'oscar' ? 'confirm' : 'approve';
       for (const { ref } of this.#cardOf(request)?.actions ?? []) {
@@ -87,7 +87,7 @@ export class Keyboard {
     const hasEnded = async () => !['approved', 'running', 'undoing'].includes((await current()).state);
     await world.passesUntil(hasEnded, 10 * MINUTE);
     // The result's own forecasts are made after the change, and so they count.
-    world.truth.interventions.push({ at: world.now() - 1, vmid: target.vmid });
+    world.interventions.push({ at: world.now() - 1, vmid: target.vmid });
     return current();
   }
 

@@ -5,8 +5,9 @@ import type { Dice } from '../luck/dice.ts';
 import { claimsOn, type Message, partsOn, textOf } from './channel.ts';
 import { type Button, Keyboard, type Outcome } from './keyboard.ts';
 import { GUESTS } from './scenario.ts';
+import { timeOfDay } from './story-world.ts';
 import { type Absence, CLOCK_FILE } from './truth.ts';
-import { type OutageWorld, timeOfDay } from './world.ts';
+import type { OutageWorld } from './world.ts';
 
 const BOOT_SECONDS = MINUTE;
 /** The seconds between two looks at the channel. */
