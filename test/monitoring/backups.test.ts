@@ -56,6 +56,13 @@ describe('a backup run', () => {
     expect(watch.news).toHaveLength(1);
   });
 
+  test('is not taken for another that failed in the same way a minute earlier', () => {
+    const watch = new Living();
+    watch.sees(LIST, [row('job errors', START + 60), row('job errors')], START + 370);
+    watch.sees(log(), partial, START + 380);
+    expect(watch.sees(log(START + 60), partial, START + 380)).toMatchObject([{ facts: { upid: upid(START + 60) } }]);
+  });
+
   test('whose log never comes is told from its end alone', () => {
     const watch = new Living();
     watch.sees(LIST, [row("can't acquire lock '/var/run/vzdump.lock' - got timeout")], START + 310);

@@ -47,6 +47,10 @@ interface ReportedRun {
   readonly kind: string;
   /** This is its first guest. It is absent for a run that ended before it reached any. */
   readonly vmid?: number;
+  readonly storage?: string;
+  readonly jobId?: string;
+  /** It is absent while only the webhook was seen. */
+  upid?: string;
 }
 
 const WAIT_FOR_LOG = 2 * MINUTE;
@@ -56,6 +60,8 @@ const MISSES_TO_FORGET_TASK = 5;
 const SWEEP_EVERY = MINUTE;
 /** Two reports whose ends lie this close together may be of the same run. */
 const SAME_RUN_WITHIN = 3 * MINUTE;
+/** Jobs wait for each other, so different runs end close together too. They differ in one of these. */
+const RUN_TRAITS = ['node', 'kind', 'vmid', 'storage', 'jobId', 'upid'] as const;
 const REPORTED_RUNS_KEPT = 50;
 /** Up to this many are kept while hundreds fail within minutes. */
 const MAX_REPORTED_RUNS = 1000;
@@ -157,7 +163,7 @@ function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, wo
   // Where the node died, Proxmox's end of the task is when somebody first asked for it after the node's return.
   const seconds = verdict.nodeDied ? log.durationSeconds : runningTime(log.durationSeconds, task);
   const end = task.end ?? start + (seconds ?? 0);
-  if (!rememberIfNew(memory, node, end, verdict.kind, log)) return [];
+  if (!rememberIfNew(memory, { node, at: end, kind: verdict.kind, jobId, upid: task.upid }, log)) return [];
 
   const warnings = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
   const logIncomplete = !task.whole || task.gap;
@@ -181,7 +187,7 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
   const { jobId, hostname: node, timestamp: endedAt = at } = notification;
   const { exit, ...log } = readBackupNotification(notification);
   const verdict = classifyBackupRun(log, exit);
-  if (!rememberIfNew(memory, node, endedAt, verdict.kind, log)) return [];
+  if (!rememberIfNew(memory, { node, at: endedAt, kind: verdict.kind, jobId }, log)) return [];
 
   const seconds = log.durationSeconds;
   const startedAt = seconds === undefined ? undefined : endedAt - seconds;
@@ -203,13 +209,17 @@ function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSo
 }
 
 /** A run shows as a task and as a webhook, perhaps from several targets. This returns true only for the first of them. */
-function rememberIfNew(memory: BackupRunsMemory, node: string, at: number, kind: string, log: VzdumpLog): boolean {
-  const vmid = log.guests[0]?.vmid;
-  const isClose = (run: ReportedRun) => Math.abs(run.at - at) <= SAME_RUN_WITHIN;
-  const mayBeSameGuest = (run: ReportedRun) => run.vmid === undefined || vmid === undefined || run.vmid === vmid;
-  const isSameRun = (run: ReportedRun) => run.node === node && run.kind === kind && isClose(run) && mayBeSameGuest(run);
-  if (memory.heard.some(isSameRun)) return false;
+function rememberIfNew(memory: BackupRunsMemory, known: ReportedRun, log: VzdumpLog): boolean {
+  const seen = { ...known, vmid: log.guests[0]?.vmid, storage: log.command?.storage };
+  const isClose = (run: ReportedRun) => Math.abs(run.at - seen.at) <= SAME_RUN_WITHIN;
+  const mayBeSame = (run: ReportedRun) =>
+    RUN_TRAITS.every((trait) => run[trait] === undefined || seen[trait] === undefined || run[trait] === seen[trait]);
+  const same = memory.heard.find((run) => isClose(run) && mayBeSame(run));
+  if (same) {
+    same.upid ??= seen.upid;
+    return false;
+  }
   const recent = memory.heard.filter((run, index) => index > memory.heard.length - REPORTED_RUNS_KEPT || isClose(run));
-  memory.heard = [...recent.slice(1 - MAX_REPORTED_RUNS), { node, at, kind, vmid }];
+  memory.heard = [...recent.slice(1 - MAX_REPORTED_RUNS), seen];
   return true;
 }
