@@ -101,7 +101,13 @@ export const partsOn = (card: Card): CardName[] =>
     .filter((part): part is CardName => typeof part !== 'string' && 'says' in part && !('to' in part));
 
 export function claimsOn(card: Card): Pick<Statement, 'claim' | 'says'>[] {
-  const parts = [{ ...card.picture, says: 'the picture' }, ...partsOn(card)];
+  const facts = (card.facts ?? []).map((fact) => ({ ...fact, says: fact.label }));
+  const parts = [
+    { ...card.picture, says: 'the picture' },
+    { ...card.table, says: 'the table' },
+    ...facts,
+    ...partsOn(card),
+  ];
   return parts.flatMap((part) =>
     ('claims' in part ? (part.claims ?? []) : []).map((claim) => ({ claim, says: part.says })),
   );

@@ -16,6 +16,7 @@ export interface Outcome {
   readonly request?: RequestRecord;
 }
 
+type Decision = (request: RequestRecord) => Promise<RequestRecord>;
 type Name = keyof typeof PEOPLE;
 
 /** With one of these dangers, a plan has told its readers that it deletes lost changes. */
@@ -41,8 +42,15 @@ export class Keyboard {
   }
 
   types(text: string): Promise<Outcome> {
-    this.#world.tell(`PERSON types ${text}`);
-    return this.#seeThrough(() => this.#world.running.bot.receiver.command({ ...this.#as('oscar'), input: { text } }));
+    return this.#seeThrough(() => this.#command('oscar', text));
+  }
+
+  /** Alice, who is an admin, only reads the plan and cancels it. */
+  considers(text: string): Promise<Outcome> {
+    return this.#seeThrough(
+      () => this.#command('alice', text),
+      (request) => this.#cancel(request),
+    );
   }
 
   presses({ ref, label }: Button, answers: Record<string, string>): Promise<Outcome> {
@@ -50,7 +58,10 @@ export class Keyboard {
     return this.#seeThrough(() => this.#click('oscar', ref, answers));
   }
 
-  async #seeThrough(ask: () => Promise<void>): Promise<Outcome> {
+  async #seeThrough(
+    ask: () => Promise<void>,
+    decide: Decision = (request) => this.#carryOut(request),
+  ): Promise<Outcome> {
     const world = this.#world;
     const { store } = world.running;
     const earlier = new Set((await store.requests({ limit: 100 })).map(({ id }) => id));
@@ -62,11 +73,23 @@ export class Keyboard {
       const next = (await store.requests({ limit: 100 })).find(({ id }) => !earlier.has(id));
       if (!next) break;
       earlier.add(next.id);
-      request = await this.#carryOut(next);
+      request = await decide(next);
     }
     const card = request ? this.#cardOf(request) : this.#answer;
     if (!card) throw new Error('the bot gave no answer');
     return { card, request };
+  }
+
+  #command(name: Name, text: string): Promise<void> {
+    this.#world.tell(`PERSON types ${text}`);
+    return this.#world.running.bot.receiver.command({ ...this.#as(name), input: { text } });
+  }
+
+  async #cancel(request: RequestRecord): Promise<RequestRecord> {
+    const { store } = this.#world.running;
+    for (const { ref } of this.#cardOf(request)?.actions ?? [])
+      if ((await store.button(ref))?.verb === 'withdraw') await this.#world.finishes(this.#click('alice', ref, {}));
+    return request;
   }
 
   async #carryOut(request: RequestRecord): Promise<RequestRecord> {

@@ -65,6 +65,10 @@ export abstract class StoryWorld {
   readonly tell = (line: string): void => void this.transcript.push(`${timeOfDay(this.now())} ${line}`);
   readonly #onBroken = (error: unknown): void => void this.#errors.push(error);
 
+  get hasBot(): boolean {
+    return this.#running !== undefined;
+  }
+
   get running() {
     if (!this.#running) throw new Error('the bot does not run');
     return this.#running;
