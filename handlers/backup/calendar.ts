@@ -6,6 +6,7 @@ import type { CommandOffer } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import type { Guest } from '../../src/core/guests.ts';
+import type { News } from '../../src/core/news.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
@@ -23,10 +24,11 @@ export const backupCalendar = defineCommand({
   everyCluster: true,
   async answer(_, context) {
     const { alerts, reader, root, zone } = context;
-    const [visible, inventory, recorded] = await Promise.all([
+    const [visible, inventory, recorded, open] = await Promise.all([
       reader.guests(),
       readBackupInventory(context),
       alerts.backupNights(reader.name),
+      alerts.list({ cluster: reader.name, states: ['open'] }),
     ]);
     if (visible.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
     // The archives also show the nights before the bot was installed.
@@ -44,13 +46,14 @@ export const backupCalendar = defineCommand({
     if (jobless.length > 0) lines.push(`No backup job: ${nameJobless(jobless)}`);
     lines.push(...outside);
     if (tone !== 'good') lines.push(`Next: ${root}backup list`);
+    const news = open.flatMap((incident) => incident.news);
     return {
       title: `${says}: cluster ${reader.name}`,
       tone,
       lines,
       facts: backupSourceFacts(inventory),
       picture: backupCalendarPicture({ last, guests }),
-      offers: offersFor(guests, jobless).filter(({ command }) => context.mayRun(command)),
+      offers: offersFor(guests, jobless, news).filter(({ command }) => context.mayRun(command)),
     };
   },
 });
@@ -82,14 +85,18 @@ function nameJobless(guests: readonly Guest[]): string {
 const MAX_RETRY_BUTTONS = 3;
 
 /** The buttons retry what failed last night, and give a job to guests without one, which would never get better by itself. */
-function offersFor(guests: readonly GuestBackupNights[], jobless: readonly Guest[]): readonly CommandOffer[] {
+function offersFor(
+  guests: readonly GuestBackupNights[],
+  jobless: readonly Guest[],
+  news: readonly News[],
+): readonly CommandOffer[] {
   const failed = guests.filter(({ nights }) => nights.endsWith('x')).slice(0, MAX_RETRY_BUTTONS);
   const offers = failed.map(
     ({ vmid }): CommandOffer => ({
       label: `Retry ${vmid}`,
       style: 'primary',
       command: 'backup run',
-      options: { vmid: `${vmid}` },
+      options: { vmid: `${vmid}`, ...storageToRetry(vmid, news) },
     }),
   );
   const [first] = jobless;
@@ -98,6 +105,20 @@ function offersFor(guests: readonly GuestBackupNights[], jobless: readonly Guest
     offers.push({ label: `Add ${which} to a backup job`, command: 'backup cover', options: {} });
   }
   return offers;
+}
+
+/** A guest may be in several jobs. Where no open alert names a storage, `backup run` takes that of the guest's job. */
+function storageToRetry(vmid: number, news: readonly News[]): { storage?: string } {
+  const runs = news
+    .filter(({ kind }) => kind.startsWith('backup-'))
+    .sort((a, b) => (b.endedAt ?? b.at ?? 0) - (a.endedAt ?? a.at ?? 0))
+    .flatMap(({ guests, facts }) => {
+      const result = guests?.find((guest) => guest.vmid === vmid)?.result;
+      return result && facts?.storage ? { result, storage: facts.storage } : [];
+    });
+  const newestPerStorage = [...Map.groupBy(runs, ({ storage }) => storage).values()].map(([newest]) => newest!);
+  const failed = newestPerStorage.find(({ result }) => result !== 'ok');
+  return failed ? { storage: failed.storage } : {};
 }
 
 const MAX_NAMED = 2;
