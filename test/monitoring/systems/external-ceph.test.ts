@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night } from './storage-world.ts';
+import { Night, noAccessTo } from './storage-world.ts';
 
 /** Answers in the form that the node's program gives in test/system/systems/external-ceph.test.ts. */
 
@@ -95,4 +95,12 @@ test('the alert of a storage that is removed is no longer seen', () => {
   const ceph = night(from('ovh1', ok('rented', DOWN)));
   ceph.minutes(1, { ...config(), 'ssh:ovh1/ceph': 404 });
   expect([ceph.last?.unseen, ceph.report]).toEqual([true, undefined]);
+});
+
+test('the alert of a storage that the token no longer sees stays open', () => {
+  const ceph = night(from('ovh1', ok('rented', DOWN)));
+  ceph.minutes(1, noAccessTo('rented'));
+  expect(ceph.titles(3, config())).toEqual([]);
+  expect(ceph.report?.troubles.map(({ key }) => key)).toEqual(['ceph/external/rented']);
+  expect(asked(ceph)).toEqual(['ssh:ovh1/ceph']);
 });

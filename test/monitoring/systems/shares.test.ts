@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { T0 } from '../timeline.ts';
-import { Night, NODES, ofNodes } from './storage-world.ts';
+import { Night, NODES, noAccessTo, ofNodes } from './storage-world.ts';
 
 /** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in storage-questions.slow.test.ts. */
 
@@ -117,6 +117,14 @@ test('a share that is removed is not said to work', () => {
   const removed = { ...ofNodes('shares', () => 404), ...listed('available', 'other') };
   expect(shares.titles(1, removed)).toEqual(['info: Share nas']);
   expect(shares.last?.unseen).toBe(true);
+});
+
+test('without SSH, a dead share that the token no longer sees is not taken for removed', () => {
+  const shares = new Night('Shares', listed('available'));
+  expect(shares.titles(6, listed('unknown'))).toHaveLength(1);
+  shares.minutes(1, noAccessTo('nas'));
+  expect(shares.titles(3, listed('available', 'other'))).toEqual([]);
+  expect(shares.report?.troubles.map(({ key }) => key)).toEqual([expect.stringMatching(/nas$/)]);
 });
 
 test('a share that is taken from the node on which it hung is not resolved by the other nodes', () => {

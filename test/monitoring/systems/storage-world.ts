@@ -13,6 +13,10 @@ type Answers = Record<string, unknown>;
 export const ofNodes = (question: string, answer: (node: string) => unknown): Answers =>
   Object.fromEntries(NODES.map((node) => [`ssh:${node}/${question}`, answer(node)]));
 
+export const noAccessTo = (storage: string): Answers => ({
+  '/access/permissions': { '/': { 'VM.Audit': 1, 'Datastore.Audit': 1, 'Sys.Audit': 1 }, [`/storage/${storage}`]: {} },
+});
+
 /** Three nodes whose storage is asked each minute, and answers as before unless a test says otherwise. */
 export class Night {
   at = T0;
