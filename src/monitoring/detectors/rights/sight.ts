@@ -1,4 +1,4 @@
-import { mayAudit, type RightsTable } from '../../../core/monitoring-rights.ts';
+import { findMonitoringGaps, mayAudit, type RightsTable } from '../../../core/monitoring-rights.ts';
 import type { DetectorWorld } from '../../../core/news.ts';
 
 /** Decides whether it proves anything that a list lacks something. A source is `pve` or `pbs:<name>`. */
@@ -25,6 +25,16 @@ export function isStorageOutOfSight(world: Sight, key: string): boolean {
   const [first = '', name = first] = key.split('/');
   const source = rightsSourceOf(first);
   return !wouldBeListed(world, source, `${source === 'pve' ? '/storage' : '/datastore'}/${name}`);
+}
+
+/** Names the backup servers whose token sees no whole datastore, or has lost one that it saw. */
+export function serversWithHiddenDatastores(world: Pick<DetectorWorld, 'rights' | 'datastores'>): string[] {
+  return Object.entries(world.rights ?? {}).flatMap(([source, { table }]) => {
+    if (source === 'pve' || !table) return [];
+    const seesNone = findMonitoringGaps('pbs', table, '').some((gap) => gap.path === '/datastore' && !gap.isPartial);
+    const hasLostOne = world.datastores?.[source]?.some((name) => isStorageOutOfSight(world, `${source}/${name}`));
+    return seesNone || hasLostOne ? source.slice('pbs:'.length) : [];
+  });
 }
 
 /** This is the key of the alert about missing rights, and of its entry in `systems.ignore`. */

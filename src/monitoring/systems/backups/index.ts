@@ -4,6 +4,7 @@ import { BACKUPS_PACE_SECONDS } from '../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { DAY } from '../../../core/time-units.ts';
+import { serversWithHiddenDatastores } from '../../detectors/rights/sight.ts';
 import { isIgnoredInConfig, type SystemMemory, systemMemoryName } from '../detector.ts';
 import type { LastReading } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
@@ -74,6 +75,7 @@ function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuer
 
 function assess(memory: OtherBackupsMemory, context: SystemContext): SystemAssessment | undefined {
   forgetRemoved(memory, context);
+  doubtHiddenHostBackups(memory, context);
   const seenAt = (memory.storages?.good ?? memory.storages?.failed)?.at;
   if (seenAt === undefined) return undefined;
   const needs = listBackupNeeds(memory, context)
@@ -110,6 +112,14 @@ function forgetRemoved(memory: OtherBackupsMemory, context: SystemContext): void
   if (hasPbs === false) delete memory.hosts;
   if (hasStore === false) delete memory.store;
   if (memory.pools && !hasCeph(context)) delete memory.pools;
+}
+
+/** A list that may have been filtered counts as failed until it is read again with the rights. */
+function doubtHiddenHostBackups(memory: OtherBackupsMemory, { at, world }: SystemContext): void {
+  const [server] = serversWithHiddenDatastores(world);
+  if (!server || !memory.hosts || memory.hosts.failed) return;
+  const why = `the token of PBS ${server} may not see all datastores`;
+  memory.hosts = { ...memory.hosts, failed: { since: at, at, status: 403, why } };
 }
 
 function rateNeed(need: BackupNeed, { at, world }: SystemContext): RatedNeed {
