@@ -3,6 +3,7 @@ import type { Observation } from '../core/news.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './detectors/backup-server/index.ts';
 import { ALL_SYNC_JOBS, aclPathsOfPbsAlerts, pbsStateToAsk } from './detectors/backup-server/jobs.ts';
+import { pbsSurveyToAsk } from './detectors/backup-server/survey.ts';
 import { memoryOf } from './detectors/detector-list.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { rightsObservation } from './rights-reader.ts';
@@ -48,6 +49,9 @@ export async function pollBackupServer(server: PbsConnection, token: string, mon
   await seeWithRights([...state, ...(await read(isOld ? ['/admin/sync'] : []))]);
   await see(await read(pbsLogsToAsk(memory(), name)));
   // This takes two passes, because only the list of namespaces shows which lists of backups there are.
-  for (let pass = 0; pass < 2; pass += 1)
-    await seeWithRights(await read(pbsListsToAsk(memory(), name, at).slice(0, MAX_PBS_LISTS)));
+  for (let pass = 0; pass < 2; pass += 1) {
+    const survey = pbsSurveyToAsk(memory(), monitor.memory().world, name, at);
+    const lists = new Set([...pbsListsToAsk(memory(), name, at), ...survey]);
+    await seeWithRights(await read([...lists].slice(0, MAX_PBS_LISTS)));
+  }
 }

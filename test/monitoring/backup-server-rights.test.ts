@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { connectPbs } from '../../adapters/proxmox/pbs.ts';
 import { pbsRightsFindings } from '../../src/cli/doctor/monitoring-rights.ts';
 import { systemClock } from '../../src/core/clock.ts';
@@ -15,6 +15,7 @@ async function monitored() {
   const { url, token, fingerprint } = server;
   const connection = connectPbs({ name: 'vault', url, token, tls: { fingerprints: [fingerprint] }, clock });
   onTestFinished(() => connection.close().then(() => server.close()));
+  const read = vi.spyOn(connection, 'read');
   const watch = new LivingAlone();
   /** Returns the alerts that open or end. */
   async function poll(after = HOUR) {
@@ -27,7 +28,7 @@ async function monitored() {
     const changes = watch.news.slice(known).filter(({ phase }) => phase === 'opens' || phase === 'ends');
     return changes.map(({ phase, unseen, incident }) => `${unseen ? 'unseen' : phase} ${incident}`);
   }
-  return { server, watch, poll, doctor: () => pbsRightsFindings(connection, token) };
+  return { server, watch, poll, read, doctor: () => pbsRightsFindings(connection, token) };
 }
 
 const SYNC = 'pbs/vault/main/sync/s-1';
@@ -105,4 +106,18 @@ test.each(['offline', 'read-only'] as const)('%s maintenance is posted once afte
   expect([await poll(), await poll(23 * HOUR), await poll(), await poll()]).toEqual([[], [], [`opens ${key}`], []]);
   server.datastore('second').setMaintenance(undefined);
   expect(await poll()).toEqual([`ends ${key}`]);
+});
+
+test('all backups are listed once a day, and as soon as lost rights are back', async () => {
+  const { server, poll, read } = await monitored();
+  async function lists(after = HOUR) {
+    read.mockClear();
+    await poll(after);
+    return read.mock.calls.filter(([endpoint]) => endpoint.endsWith('/snapshots')).length;
+  }
+  expect([await lists(), await lists(23 * HOUR), await lists()]).toEqual([2, 0, 2]);
+  server.access.grant('/datastore/second', 'NoAccess');
+  expect(await lists()).toBe(0);
+  server.access.revoke('/datastore/second');
+  expect([await lists(), await lists()]).toEqual([1, 0]);
 });

@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { backupsWithMissingChunks, pbsDetector } from '../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
+import { systemReports } from '../../src/monitoring/systems/index.ts';
 import { gistOf, LivingAlone } from './detector-driver.ts';
+import { Timeline } from './timeline.ts';
 
 /** Monitoring reads the answers of a real Backup Server. */
 
@@ -71,8 +73,39 @@ test.each([
   ['sync-jobs-with-remote-audit', ['backup-sync-failed error opens', 'backup-sync-failed error opens']],
   ['prune-jobs', ['datastore-prune-failed warning opens']],
   ['verify-jobs', []],
+  ['snapshots-verify-failed', ['backup-verify-failed error opens']],
+  ['snapshots-after-crash', []],
 ])('%s alone raises %j, once', (name, alerts) => {
   const { endpoint, data } = recorded(name);
   const watch = new LivingAlone();
   expect([0, 600].flatMap((later) => gistOf(watch.sees(endpoint, data, 1_799_100_000 + later, PBS)))).toEqual(alerts);
+});
+
+test('damage that a list shows before its task has ended is one alert', () => {
+  const { watch, at, see } = taskOfLog('log-verify-corrupt', 'verification failed - please check the log for details');
+  const { endpoint, data } = recorded('snapshots-verify-failed');
+  expect(watch.sees(endpoint, data, at - 1, PBS)[0]?.text).toContain('1 backup damaged: ns/off/ct/104/');
+  expect(see().text).toContain('2 backups damaged: ns/off/ct/117/');
+  expect(new Set(watch.news.map(({ incident }) => incident))).toEqual(new Set(['pbs/vault/main/verify/v-1']));
+  expect(watch.sees('/admin/datastore/main/snapshots?ns=off', [], at + 1, PBS)).toMatchObject([
+    { phase: 'ends', unseen: true },
+  ]);
+});
+
+test('host backups are unknown, not missing, until they were listed with the rights', () => {
+  const watch = new LivingAlone();
+  watch.limits = { ...watch.limits, systems: { ...watch.limits.systems, hasPbs: true } };
+  let at = 1_799_100_000;
+  function stateAfter(endpoint: string, data: unknown, more = {}) {
+    at += 60;
+    watch.sees(endpoint, data, at, more);
+    watch.waits(at);
+    return systemReports(watch.memory.parts).find(({ title }) => /backups/i.test(title))?.state;
+  }
+  stateAfter('/cluster/status', new Timeline().status('ovh1'));
+  stateAfter('/storage', [{ storage: 'local', type: 'dir' }]);
+  stateAfter('/access/permissions', {}, PBS);
+  expect(stateAfter('pbs:hosts', [])).toBe('partly unknown');
+  expect(stateAfter('/access/permissions', { '/': { 'Datastore.Audit': true } }, PBS)).toBe('partly unknown');
+  expect(stateAfter('pbs:hosts', [])).toContain('none found of /etc/pve');
 });

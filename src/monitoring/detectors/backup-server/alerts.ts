@@ -1,12 +1,13 @@
 import type { DetectedNews } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
+import { addDamagedBackups, blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
 import {
   alertsOfDatastore,
   type BackupDamage,
   type FullPbsMemory,
   type PbsAlert,
   type PbsDatastore,
+  type PbsJob,
   type PbsRun,
   pbsJobKey,
 } from './memory.ts';
@@ -93,6 +94,22 @@ function seeFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
   }
   if (run.work === 'gc' ? run.doubtful : run.work !== 'tape-backup') requestLog(memory, run);
   return [pbsFailureNews(alert, openAlert ? 'goes-on' : 'opens')];
+}
+
+/** Takes in damage that only a list of backups shows. That says nothing of whether the job works. */
+export function seeListedDamage(
+  memory: FullPbsMemory,
+  job: PbsJob,
+  damaged: readonly string[],
+  at: number,
+): DetectedNews {
+  const run: PbsRun = { ...job, good: false, at, facts: {} };
+  const openAlert = findAlert(memory, run);
+  const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
+  if (!openAlert) memory.troubles.push(alert);
+  alert.damage ??= blankDamage();
+  addDamagedBackups(alert.damage, damaged);
+  return pbsFailureNews(alert, openAlert ? 'goes-on' : 'opens');
 }
 
 function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {

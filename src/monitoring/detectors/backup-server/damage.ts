@@ -32,7 +32,7 @@ export function noteFoundDamage(damage: BackupDamage, runId: string, backups: re
   addDamagedBackups(damage, backups);
 }
 
-function addDamagedBackups(damage: BackupDamage, backups: readonly string[]): void {
+export function addDamagedBackups(damage: BackupDamage, backups: readonly string[]): void {
   const known = new Set(damage.backups);
   const added = [...new Set(backups)].filter((backup) => !known.has(backup));
   if (known.size > 0) damage.later = [...damage.later, ...added];
@@ -59,8 +59,20 @@ const SnapshotRow = z.object({
   'backup-type': strictName,
   'backup-id': z.union([strictName, z.number().transform(String)]),
   'backup-time': num.refine((time) => time >= 0 && time <= LATEST_TIME),
-  verification: maybe(z.object({ state: strictText })),
+  verification: maybe(z.object({ state: strictText, upid: maybe(strictText) })),
 });
+
+/** Returns the backups of a list that failed their last verification, each with the task that found that. */
+export function failedBackupsIn(namespace: string, data: readonly unknown[]) {
+  return readableRows(SnapshotRow, data).flatMap((row) => {
+    if (row.verification?.state !== 'failed') return [];
+    const name = nameOfRow(namespace, row);
+    return parsePbsSnapshotName(name) ? { name, upid: row.verification.upid } : [];
+  });
+}
+
+const nameOfRow = (namespace: string, row: z.output<typeof SnapshotRow>): string =>
+  formatPbsSnapshotName({ namespace, type: row['backup-type'], id: row['backup-id'] }, row['backup-time']);
 
 /** Takes in a list of snapshots. It covers one namespace, or only one group in it. */
 export function seePbsSnapshotList(
@@ -74,15 +86,11 @@ export function seePbsSnapshotList(
   const onlyType = query.get('backup-type');
   const onlyId = query.get('backup-id');
   const listed = readableRows(SnapshotRow, data);
-  const stateByBackup = new Map<string, string | undefined>();
-  for (const row of listed) {
-    const group = { namespace, type: row['backup-type'], id: row['backup-id'] };
-    stateByBackup.set(formatPbsSnapshotName(group, row['backup-time']), row.verification?.state);
-  }
+  const stateByBackup = new Map(listed.map((row) => [nameOfRow(namespace, row), row.verification?.state]));
   clearDamagedBackups(damage, 'passed', (backup) => stateByBackup.get(backup) === 'ok');
   if (damage.unnamed.length > 0) {
-    const hasFailed = (backup: string) => stateByBackup.get(backup) === 'failed' && parsePbsSnapshotName(backup);
-    addDamagedBackups(damage, [...stateByBackup.keys()].filter(hasFailed));
+    const failed = failedBackupsIn(namespace, data).map(({ name }) => name);
+    addDamagedBackups(damage, failed);
   }
 
   // A row that cannot be read, or is hidden from the token, may be that of a damaged backup, so none counts as gone.
@@ -124,7 +132,7 @@ export function damageListsToAsk(
   return lists;
 }
 
-function snapshotList(namespace: string, group?: { readonly type: string; readonly id: string }): string {
+export function snapshotList(namespace: string, group?: { readonly type: string; readonly id: string }): string {
   const query = new URLSearchParams();
   if (namespace) query.set('ns', namespace);
   if (group) {

@@ -28,12 +28,13 @@ import {
   upgradePbsMemory,
 } from './memory.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
+import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
 import { readPbsLog } from './task-log.ts';
 import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
 
 /**
  * Reports what a backup server does with its datastores: verification, prune, garbage collection, sync and tape backup.
- * It learns of them from the server's tasks, its lists of jobs, or its mails.
+ * It learns of them from the server's tasks, its lists of jobs and backups, or its mails.
  */
 
 const TASKS_PATH = /^\/nodes\/[^/]+\/tasks$/;
@@ -115,6 +116,7 @@ function seeAnswer(
   const [, work] = PBS_JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
   if (path.startsWith('/admin/')) noteAnswered(memory, server, endpoint, at);
+  if (datastore) noteSurveyed(memory, { server, datastore }, endpoint, at);
   if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at, isVisible);
   if (!list || SETTINGS_PATH.test(path)) return [];
 
@@ -130,10 +132,12 @@ function seeAnswer(
     const place = { server, datastore };
     const seesAllNamespaces = isVisible(namespaceAclPath(datastore, '*'));
     const namespaces = seesAllNamespaces ? (memory.namespaces[pbsDatastoreKey(place)] ?? ['']) : [];
-    const seesAllOwners = isVisible(namespaceAclPath(datastore, query.get('ns') ?? ''));
-    return changeDatastoreDamage(memory, place, at, (damage) =>
+    const namespace = query.get('ns') ?? '';
+    const seesAllOwners = isVisible(namespaceAclPath(datastore, namespace));
+    const changes = changeDatastoreDamage(memory, place, at, (damage) =>
       seePbsSnapshotList(damage, query, list, namespaces, seesAllOwners),
     );
+    return [...changes, ...reportUnknownDamage(memory, place, namespace, list, at)];
   }
   if (TASKS_PATH.test(path)) return takeInRuns(memory, takeNewPbsRuns(memory, server, list, at));
   // A token without any right gets an empty list, and a recording may not say which rights it had.
@@ -179,6 +183,8 @@ function seeDatastores(
   const datastores = readableRows(z.object({ store: strictName }), data).map(({ store }) => store);
   for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
   if (datastores.length < data.length) return [];
+  const inSight = datastores.filter((datastore) => isVisible(namespaceAclPath(datastore)));
+  forgetSurveysExcept(memory, server, inSight);
   return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run } = alert;
     if (run.server !== server || datastores.includes(run.datastore)) return undefined;

@@ -28,7 +28,7 @@ export interface PbsRun extends PbsJob {
   /** This is when it ended. */
   readonly at: number;
   readonly startedAt?: number;
-  /** A run that is known from its mail has none. */
+  /** A run that is known from its mail, or from the state of a backup, has none. */
   readonly upid?: string;
   readonly reason?: string;
   /** Prune jobs of one namespace have the same id in the list of tasks. Only their logs and mails have their names. */
@@ -98,8 +98,10 @@ export interface PbsMemory {
   unread?: Record<string, PbsRun>;
   /** This says for each server and endpoint when it was last answered, for as long as it is not asked again. */
   answered?: Record<string, number>;
-  /** These are the namespaces of each `server/datastore` with damage. An empty list means that they could not be read. */
+  /** These are the namespaces of each `server/datastore`. An empty list means that they could not be read. */
   namespaces?: Record<string, string[]>;
+  /** This says for each `server/datastore` when each list of its content was last answered. */
+  surveyed?: Record<string, Record<string, number>>;
 }
 
 /** This memory also has the fields that earlier releases did not store. */
@@ -112,6 +114,7 @@ export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
   memory.unread ??= {};
   memory.answered ??= {};
   memory.namespaces ??= {};
+  memory.surveyed ??= {};
   return memory as FullPbsMemory;
 }
 

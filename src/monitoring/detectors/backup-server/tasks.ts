@@ -4,7 +4,14 @@ import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { readableRows, strictName, strictText } from '../read-answers.ts';
-import { type FullPbsMemory, type PbsJob, type PbsJobType, type PbsRun, REMEMBER_PBS_RUNS_FOR } from './memory.ts';
+import {
+  type FullPbsMemory,
+  type PbsDatastore,
+  type PbsJob,
+  type PbsJobType,
+  type PbsRun,
+  REMEMBER_PBS_RUNS_FOR,
+} from './memory.ts';
 import { snapshotNameInTaskId } from './snapshots.ts';
 
 /** Reads runs from a backup server's list of tasks. */
@@ -47,6 +54,8 @@ interface EndedTask {
 export const unescapePbsTaskId = (id: string): string =>
   id.replaceAll('-', '/').replace(/\\x([0-9a-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
 
+const plainTaskId = (id: string): string => (id.includes('\\x') ? unescapePbsTaskId(id) : id);
+
 /** Returns the runs that were not seen before, in the order in which they ended. The server lists the newest first. */
 export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unknown, at: number): PbsRun[] {
   const via = `pbs:${server}`;
@@ -78,8 +87,7 @@ function readEndedTasks(data: unknown): EndedTask[] {
     const upid = readUpid(row.upid);
     const work = upid && JOB_TYPE_BY_WORKER.get(upid.type);
     if (!upid || !work) return [];
-    const id = row.worker_id ?? upid.id;
-    return { row, upid: { ...upid, id: id.includes('\\x') ? unescapePbsTaskId(id) : id }, work };
+    return { row, upid: { ...upid, id: plainTaskId(row.worker_id ?? upid.id) }, work };
   });
 }
 
@@ -139,7 +147,7 @@ function taskFacts({ row, upid, work }: EndedTask): FactsToReport<'backup-verify
 }
 
 /** The id of a sync task lists the remote, its datastore, ours, the namespace and the job. All others begin with ours. */
-function jobFromTask(server: string, { upid, work }: EndedTask): PbsJob {
+function jobFromTask(server: string, { upid, work }: Pick<EndedTask, 'upid' | 'work'>): PbsJob {
   const parts = upid.id.split(':');
   const datastoreIndex = work === 'sync' && parts.length >= 3 ? 2 : 0;
   const job = { server, datastore: parts[datastoreIndex] || 'unknown', work };
@@ -148,4 +156,12 @@ function jobFromTask(server: string, { upid, work }: EndedTask): PbsJob {
   // Each new backup may have a verification of its own, and all that these find is one alert.
   const subject = work === 'verify' ? [] : parts.slice(1).filter(Boolean);
   return { ...job, id: ['unscheduled', ...subject].join('/'), isUnscheduled: true };
+}
+
+/** Returns the job whose task verified a backup. A task of another datastore is none of this one's jobs. */
+export function verifyJobOf(place: PbsDatastore, upidText = ''): PbsJob {
+  const upid = readUpid(upidText);
+  const job = upid && jobFromTask(place.server, { upid: { ...upid, id: plainTaskId(upid.id) }, work: 'verify' });
+  if (job?.datastore === place.datastore) return job;
+  return { ...place, work: 'verify', id: 'unscheduled', isUnscheduled: true };
 }
