@@ -50,9 +50,11 @@ export const datastoreMaintenanceDetector = defineCondition<object, ToldMode>({
         if (DATASTORE_MAINTENANCE.test(error)) return reminder({ server, store, mode }, error);
         return /(^|type=|,)read-only(,|$)/.test(maintenance) ? reminder({ server, store, mode }, maintenance) : [];
       }),
-      isUnknown: (key) => !key.startsWith(`pbs/${server}/`) || !key.endsWith(`/${mode}`),
+      isUnknown(key) {
+        const [, itsServer, store, , itsMode] = key.split('/');
+        return itsServer !== server || itsMode !== mode || isStorageOutOfSight(world, `${via}/${store}`);
+      },
       endOf(told) {
-        if (isStorageOutOfSight(world, `${via}/${told.store}`)) return undefined;
         const row = rows.find(({ store }) => store === told.store);
         if (!row || row.maintenance || (mode === 'offline' && !row.total)) return endWithoutProof(told);
         return { ...PROVEN_WELL, ...worded(`Datastore ${told.store} on ${server} is no longer ${mode}`) };
