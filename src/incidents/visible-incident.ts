@@ -94,8 +94,10 @@ function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
     return Number.isNaN(vmid) || !sight.hides(vmid);
   };
   const offers = news.offers?.filter(isVisible).map((offer) => ({ ...offer, parts: offer.parts?.filter(isVisible) }));
+  // The name of a backup job is its comment, which may list its guests. Cards then use its id.
+  const jobName = facts?.jobName && isShown([quoted(facts.jobName)]) ? facts.jobName : undefined;
   const quotes = {
-    facts: facts && withoutRevealingErrors(facts, sightWithNames),
+    facts: facts && { ...withoutRevealingErrors(facts, sightWithNames), jobName },
     guests: news.guests && visible.map((guest) => withoutRevealingErrors(guest, sightWithNames)),
   };
   const trimmed = { ...news, ...redactHiddenGuestsInJson(quotes, sightWithNames) };

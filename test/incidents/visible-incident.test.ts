@@ -52,3 +52,9 @@ test('a hook script that is named after a hidden guest is not named in the advic
   );
   expect(seen(worded('Backup', [], found?.step)).text).toBe('Backup\nNext: check the script (hidden) on pve');
 });
+
+test('a backup job goes by its comment only if that names no hidden guest', () => {
+  const shownName = (jobName: string) => seen({ ...worded('Backup'), facts: { jobName } }).facts?.jobName;
+  expect(shownName('wiki and pay-roll')).toBeUndefined();
+  expect(shownName('every night')).toBe('every night');
+});
