@@ -68,13 +68,17 @@ export class Person {
     const { dice, disk } = world;
     const onServer = this.#backupsOf(GUESTS.ledger).filter(({ storage }) => storage === STORAGES.server);
     const asksForLatest = dice.chance(0.3);
-    const backup = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : dice.pick(onServer);
-    const source = backup && world.sources.get(backup);
-    if (!source) return;
-    const names = [...source.keys()].filter(
-      (name) => FOLDERS.some((folder) => isWithin(name, folder)) && source.get(name)?.content.includes('bytes'),
+    const chosen = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : dice.pick(onServer);
+    const offered = chosen && world.sources.get(chosen);
+    if (!offered) return;
+    const names = [...offered.keys()].filter(
+      (name) => FOLDERS.some((folder) => isWithin(name, folder)) && offered.get(name)?.content.includes('bytes'),
     );
     const path = dice.pick(what === 'file' ? names : FOLDERS);
+    // The latest version of a folder that was skipped is in an earlier backup.
+    const holders = this.#usableOf(GUESTS.ledger).filter((one) => world.sources.get(one)?.has(path));
+    const backup = asksForLatest ? (holders.at(-1) ?? chosen) : chosen;
+    const source = world.sources.get(backup)!;
     writeDayOfWork(disk, world.now(), dice);
     if (dice.chance(0.4)) rmSync(join(disk, path), { recursive: true, force: true });
     const before = readFiles(disk);
@@ -100,7 +104,7 @@ export class Person {
     }
     const changes = differences(before, after);
     this.#judge.holds('refused restore changes nothing', changes.length === 0, `after ${line}, ${changes.join('; ')}`);
-    const mayRefuse = this.#isAnythingInTheWay() || this.#isFlawed(backup, path);
+    const mayRefuse = this.#isAnythingInTheWay() || [chosen, backup].some((one) => this.#isFlawed(one, path));
     this.#judge.holds('refusal has a cause', mayRefuse, `${line}: ${textOf(card).replaceAll('\n', ' / ')}`);
   }
 
