@@ -63,6 +63,14 @@ describe('a backup run', () => {
     expect(watch.sees(log(START + 60), partial, START + 380)).toMatchObject([{ facts: { upid: upid(START + 60) } }]);
   });
 
+  test('is told after an older one, even if its log is read first', () => {
+    const watch = new Living();
+    watch.sees(LIST, [row('job errors', START + 600), row('job errors')], START + 910);
+    watch.sees(log(START + 600), partial, START + 920);
+    watch.sees(log(), partial, START + 920);
+    expect(watch.news.map(({ startedAt }) => startedAt)).toEqual([START, START + 600]);
+  });
+
   test('whose log never comes is told from its end alone', () => {
     const watch = new Living();
     watch.sees(LIST, [row("can't acquire lock '/var/run/vzdump.lock' - got timeout")], START + 310);

@@ -130,6 +130,7 @@ const endGivenUpAlerts = (
 /** A task is reported when it has ended and its log was read or waited for in vain, or when it died with its node. */
 function reportEndedTasks(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news = reportHangingBackups(memory, at, world);
+  const nodesWithUnreadLog = new Set<string>();
   for (const task of Object.values(memory.tasks).sort((a, b) => a.start - b.start)) {
     if (task.exit === undefined && diedWithNode(task, at, world)) task.exit = 'unexpected status';
     if (task.exit === undefined) {
@@ -139,7 +140,9 @@ function reportEndedTasks(memory: BackupRunsMemory, at: number, world: DetectorW
       continue;
     }
     const waitsForLog = !task.whole && task.endSeen !== undefined && at - task.endSeen < WAIT_FOR_LOG;
-    if (waitsForLog) continue;
+    if (waitsForLog) nodesWithUnreadLog.add(task.node);
+    // An older run that is reported later would take the place of the newer one on the card.
+    if (nodesWithUnreadLog.has(task.node)) continue;
     markBackupTaskReported(memory, task);
     news.push(...reportTask(memory, task, task.exit, world), ...endHangingBackupAlert(task, at));
   }
