@@ -2,11 +2,13 @@ import type { Card, CardText } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
+import { isKind } from '../core/news-kinds.ts';
 import { severityRank } from '../core/severity.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { countOf } from '../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
+import { isFailedBackup } from './kinds.ts';
 import type { IncidentParts } from './parts.ts';
 import { isSystemNews } from './system-groups.ts';
 
@@ -36,7 +38,7 @@ function commandsToTry(size: ClusterSize): string {
 
 type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 
-/** Problems of systems are listed one by one, even when they share a card. */
+/** Problems of systems are listed one by one even when they share a card, and so is each kind of failed backup job. */
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
   const { id } = incident;
   const open = openMembers(incident);
@@ -44,7 +46,12 @@ function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[
   // An open member comes first, since the very last news may be good news about another guest or node.
   const newest = open.at(-1) ?? incident.news.at(-1);
   if (!newest) throw new Error(`alert ${id} has no news`);
-  return [{ ...newest, id, severity: incident.severity }];
+  const failedJobs = open.filter(
+    ({ kind }) =>
+      kind !== newest.kind && (isFailedBackup(kind) || isKind(kind, 'backup-sync-failed', 'backup-verify-failed')),
+  );
+  const oneOfEachKind = new Map(failedJobs.map((news) => [news.kind, { ...news, id }]));
+  return [...oneOfEachKind.values(), { ...newest, id, severity: incident.severity }];
 }
 
 const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
+import { NO_ORDERS } from '../../src/core/keep-off.ts';
+import { startCard } from '../../src/incidents/monitoring-started-card.ts';
+
+test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
+  const titles = {
+    'backup-failed': 'Backup FAILED',
+    'backup-sync-failed': 'Sync FAILED',
+    'backup-too-old': 'Backup TOO OLD',
+  };
+  const news = Object.entries(titles).map(([kind, title]) => ({
+    kind,
+    incident: kind,
+    phase: 'begins',
+    severity: 'error',
+    at: 0,
+    ...worded(title, []),
+  }));
+  const existing = [{ id: 'abcde', severity: 'error', state: 'open', news }] as never;
+  const card = startCard({ cluster: 'off', since: 0, existing, hasGap: false, size: undefined, orders: NO_ORDERS });
+  expect(card.table?.rows).toEqual(Object.values(titles).map((title) => ['abcde', 'error', title]));
+});
