@@ -51,7 +51,7 @@ export const datastoreMaintenanceDetector = defineCondition<object, ToldMode>({
         return /(^|type=|,)read-only(,|$)/.test(maintenance) ? reminder({ server, store, mode }, maintenance) : [];
       }),
       isUnknown(key) {
-        const [, itsServer, store, , itsMode] = key.split('/');
+        const [, itsServer, store = '', , itsMode] = key.split('/');
         return itsServer !== server || itsMode !== mode || isStorageOutOfSight(world, `${via}/${store}`);
       },
       endOf(told) {
