@@ -210,10 +210,12 @@ async function writeArchive(
   );
   run.log(`INFO: creating ${description}`);
   const bytes = call.world.volumes
-    .filter((volume) => volume.vmid === vmid && volume.node === guest.node && volume.content !== 'backup')
+    .filter((volume) => volume.vmid === vmid && volume.content !== 'backup')
+    .filter(({ node }) => node === undefined || node === guest.node)
     .reduce((total, volume) => total + volume.used, 0);
   const compressionRatio = call.params.compress === '0' ? 1 : 0.4;
-  const size = Math.max(1, Math.round(bytes * compressionRatio));
+  // Even a guest without data has its config and an index. A size of 1 would mark the backup as unfinished.
+  const size = Math.max(4096, Math.round(bytes * compressionRatio));
   const backup: SimulatedVolume = {
     volid,
     storage: storage.id,
