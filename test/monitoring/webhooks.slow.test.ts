@@ -276,7 +276,7 @@ describe('from the node to the card', () => {
       tasks.passes(1_800_000);
       simulator.replicationRound();
     }
-    await alice.reads('103-0', 'local-zfs is not available on ovh3');
+    await alice.reads('103-0', "storage 'local-zfs' is not available on node 'ovh3'");
     const found = await store.incidents({ states: ['open', 'resolved'] });
     expect(found.map(({ kind }) => kind)).not.toContain('test');
     expect(JSON.stringify(await store.loadMonitoring('off'))).toContain('"heard"');

@@ -86,7 +86,7 @@ async function openDiscord(): Promise<Workplace> {
       ['What is your name on Discord?', 'alice'],
     ],
     types(line) {
-      const words = line.split(' ').slice(1);
+      const words = line.replaceAll(': ', ':').split(' ').slice(1);
       const options = words.filter((word) => word.includes(':')).map((word) => word.split(':'));
       const command = words.filter((word) => !word.includes(':')).join(' ');
       people.alice.uses(command, Object.fromEntries(options), { channel });
