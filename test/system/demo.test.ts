@@ -152,7 +152,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
   test('the guide alone leads through it', async () => {
     const page = await open();
     const steps = page.locator('#guide button');
-    await expect.poll(() => steps.count()).toBe(17);
+    await expect.poll(() => steps.count()).toBe(16);
     await steps.nth(0).click();
     await shows(page, 'Backup FAILED: 117 wiki');
     await steps.nth(1).click();
