@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
 import { VERB_NAMES } from '../../src/core/verbs/index.ts';
+import { callerEnvironment, callInFork, type Ran } from './forked-calls.ts';
 
 /** A small node made of files: the real perl program, with make-believe pct, zfs and lxc-info beside it. */
 export interface NodeWorld {
@@ -53,6 +54,7 @@ const STORAGES = 'zfspool: local-zfs\n\tpool rpool/data\n\tsparse\n\nzfspool: ta
 
 const fakes = new URL('.', import.meta.url).pathname;
 const harness = join(fakes, 'harness.pl');
+const TODAYS_PROGRAM = Buffer.from(nodeProgram());
 
 export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
   const folder = mkdtempSync(join(tmpdir(), 'bascule-node-'));
@@ -75,7 +77,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
   }
   const path = (name: string): string => join(folder, name);
   const program = path('bascule-node');
-  writeFileSync(program, nodeProgram());
+  writeFileSync(program, TODAYS_PROGRAM);
   chmodSync(program, 0o755);
   const settings = {
     self: program,
@@ -128,7 +130,10 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
     guest: (vmid, config) => writeFileSync(path(`guests/${vmid}.conf`), config),
     call: async (request, options = {}) => {
       const text = typeof request === 'string' || request instanceof Uint8Array ? request : JSON.stringify(request);
-      const ran = await run([harness, program, JSON.stringify(settings), ...(options.arguments ?? [])], text);
+      const canFork = !options.arguments && readFileSync(program).equals(TODAYS_PROGRAM);
+      const ran = canFork
+        ? await callInFork(program, settings, text)
+        : await run([harness, program, JSON.stringify(settings), ...(options.arguments ?? [])], text);
       return { code: ran.code, answer: JSON.parse(ran.stdout), stderr: ran.stderr };
     },
     ask: (verb, args, mode = 'run') => world.call({ v: 1, id: 'run-1', verb, mode, args }),
@@ -159,14 +164,10 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
 }
 
 /** A process with text on its standard input. */
-export function run(
-  argv: readonly string[],
-  stdin: string | Uint8Array,
-  program = '/usr/bin/perl',
-): Promise<{ code: number; stdout: string; stderr: string }> {
+export function run(argv: readonly string[], stdin: string | Uint8Array, program = '/usr/bin/perl'): Promise<Ran> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, program === '/usr/bin/perl' ? ['-T', ...argv] : [...argv], {
-      env: { ...process.env, SECRET_OF_THE_CALLER: 'hunter2' },
+      env: callerEnvironment(),
     });
     let stdout = '';
     let stderr = '';
