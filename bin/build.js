@@ -14,6 +14,11 @@ function isLibrary(specifier) {
   return !specifier.startsWith('.') && !isAbsolute(specifier);
 }
 
+/** @param {string} file */
+function projectPath(file) {
+  return relative(root, file).split(sep).join('/');
+}
+
 /**
  * Our code finds policies, pages and scripts beside its own source file. The build joins many source files into one,
  * so this points each of them to its own path below `dist/`, where `copyAssets` puts those files.
@@ -24,13 +29,10 @@ const keepAssetPaths = {
   transform(code, id) {
     if (/\bimport\.meta\.(filename|resolve)\b/.test(code)) throw new Error(`${id}: use import.meta.url or dirname`);
     if (!/\bimport\.meta\.(url|dirname)\b/.test(code)) return undefined;
-    const file = relative(root, id).split(sep).join('/');
+    const file = projectPath(id);
     const url = `new URL(${JSON.stringify(file)}, import.meta.url).href`;
     const folder = `(import.meta.dirname + ${JSON.stringify(`/${dirname(file)}`)})`;
-    return {
-      code: code.replace(/\bimport\.meta\.url\b/g, url).replace(/\bimport\.meta\.dirname\b/g, folder),
-      map: null,
-    };
+    return code.replace(/\bimport\.meta\.url\b/g, url).replace(/\bimport\.meta\.dirname\b/g, folder);
   },
 };
 
@@ -45,7 +47,7 @@ async function compileSources() {
     external: isLibrary,
     plugins: [keepAssetPaths],
   });
-  await bundle.write({
+  const { output } = await bundle.write({
     dir: dist,
     // CommonJS takes less memory: an `import` of `node:http` would also load the undici within Node.
     format: 'cjs',
@@ -53,12 +55,15 @@ async function compileSources() {
     dynamicImportInCjs: false,
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
-    sourcemap: true,
     // V8 keeps every source in memory, at two bytes a character if one character needs that. Names and lines stay readable.
     comments: false,
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
   });
   await bundle.close();
+  // Source maps would more than double the package. A stack trace names the function, and this list the sources of its file.
+  const chunks = output.filter((file) => file.type === 'chunk');
+  const sources = chunks.map(({ fileName, moduleIds }) => [fileName, moduleIds.filter(isAbsolute).map(projectPath)]);
+  writeFileSync(join(dist, 'sources.json'), JSON.stringify(Object.fromEntries(sources), null, 2));
 }
 
 function copyAssets() {

@@ -263,11 +263,10 @@ test('what people read in the package is there', () => {
 
 test('the package holds no code of a library, so npm audit beside it sees what runs', () => {
   const dist = join(folders['a tarball'], 'node_modules/bascule/dist');
-  const sources = readdirSync(dist)
-    .filter((file) => file.endsWith('.map'))
-    .flatMap((file) => (JSON.parse(readFileSync(join(dist, file), 'utf8')) as { sources: string[] }).sources);
-  expect(sources).toContain('../src/main.ts');
-  expect(
-    sources.filter((source) => !/^\.\.\/(src\/|handlers\/|adapters\/|policies\/|package\.json$)/.test(source)),
-  ).toEqual([]);
+  const sources = Object.values<string[]>(JSON.parse(readFileSync(join(dist, 'sources.json'), 'utf8'))).flat();
+  expect(sources).toContain('src/main.ts');
+  expect(sources.filter((source) => !/^(src\/|handlers\/|adapters\/|policies\/|package\.json$)/.test(source))).toEqual(
+    [],
+  );
+  expect(readdirSync(dist).filter((file) => file.endsWith('.map'))).toEqual([]);
 });
