@@ -188,7 +188,8 @@ function explainError(error: unknown, method: string): Failure {
 function networkCodeOf(error: unknown): string {
   if (!(error instanceof Error)) return '';
   const { code } = error as NodeJS.ErrnoException;
-  if (code && !code.startsWith('slack_')) return code;
+  // The code of a timeout is a number.
+  if (typeof code === 'string' && !code.startsWith('slack_')) return code;
   if (error instanceof AggregateError) return networkCodeOf(error.errors[0]);
   if (error instanceof webApi.WebAPIRequestError) return networkCodeOf(error.original);
   return networkCodeOf(error.cause);
