@@ -38,6 +38,7 @@ export const DEFAULT_SSH_TIMINGS: SshTimings = {
 
 /** The part of pino's logger that this adapter uses. */
 export interface SshLog {
+  debug?(fields: object, text: string): void;
   info(fields: object, text: string): void;
   warn(fields: object, text: string): void;
   error(fields: object, text: string): void;

@@ -12,6 +12,7 @@ import {
   type Destroyable,
   PersistentSshConnection,
   type PersistentSshOptions,
+  type SshLog,
 } from './connection.ts';
 import {
   invalidRequestError,
@@ -45,6 +46,7 @@ const READ_ONLY: NodeRequestLimits = { looks: true };
 export class NodeProgramClient {
   readonly #name: string;
   readonly #sha256: string | undefined;
+  readonly #log: SshLog;
   readonly #alarms: Timeouts;
   readonly #queueTimeoutMs: number;
   readonly #line: PersistentSshConnection;
@@ -57,6 +59,7 @@ export class NodeProgramClient {
   constructor(options: PersistentSshOptions & { readonly sha256?: string }) {
     this.#name = options.name;
     this.#sha256 = options.sha256;
+    this.#log = options.log;
     this.#alarms = options.alarms;
     this.#queueTimeoutMs = options.timings.queueMs;
     this.#line = new PersistentSshConnection(options);
@@ -83,6 +86,8 @@ export class NodeProgramClient {
     const summary = summarize(this.#name, request, READ_ONLY);
     const text = encodeRequest(summary, request);
     const { timeoutMs } = checkedLimits(summary, { seconds });
+    const startedAt = performance.now();
+    let failure: unknown;
     const slot = this.#slots.take(true);
     try {
       if (slot.ready) await this.#waitForTurn(slot.ready);
@@ -90,9 +95,11 @@ export class NodeProgramClient {
       channel.end(text);
       yield* readDownload(channel, summary, timeoutMs, this.#alarms);
     } catch (error) {
-      throw toRequestError(summary, error);
+      failure = toRequestError(summary, error);
+      throw failure;
     } finally {
       slot.leave();
+      this.#logCall(summary, startedAt, failure);
     }
   }
 
@@ -107,15 +114,26 @@ export class NodeProgramClient {
   }
 
   async #withSlot<T>(summary: RequestSummary, work: () => Promise<T>): Promise<T> {
+    const startedAt = performance.now();
+    let failure: unknown;
     const slot = this.#slots.take(summary.changes);
     try {
       if (slot.ready) await this.#waitForTurn(slot.ready);
       return await work();
     } catch (error) {
-      throw toRequestError(summary, error);
+      failure = toRequestError(summary, error);
+      throw failure;
     } finally {
       slot.leave();
+      this.#logCall(summary, startedAt, failure);
     }
+  }
+
+  /** Arguments and answers stay out of the log, since they may hold keys and the contents of files. */
+  #logCall(summary: RequestSummary, startedAt: number, failure: unknown): void {
+    const ms = Math.round(performance.now() - startedAt);
+    const kind = failure instanceof Failed ? failure.failure.kind : 'internal';
+    this.#log.debug?.({ ...summary, error: failure === undefined ? undefined : kind, ms }, 'node call');
   }
 
   async #waitForTurn(ready: Promise<void>): Promise<void> {

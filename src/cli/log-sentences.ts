@@ -1,6 +1,6 @@
 /** This file writes the log for somebody at a terminal. Pipes, files and services get JSON. */
 
-/** Turns a line of the log into a sentence with its time. Its other fields are shown only when something is wrong. */
+/** Turns a line of the log into a sentence with its time. Ordinary news is shown without its other fields. */
 export function logSentence(line: string): string {
   const {
     level,
@@ -15,11 +15,12 @@ export function logSentence(line: string): string {
     config?: string;
   };
   const timeOfDay = new Date(time).toTimeString().slice(0, 8);
-  if (level < WARNING) return `${timeOfDay}  ${msg}`;
+  if (level === INFO) return `${timeOfDay}  ${msg}`;
   const details = Object.entries(facts)
     .flatMap(([name, value]) => (isEvent(value) ? Object.entries(value) : [[name, value] as const]))
     .filter(([name]) => name !== 'level' && name !== 'says')
     .map(([name, value]) => `${name}: ${describeValue(value)}`);
+  if (level < INFO) return `${timeOfDay}  ${[msg, ...details].join(', ')}`;
   const label = level < ERROR ? 'WARNING' : 'ERROR';
   return `${timeOfDay}  ${label}: ${[msg, ...details].join('\n            ')}`;
 }
@@ -28,7 +29,7 @@ export function logSentence(line: string): string {
 const isEvent = (value: unknown): value is object => typeof value === 'object' && value !== null && 'says' in value;
 
 /** These are pino's numbers for the two levels. */
-const WARNING = 40;
+const INFO = 30;
 const ERROR = 50;
 
 /** A failure says in two sentences what JSON says in ten fields. */

@@ -1,4 +1,5 @@
 // `bascule start` runs the bot until a signal ends it.
+
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
@@ -10,6 +11,7 @@ import type { Chat } from '../core/chat.ts';
 import { systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
+import { logHttpCalls } from '../core/network/call-log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { disableWasmOptimiser } from '../core/v8-flags.cjs';
 import { serveHealth } from '../health/health.ts';
@@ -113,6 +115,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   const { config, remarks } = readConfigWithRemarks(file);
   const isTerminal = process.stdout.isTTY === true;
   const log = openLog(config, isTerminal);
+  if (config.log === 'debug' || config.log === 'trace') logHttpCalls(log);
   for (const remark of remarks) log.warn({ config: file }, remark);
   for (const obstacle of obstaclesToStart(config)) fail('bad-input', { what: 'Bascule did not start', ...obstacle });
   for (const { about, says, remedy } of missingAlertChannelFindings(config))

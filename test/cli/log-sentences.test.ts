@@ -13,7 +13,7 @@ function said(write: (log: ReturnType<typeof makeLog>) => void): string {
       done();
     },
   });
-  write(makeLog('info', screen));
+  write(makeLog('debug', screen));
   return shown.replaceAll(/\d\d:\d\d:\d\d/g, '08:31:12');
 }
 
@@ -36,4 +36,10 @@ test('a terminal shows what happened in words, and details only of what is wrong
             error: disk full
             botToken: [secret]
 `);
+});
+
+test('a debug line keeps its fields, on one line', () => {
+  expect(said((log) => log.debug({ node: 'ovh1', ms: 12 }, 'node call'))).toBe(
+    '08:31:12  node call, node: ovh1, ms: 12\n',
+  );
 });

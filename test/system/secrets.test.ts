@@ -338,6 +338,7 @@ describe('the program itself', () => {
       const well = await run(good, 'bascule is ready');
       expect(well).toContain('bascule is ready');
       expect(well).toContain('bascule stops; changes that are running continue at the next start');
+      expect(well).toMatch(/"path":"\/api\/auth.test","status":200,"ms":\d+/);
       expectNone(secrets, 'the output of a good start', well);
       const cases: Readonly<Record<string, unknown>> = {
         'a wrong Slack token': bad({

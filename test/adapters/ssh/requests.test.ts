@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { FORCED_COMMAND, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
@@ -38,6 +38,19 @@ function holding(): { behaviour: Behaviour; held: Call[] } {
 }
 
 describe('requests and answers', () => {
+  test('the debug log names each call with its duration and its failure, but not its arguments', async () => {
+    const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const request = run({ key: 'secret' });
+    await to(await node(), { log }).shell.ask('ovh1', request);
+    const refusing = to(await node({ authorized: newKey().public }), { log });
+    const { kind } = await failureOf(refusing.shell.ask('ovh1', request));
+    const call = { node: 'ovh1', verb: request.verb, id: request.id, changes: true, ms: expect.any(Number) };
+    expect(log.debug.mock.calls).toEqual([
+      [call, 'node call'],
+      [{ ...call, error: kind }, 'node call'],
+    ]);
+  });
+
   test('a request travels as one line of JSON, and the command line is the same whatever is asked', async () => {
     const server = await node();
     const { shell } = to(server);
