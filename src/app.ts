@@ -14,7 +14,7 @@ import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
 import { roleTable } from './access/people.ts';
-import { Bot } from './bot.ts';
+import { Bot, type BotParts } from './bot.ts';
 import { readDefaults } from './config/defaults.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
@@ -139,7 +139,7 @@ export function auditSealer(keys: string): AuditSealerFactory {
   };
 }
 
-export interface AssemblyParts {
+export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examineDisk'> {
   readonly config: Config;
   readonly chats: readonly Chat[];
   readonly store: Store;

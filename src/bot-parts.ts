@@ -11,6 +11,7 @@ import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
 import type { Command } from './core/command.ts';
 import type { Defaults } from './core/defaults.ts';
+import type { DoctorFinding } from './core/doctor-finding.ts';
 import type { Github } from './core/github.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
@@ -59,6 +60,10 @@ export interface BotParts {
   readonly wished: () => Promise<string | undefined>;
   /** With `by hand`, which tests use, no cluster is polled until `poller.poll` is called. */
   readonly polls?: 'always' | 'by hand';
+  /** Whether the bot repeats the checks of itself. Otherwise they run only when `selfMonitor.pass` is called. */
+  readonly monitorsItself?: boolean;
+  /** Looks at the disk that holds the store. */
+  readonly examineDisk?: () => readonly DoctorFinding[];
   /** Is called when the journal is out of reach or another process leads. This process must then end and start again. */
   readonly onBroken: (error: unknown) => void;
 }

@@ -7,6 +7,8 @@ import type { StoredOffer } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
 import { Heartbeat } from './health/heartbeat.ts';
+import { selfChecks } from './health/self-checks.ts';
+import { SelfMonitor } from './health/self-monitor.ts';
 import { Incidents } from './incidents/incidents.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
 import { Pagers } from './incidents/pagers.ts';
@@ -141,6 +143,8 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     root: firstChat && commandPrefixAt(firstChat, config),
   });
   incidents.pagers = pagers;
+  const checks = selfChecks(parts);
+  const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
   const leading = () => isConnected() && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);
   const heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
@@ -182,6 +186,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     incidents,
     pagers,
     heartbeat,
+    selfMonitor,
     selftests,
     schedules,
   };

@@ -8,6 +8,7 @@ import { Failed } from './core/failure.ts';
 import type { Observation } from './core/news.ts';
 import { DAY, HOUR, toMs } from './core/time-units.ts';
 import { metricsText } from './health/metrics.ts';
+import type { SelfMonitor } from './health/self-monitor.ts';
 import type { Incidents } from './incidents/incidents.ts';
 import { postMonitoringGap } from './incidents/monitoring-gap.ts';
 import type { Pagers } from './incidents/pagers.ts';
@@ -54,6 +55,7 @@ export class Bot {
   readonly incidents: Incidents;
   readonly poller: Poller;
   readonly pagers: Pagers;
+  readonly selfMonitor: SelfMonitor;
   readonly #parts: BotParts;
   readonly #wired: WiredBot;
   #webhooks: Webhooks | undefined;
@@ -78,6 +80,7 @@ export class Bot {
     this.incidents = wired.incidents;
     this.poller = wired.poller;
     this.pagers = wired.pagers;
+    this.selfMonitor = wired.selfMonitor;
   }
 
   get leading(): boolean {
@@ -171,6 +174,7 @@ export class Bot {
     this.pagers.start();
     if (!this.#wired.spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#wired.heartbeat?.start();
+    if (this.#parts.monitorsItself) this.selfMonitor.start();
     this.#wired.anchors.start();
     const { signal } = this.#stopping;
     await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#wired.notices, signal });
@@ -239,6 +243,7 @@ export class Bot {
     this.#stopping.abort();
     await this.#webhooks?.stop();
     await this.#wired.heartbeat?.stop();
+    await this.selfMonitor.stop();
     await this.pagers.stop();
     await this.#wired.spread?.stop();
     await this.poller.stop();

@@ -2,6 +2,7 @@
 
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
+import { examineStoreDisk } from '../../adapters/store/disk.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { STANDBY_LINE } from '../bot.ts';
@@ -138,6 +139,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     pbs: connectBackupServers(config, systemClock),
     clock: systemClock,
     log,
+    monitorsItself: true,
+    examineDisk: () => examineStoreDisk(config.store),
     onBroken: (error) => exitOnBrokenStore(log, error),
   });
 

@@ -147,6 +147,8 @@ export const KINDS = {
   'cluster-seen': row('other', ALONE, 'Cluster seen'),
   'not-monitored': row('other', ALONE, 'NOT MONITORED'),
   'monitored-again': row('other', ALONE, 'Monitored again'),
+  'bot-trouble': row('other', ALONE, 'Bot trouble'),
+  'bot-ok': row('other', ALONE, 'Bot ok'),
   'unparseable-notification': row('other', ALONE, 'Unparseable notification', 'oneOff'),
 } as const;
 

@@ -202,10 +202,12 @@ export const MONITORING = {
       'The check works.',
     ],
   ],
+  'bot-trouble': [['The disk of the bot’s store is almost full for 2 min.', ['warning', 'error'], 'It has room.']],
   'system-mail': [['A webhook forwards a mail to root, for example from smartd.', ['notice', 'error'], AFTER_A_DAY]],
   'unparseable-notification': [['A webhook could not be understood.', 'warning', AFTER_A_DAY]],
   'cluster-seen': { reports: 'The end of `cluster-blind`.' },
   'monitored-again': { reports: 'The end of `not-monitored`.' },
+  'bot-ok': { reports: 'The end of `bot-trouble`.' },
   'updates-available': { reports: 'Package updates are available.' },
   test: { reports: 'A test notification.' },
 } satisfies KindDescriptions;
