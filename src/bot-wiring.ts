@@ -6,14 +6,16 @@ import { shortMenuSpelling } from './core/short-menu.ts';
 import type { StoredOffer } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
+import { ChatHealth } from './health/chat-health.ts';
 import { Heartbeat } from './health/heartbeat.ts';
 import { selfChecks } from './health/self-checks.ts';
 import { SelfMonitor } from './health/self-monitor.ts';
 import { Incidents } from './incidents/incidents.ts';
+import { postLastMessage } from './incidents/last-message.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
 import { Pagers } from './incidents/pagers.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
-import { createFallbackFinder } from './messages/fallback.ts';
+import { createFallbackFinder, waitsForChannel } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Outbox } from './messages/outbox.ts';
@@ -77,6 +79,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     log,
     limit: toMs(config.undelivered),
     elsewhere: createFallbackFinder(config),
+    waitsForChannel: (key, place) => waitsForChannel(config, key, place),
   });
 
   const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
@@ -143,9 +146,10 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     root: firstChat && commandPrefixAt(firstChat, config),
   });
   incidents.pagers = pagers;
-  const checks = selfChecks(parts);
+  const chatHealth = new ChatHealth({ ...parts, failures: outbox.failures });
+  const checks = selfChecks({ ...parts, chatHealth });
   const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
-  const leading = () => isConnected() && !spread?.stalled.length;
+  const leading = () => isConnected() && chatHealth.isHeard && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);
   const heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
 
@@ -187,6 +191,8 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     pagers,
     heartbeat,
     selfMonitor,
+    postLastMessage: (reason: string) =>
+      postLastMessage({ ...parts, adminsOn: (platform) => people.mentionsForRole('admin', platform, []) }, reason),
     selftests,
     schedules,
   };

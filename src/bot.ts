@@ -237,6 +237,15 @@ export class Bot {
     }
   }
 
+  /** Halts all changes, and says without the store that it cannot be written. The process must end afterwards. */
+  async postLastMessage(reason: string): Promise<void> {
+    this.#stopping.abort();
+    this.outbox.stop();
+    // These may hang or fail on the store, and the message must not wait for them.
+    void Promise.allSettled([this.runner.stop(), this.#wired.spread?.stop(), this.#wired.heartbeat?.stop()]);
+    await this.#wired.postLastMessage(reason);
+  }
+
   /** Takes no new requests. Runs stop between two polls of the cluster, and resume at the next start. */
   async stop(): Promise<void> {
     const { chats, clusters, ssh, pbs = [], kubernetes, store } = this.#parts;

@@ -7,7 +7,7 @@ import type { DrawPicture } from '../../src/core/picture.ts';
 import { within } from '../../src/core/within.ts';
 import { FIRST_ANSWER_MS } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
-import { examineChannels } from './channels.ts';
+import { examineChannels, examineDiscordPosting } from './channels.ts';
 import type { MenuLength } from './commands.ts';
 import { RecentIds } from './deduplicate.ts';
 import { createEditQueue } from './edit-queue.ts';
@@ -22,6 +22,7 @@ import { discordChannelId } from './messages.ts';
 import { createDiscordPoster } from './posts.ts';
 import { registerCommands } from './register.ts';
 import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
+import { watchForSecondCopy } from './second-copy.ts';
 import { createMessageUpdater } from './updates.ts';
 
 export { discordCommands } from './commands.ts';
@@ -69,6 +70,7 @@ export function createDiscord(options: DiscordOptions): Chat {
   const identifyThrottler = createIdentifyThrottler(clock);
   let client: Client | undefined;
   let connectionFailure: (() => Failure | undefined) | undefined;
+  let findSecondCopy: ReturnType<typeof watchForSecondCopy> | undefined;
   let removed: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
@@ -113,6 +115,7 @@ export function createDiscord(options: DiscordOptions): Chat {
       watchMembership(gateway, guildId, log, (why) => {
         removed = why;
       });
+      findSecondCopy = watchForSecondCopy(gateway.rest, clock);
       logRateLimits(gateway.rest, log);
       gateway.on(Events.InteractionCreate, interactionListener(receiver));
       client = gateway;
@@ -143,6 +146,11 @@ export function createDiscord(options: DiscordOptions): Chat {
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
     ...createRoleLookup(api, guildId, clock),
     connectionFailure: () => connectionFailure?.() ?? removed,
+    examine(ids) {
+      const rest = newRest(apiUrl, botToken);
+      return examineDiscordPosting(rest, guildId, ids).finally(() => closeRest(rest));
+    },
+    findSecondCopy: async () => findSecondCopy?.(),
     stop: () => {
       stopping ??= stop();
       return stopping;

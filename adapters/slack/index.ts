@@ -4,6 +4,7 @@ import { type Failed, fail } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
 import { ackFirst } from './ack-first.ts';
 import { type SlackApi, slackApi } from './api.ts';
+import { examineSlackPosting } from './doctor.ts';
 import { createMessageEditor } from './edits.ts';
 import { type AttachFiles, createFileAttacher } from './files.ts';
 import { groupLookup } from './groups.ts';
@@ -133,6 +134,8 @@ export function createSlack(options: SlackOptions): SlackChat {
     ...groups,
     nameOf,
     connectionFailure: () => socket.lost(),
+    examine: (ids) => examineSlackPosting(api, ids),
+    findSecondCopy: () => socket.findSecondCopy(),
     async stop() {
       if (isRunning) await receiver.stop();
       isRunning = false;

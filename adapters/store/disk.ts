@@ -38,3 +38,16 @@ export function judgeFreeSpace(folder: string, space: Pick<StatsFs, 'bavail' | '
     },
   };
 }
+
+/** These are SQLITE_READONLY, IOERR, CORRUPT, FULL and CANTOPEN. The higher bytes of a code only add detail. */
+const SQLITE_DISK_CODES = [8, 10, 11, 13, 14];
+/** These are PostgreSQL's disk_full and io_error. */
+const POSTGRES_DISK_CODES = ['53100', '58030'];
+
+/** Returns the database's words if its disk is at fault. Unlike a lost connection, no standby or restart mends that. */
+export function diskFaultOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { errcode = 0, code = '' } = error as { errcode?: number; code?: string };
+  const isFault = SQLITE_DISK_CODES.includes(errcode % 256) || POSTGRES_DISK_CODES.includes(code);
+  return isFault ? error.message : diskFaultOf(error.cause);
+}

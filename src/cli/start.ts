@@ -2,7 +2,7 @@
 
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
-import { examineStoreDisk } from '../../adapters/store/disk.ts';
+import { diskFaultOf, examineStoreDisk } from '../../adapters/store/disk.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { STANDBY_LINE } from '../bot.ts';
@@ -15,6 +15,7 @@ import { type Log, makeLog } from '../core/log.ts';
 import { logHttpCalls } from '../core/network/call-log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { disableWasmOptimiser } from '../core/v8-flags.cjs';
+import { within } from '../core/within.ts';
 import { serveHealth } from '../health/health.ts';
 import { configuredChannelsOn } from './doctor/chats.ts';
 import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
@@ -24,6 +25,7 @@ import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
 import { asOwnerOfStore, becomeServiceAccount } from './without-root.ts';
 
+const LAST_MESSAGE_WITHIN_MS = 15_000;
 const PARENT_CHECK_MS = 500;
 /** The first commands are answered by then, and writing the cache does not hold them up. */
 const CACHE_FLUSH_AFTER_MS = 5000;
@@ -141,7 +143,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     log,
     monitorsItself: true,
     examineDisk: () => examineStoreDisk(config.store),
-    onBroken: (error) => exitOnBrokenStore(log, error),
+    onBroken: exitAfterLastMessage(log, (reason): Promise<void> => bot.postLastMessage(reason)),
   });
 
   const healthServers = await Promise.all(
@@ -171,6 +173,19 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   );
   if (isTerminal) print(await startupGreeting(config));
   greeted.resolve();
+}
+
+/** Only a fault of the disk gets a last message. After any other, a standby may already be taking over. */
+function exitAfterLastMessage(log: Log, post: (reason: string) => Promise<void>): (error: unknown) => void {
+  let isEnding = false;
+  return (error) => {
+    if (isEnding) return;
+    isEnding = true;
+    const exit = () => exitOnBrokenStore(log, error);
+    const fault = diskFaultOf(error);
+    if (fault === undefined) exit();
+    else within(LAST_MESSAGE_WITHIN_MS, post(fault)).then(exit, exit);
+  };
 }
 
 /** The bot must not go on without its journal. It ends at once, and its supervisor starts it again. */

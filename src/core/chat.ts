@@ -1,4 +1,5 @@
 import type { ButtonForm, Card } from './card.ts';
+import type { DoctorFinding } from './doctor-finding.ts';
 import type { Failure } from './failure.ts';
 import type { SetupStep } from './init-steps.ts';
 import type { Platform } from './platforms.ts';
@@ -109,7 +110,20 @@ export interface Chat {
    * {@link RECONNECT_GRACE_MS} after the connection was cut.
    */
   connectionFailure?(): Failure | undefined;
+  /** Checks the token and these channels as `doctor` does, and posts nothing. */
+  examine?(channels: readonly string[]): Promise<ChatFindings | undefined>;
+  /**
+   * Looks for another program that is connected as this bot. A `warning` may also be a connection that is just ending. It is
+   * undefined where the platform shows nothing either way.
+   */
+  findSecondCopy?(): Promise<DoctorFinding | undefined>;
   stop(): Promise<void>;
+}
+
+export interface ChatFindings {
+  readonly token: DoctorFinding;
+  /** The keys are ids. It is empty unless the token was accepted. */
+  readonly channels: ReadonlyMap<string, DoctorFinding | undefined>;
 }
 
 /** What the bot offers to the chat adapters. None of these methods throws: failures come back as cards. */

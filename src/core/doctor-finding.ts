@@ -1,4 +1,5 @@
 import type { CardText, CommandOffer } from './card.ts';
+import { type Failure, isLastingRefusal } from './failure.ts';
 import type { Platform } from './platforms.ts';
 import type { Severity } from './severity.ts';
 
@@ -13,8 +14,16 @@ export interface DoctorFinding {
   readonly remedy?: string;
   /** The other side did not answer, so this says nothing about the setup. */
   readonly isOutage?: boolean;
+  /** No message can be posted with this token, or in this channel. */
+  readonly blocksPosts?: boolean;
   /** The running bot posts the finding as this alert. */
   readonly alert?: FindingAlert;
+}
+
+/** Makes the finding about a token or a channel that a chat platform did not confirm. */
+export function failedChatFinding(about: string, failure: Failure): DoctorFinding {
+  const cause = isLastingRefusal(failure) ? { blocksPosts: true } : { isOutage: true };
+  return { about, state: 'wrong', says: failure.why, remedy: failure.next, ...cause };
 }
 
 export interface FindingAlert {

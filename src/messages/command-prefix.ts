@@ -132,6 +132,8 @@ export function chatWithPrefix(
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),
     connectionFailure: () => chat.connectionFailure?.(),
+    examine: async (channels) => chat.examine?.(channels),
+    findSecondCopy: async () => chat.findSecondCopy?.(),
     stop: () => chat.stop(),
   };
 }
