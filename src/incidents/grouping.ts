@@ -27,9 +27,6 @@ import {
 
 /** A problem that opens again within this time is the same one. */
 export const FLAP_WINDOW_MS = toMs(30 * MINUTE);
-/** From its third opening on, a problem is muted until it has been OK for {@link CALM_MS}. */
-const FLAPS_UNTIL_MUTED = 2;
-const CALM_MS = toMs(30 * MINUTE);
 /** A group takes in a problem that opens within this time of its last change. */
 export const GROUP_WINDOW_MS = toMs(15 * MINUTE);
 /** An older group takes in no more problems. */
@@ -114,7 +111,7 @@ function splitOffMember(
   const [first] = staying;
   if (!first || openMembers({ news: staying }).length === 0) return undefined;
 
-  const target = findByNetworkFault(known, news, at) ?? { ...openIncident(known, news, at, 0), news: [] };
+  const target = findByNetworkFault(known, news, at) ?? { ...openIncident(known, news, at), news: [] };
   return {
     oldIncident: {
       ...source,
@@ -138,25 +135,17 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
   const [previous] = known
     .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
     .sort((a, b) => b.changedAt - a.changedAt);
-  let flaps = 0;
   if (previous) {
     if (holdsThisNews(previous)) return 'duplicate';
     // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
-    if (at - (previous.resolvedAt ?? previous.changedAt) <= FLAP_WINDOW_MS) flaps = previous.flaps + 1;
-    if (flaps > FLAPS_UNTIL_MUTED && (previous.severity === 'critical' || !wouldHideCritical(previous, news, at))) {
-      const { resolvedAt: _, ...reopened } = previous;
-      return appendNews({ ...reopened, state: 'open', flaps }, news, at);
-    }
   }
 
-  // What fails together a second time is one card again. The first of them brings the count of flaps.
   const group = findByNetworkFault(known, news, at) ?? findByFailedBackup(known, news) ?? findGroup(known, news, at);
-  if (group) return appendNews(group, news, at);
-  return openIncident(known, news, at, flaps);
+  return group ? appendNews(group, news, at) : openIncident(known, news, at);
 }
 
-function openIncident(known: readonly Incident[], news: News, at: number, flaps: number): Incident {
+function openIncident(known: readonly Incident[], news: News, at: number): Incident {
   return {
     id: newIncidentId(news, at, known),
     cluster: news.cluster,
@@ -168,11 +157,11 @@ function openIncident(known: readonly Incident[], news: News, at: number, flaps:
     changedAt: at,
     news: [news],
     reminders: 0,
-    flaps,
+    flaps: 0,
   };
 }
 
-const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
+export const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
   key === memberKey || news.some(({ incident }) => incident === memberKey);
 
 /** Returns the newest news of each member that has not ended. */
@@ -233,7 +222,7 @@ function findGroup(known: readonly Incident[], news: News, at: number): Incident
 }
 
 function canJoin(incident: Incident, news: News, at: number): boolean {
-  if (incident.state !== 'open' || incident.held !== undefined) return false;
+  if (incident.state !== 'open' || (incident.heldFor && incident.heldFor !== 'recurring')) return false;
   if (incident.news.some(isDataAtRisk) || wouldHideCritical(incident, news, at)) return false;
   // With more members than are kept, the end of one would be missed.
   return incident.news.length < MAX_MEMBERS || newestPerMember(incident.news).length < MAX_MEMBERS;
@@ -298,8 +287,7 @@ function appendNews(incident: Incident, news: News, at: number): Incident {
     news: trimHistory([...kept, news]),
     changedAt: at,
   };
-  if (hasOpenMembers(updated) || isFlapping(updated)) return updated;
-  return { ...updated, state: 'resolved', resolvedAt: at };
+  return resolveIfOver(updated, at);
 }
 
 /** News may name the kinds that they retract, as when an unreachable node turns out to be rebooting. */
@@ -320,18 +308,10 @@ export function worstKindAndSeverity(earlier: readonly Rated[], news: News): Pic
   return { kind: worst.kind, severity: worst.severity };
 }
 
-const hasOpenMembers = (incident: Incident): boolean => openMembers(incident).length > 0;
-
-/** Whether the incident comes and goes, and is muted for that. */
-export const isFlapping = ({ flaps }: Pick<Incident, 'flaps'>): boolean => flaps >= FLAPS_UNTIL_MUTED;
-
-/** A flapping incident ends when it has been OK for long enough, and a one-off event ends after a day. */
-export function resolveIfExpired(incident: Incident, at: number): Incident {
-  if (incident.state !== 'open') return incident;
-  const unchangedMs = at - incident.changedAt;
-  const hasStoppedFlapping = isFlapping(incident) && !hasOpenMembers(incident) && unchangedMs >= CALM_MS;
-  const hasLapsed = isOneOffEvent(incident) && unchangedMs >= ONE_OFF_OPEN_MS;
-  if (!hasStoppedFlapping && !hasLapsed) return incident;
+/** An alert ends with its last problem, and a one-off event ends after a day. */
+export function resolveIfOver(incident: Incident, at: number): Incident {
+  const hasLapsed = at - incident.changedAt >= ONE_OFF_OPEN_MS && isOneOffEvent(incident);
+  if (!hasLapsed && openMembers(incident).length > 0) return incident;
   return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
 

@@ -1,8 +1,9 @@
 import { isOneWayChat } from '../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
-import { isAnsweredOnCard, lastDueEscalation, tellersOf } from './escalation.ts';
+import { isEscalationAnswered, lastDueEscalation, tellersOf } from './escalation.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
+import { isAtLeastNow } from './points.ts';
 
 /** This is what a service learns about an alert from one call. */
 export interface PagerCall extends Pick<PagerMessage, 'state' | 'round'> {
@@ -56,13 +57,15 @@ export function nextPagerCall(
 ): PagerCall | undefined {
   const open = alerts.filter(({ state }) => state === 'open');
   if (open.length === 0) return stateChange(lastCall, 'ok');
-  const isAnswered = (alert: Incident) => isAnsweredOnCard(alert, alerts, least, now);
+  const isAnswered = (alert: Incident) => isEscalationAnswered(alert, lastDueEscalation(alert, least, now), now);
   if (!open.some((alert) => alert.held === undefined && !isAnswered(alert))) {
     const isAcknowledged = open.some((alert) => alert.acknowledged && isAnswered(alert));
     return isAcknowledged ? stateChange(lastCall, 'acknowledged') : undefined;
   }
   const round = pagerNewsOf(alerts, least, now).reduce((sum, { escalation }) => sum + escalation.number, 0);
   if (!lastCall || round > lastCall.round) return { state: 'alerting', round, count: (lastCall?.count ?? 0) + 1 };
+  // What is left of an acknowledged alert may be too mild for this service.
+  if (lastCall.state === 'acknowledged' && !open.some((alert) => isAtLeastNow(alert, least))) return undefined;
   return stateChange(lastCall, 'alerting');
 }
 

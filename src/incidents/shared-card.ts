@@ -90,7 +90,7 @@ function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonl
   if (!isOpen(lead)) return lines;
   const others = '{root}alert show tells more about each alert in the table.';
   const adviceIndex = lines.findIndex(adviceOf);
-  if (silentClusters(lead, alerts).length < 2 || adviceIndex < 0) {
+  if (silentClusters(lead, alerts).length < 2 || !alerts.every(isOpen) || adviceIndex < 0) {
     const whose = `This is what cluster ${lead.cluster} sees. ${others}`;
     return lines.toSpliced(adviceIndex < 0 ? lines.length : adviceIndex + 1, 0, whose);
   }
@@ -110,7 +110,7 @@ function describeState(alert: Incident): string {
   const notes = rest.length > 0 ? [countOf(rest.length, 'more problem')] : [];
   const gap = gapOf(alert);
   if (gap !== undefined) notes.push(`not monitored for ${formatDuration(gap)}`);
-  if (isOpen(alert) && alert.held !== undefined) notes.push('silenced');
+  if (isOpen(alert) && alert.heldFor) notes.push(alert.heldFor);
   if (isOpen(alert) && alert.acknowledged) notes.push('acknowledged');
   return [first, ...notes].join('; ');
 }

@@ -5,6 +5,7 @@ import { pathWithoutQuery } from './read-answers.ts';
 import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 import { isStorageOutOfSight } from './rights/sight.ts';
+import { readStartedTasks, TASK_LIST_PATH, taskSucceededAt } from './task-rows.ts';
 
 /**
  * Keeps what every detector may know of the cluster, such as the names of guests and the last successful run of each
@@ -20,6 +21,8 @@ export interface WorldMemory {
   listedAt?: number;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
+  /** Only its task shows that a guest was destroyed, if another got its vmid before the next list. */
+  destroyedAt?: Record<number, number>;
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
@@ -35,6 +38,7 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathWithoutQuery(endpoint);
   if (NODE_REPLICATION_PATH.test(path)) updateSyncs(world, data, at);
+  if (TASK_LIST_PATH.test(path)) noteDestroyedGuests(world, data);
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
@@ -46,6 +50,15 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   if (storages.length > 0) {
     const hidden = Object.entries(world.storages).filter(([id]) => isStorageOutOfSight(world, id));
     world.storages = Object.fromEntries([...hidden, ...storages.map(({ storage, shared }) => [storage, { shared }])]);
+  }
+}
+
+function noteDestroyedGuests(world: WorldMemory, data: unknown): void {
+  for (const task of readStartedTasks(data).filter(({ type }) => type === 'vzdestroy' || type === 'qmdestroy')) {
+    const [vmid, at = 0] = [Number(task.id), taskSucceededAt(task)];
+    if (!world.guests[vmid] || at <= (world.destroyedAt?.[vmid] ?? 0)) continue;
+    const stillListed = Object.entries(world.destroyedAt ?? {}).filter(([other]) => other in world.guests);
+    world.destroyedAt = { ...Object.fromEntries(stillListed), [vmid]: at };
   }
 }
 
