@@ -119,7 +119,7 @@ const silenceSchema = z.strictObject({
   node: z.string().optional(),
   vmid: z.number().optional(),
   storage: z.string().optional(),
-  kind: z.string().optional(),
+  kind: z.custom<NewsKind>((kind) => typeof kind === 'string').optional(),
   until: endStampSchema.optional(),
   reason: z.string(),
   by: z.string(),
@@ -160,15 +160,8 @@ export async function readActiveSilences(
     .filter(({ until }) => until === undefined || until > now);
 }
 
-function toSilence({ until, node, vmid, storage, kind, ...required }: z.output<typeof silenceSchema>): Silence {
-  const silence: { -readonly [Key in keyof Silence]: Silence[Key] } = required;
-  if (node !== undefined) silence.node = node;
-  if (vmid !== undefined) silence.vmid = vmid;
-  if (storage !== undefined) silence.storage = storage;
-  if (kind !== undefined) silence.kind = kind as NewsKind;
-  if (until !== undefined) silence.until = parseStamp(until);
-  return silence;
-}
+const toSilence = ({ until, ...scope }: z.output<typeof silenceSchema>): Silence =>
+  until === undefined ? scope : { ...scope, until: parseStamp(until) };
 
 /** Says what a silence covers: `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
 export function describeSilence({

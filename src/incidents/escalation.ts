@@ -1,4 +1,4 @@
-import type { Escalation, Incident, Mute } from '../core/incident.ts';
+import type { Escalation, Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
 import { hasTrait } from '../core/news-kinds.ts';
 import { severityRank } from '../core/severity.ts';
@@ -7,7 +7,7 @@ import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { newsHeadline } from './ending.ts';
 import { openMembers } from './grouping.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
-import { findMutes, isAcknowledgedOrSnoozed, reviewMutes } from './mutes.ts';
+import { findMutes, isAcknowledgedOrSnoozed } from './mutes.ts';
 import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from './points.ts';
 
 /**
@@ -28,12 +28,7 @@ const MAX_POINTS = 200;
 export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points' | 'toldBy'>;
 
 /** `change` must notify, and is undefined where an edit of the card is enough. `muted` may have to notify later. */
-interface Verdict {
-  readonly change: AlertChange | undefined;
-  readonly muted: readonly Mute[];
-}
-
-export function judgeNews(before: Incident, after: Incident, at: number): Verdict {
+export function judgeNews(before: Incident, after: Incident, at: number) {
   const onCard = new Set(namesOf(currentPoints(before)));
   const fresh = currentPoints(after)
     .filter(({ name, news }) => !onCard.has(name) && hasSeverityAtLeast(news.severity, 'warning'))
@@ -42,12 +37,6 @@ export function judgeNews(before: Incident, after: Incident, at: number): Verdic
     );
   const { due, muted } = findMutes(before, fresh, at);
   return { muted, change: isEarlyRefinement(due, before, at) ? undefined : changeOf(due, mainReason(due, before)) };
-}
-
-/** `onCard` are the mutes that follow from the other alerts on its card. */
-export function judgeTick(incident: Incident, onCard: readonly Mute[], at: number): Verdict {
-  const { due, muted } = reviewMutes(incident, onCard, at);
-  return { muted, change: changeOf(due, 'stays') };
 }
 
 export function changeOf(points: readonly Point[], why: Escalation['why']): AlertChange | undefined {
@@ -117,10 +106,8 @@ export function addEscalation(
   };
   const escalations = [...past, added].slice(-MAX_ESCALATIONS);
   // A warning beside a critical problem that somebody has acknowledged must not wake them for that problem again.
-  if (currentProblems(after.news).some(({ severity }) => !hasSeverityAtLeast(merged.severity, severity)))
-    return { ...after, escalations };
-  const { acknowledged: _, snoozed: __, ...unanswered } = after;
-  return { ...unanswered, escalations };
+  const isWorst = currentProblems(after.news).every(({ severity }) => hasSeverityAtLeast(merged.severity, severity));
+  return { ...after, escalations, ...(isWorst && { acknowledged: undefined, snoozed: undefined }) };
 }
 
 const mergeChanges = (pending: AlertChange, change: AlertChange): AlertChange => ({
@@ -139,15 +126,6 @@ function endOfPause(past: readonly Escalation[], severity: Severity, at: number)
   const pauseMs = toMs(MINUTE) * 2 ** (withinDay.length - ESCALATIONS_WITHOUT_PAUSE);
   const longestMs = severity === 'critical' ? LONGEST_CRITICAL_PAUSE_MS : LONGEST_PAUSE_MS;
   return last.at + Math.min(pauseMs, longestMs);
-}
-
-/** Returns the newest escalation that is due and has at least this severity. */
-export function lastDueEscalation(
-  { escalations = [] }: Incident,
-  minimum: Severity,
-  now: number,
-): Escalation | undefined {
-  return escalations.findLast(({ at, severity }) => at <= now && hasSeverityAtLeast(severity, minimum));
 }
 
 /** A person who acknowledges or snoozes has just read the card, and has seen what has changed or come back on it. */

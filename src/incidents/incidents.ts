@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ChatPlace } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
+import { runGivingWay } from '../core/give-way.ts';
 import {
   type AlertReader,
   type Escalation,
@@ -22,13 +23,13 @@ import { AlertSaver } from './alert-saver.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { CatchUp } from './catch-up.ts';
 import { DailyReport } from './daily-report.ts';
-import { judgeNews, judgeTick, withoutPendingMessages } from './escalation.ts';
-import { FLAP_WINDOW_MS, groupNewsInSlices, resolveIfOver } from './grouping.ts';
+import { changeOf, judgeNews, withoutPendingMessages } from './escalation.ts';
+import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
 import { IncidentMessages } from './messages.ts';
 import { isExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
-import { recurringReason, withRepeats } from './mutes.ts';
+import { recurringReason, reviewMutes, withRepeats } from './mutes.ts';
 import { postNodeFullyBack } from './node-fully-back.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
@@ -103,17 +104,16 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY), limit: 5000 });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
+    const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
 
-    const silences = changed.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
+    const excuses = changed.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
     for await (const grouped of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === grouped.id);
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
       const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
       const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const hold = findHold(incident, isOld, silences, downtimes, at);
+      const hold = findHold(incident, isOld, excuses, at);
       await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
     }
     await this.#dailyReport.note(cluster, notes, at);
@@ -131,9 +131,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
   }
 
-  #readDowntimes(cluster: string, open: readonly Incident[], at: number) {
+  async #readExcuses(cluster: string, open: readonly Incident[], at: number): Promise<Excuses> {
     const mayBeBack = (node: string) => this.#catchUp.mayBeBack(cluster, node);
-    return readPlannedDowntimes(this.#parts.store, cluster, open, at, mayBeBack);
+    const downtimes = await readPlannedDowntimes(this.#parts.store, cluster, open, at, mayBeBack);
+    return { downtimes, silences: await this.silences(cluster) };
   }
 
   /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
@@ -165,13 +166,12 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     this.#orders.update(cluster, open);
-    const silences = open.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
-    const overdue = overdueRebootNews(cluster, open, downtimes, at);
+    const excuses = open.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
+    const overdue = overdueRebootNews(cluster, open, excuses.downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {
       if (this.isStale(incident)) continue;
-      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, downtimes, at));
+      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, excuses, at));
     }
     if (overdue.length > 0)
       await this.#handleNews(cluster, overdue, await this.#monitoringStarted.baseline(cluster, at), at);
@@ -185,18 +185,16 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
   }
 
-  async #tickIncident(
-    before: Incident,
-    silences: readonly Silence[],
-    downtimes: readonly PlannedDowntime[],
-    at: number,
-  ): Promise<void> {
-    const hold = findHold(before, before.heldFor === 'existing', silences, downtimes, at);
+  async #tickIncident(before: Incident, excuses: Excuses, at: number): Promise<void> {
+    const hold = findHold(before, before.heldFor === 'existing', excuses, at);
     let incident: Incident = { ...resolveIfOver(before, at), ...hold };
-    const { change, muted } = judgeTick(incident, this.#shared.mutesOf(incident), at);
+    const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
+    const change = changeOf(due, 'stays');
     if (
       change ||
-      !isDeepStrictEqual([incident.state, hold.held, muted], [before.state, before.held, before.muted ?? []])
+      incident.state !== 'open' ||
+      hold.held !== before.held ||
+      !isDeepStrictEqual(muted, before.muted ?? [])
     )
       incident = await this.#saver.saveChange(before, { ...incident, muted }, change, at);
     incident = await this.#remindIfDue(incident, at);
@@ -370,15 +368,13 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   }
 }
 
-function findHold(
-  incident: Incident,
-  isOld: boolean,
-  silences: readonly Silence[],
-  downtimes: readonly PlannedDowntime[],
-  at: number,
-): Pick<Incident, 'held' | 'heldFor'> {
-  if (isOld) return { heldFor: 'existing', held: 'existed when monitoring started' };
+/** People have announced this trouble. */
+type Excuses = { readonly silences: readonly Silence[]; readonly downtimes: readonly PlannedDowntime[] };
+const NO_EXCUSES: Excuses = { silences: [], downtimes: [] };
+
+function findHold(incident: Incident, isOld: boolean, { silences, downtimes }: Excuses, at: number) {
   const holds = [
+    { heldFor: 'existing', held: isOld ? 'existed when monitoring started' : undefined },
     { heldFor: 'planned', held: plannedReason(incident, downtimes, at) },
     { heldFor: 'silenced', held: silencedReason(incident, silences) },
     { heldFor: 'recurring', held: recurringReason(incident, at) },

@@ -27,7 +27,7 @@ function outlastedAt(since: number, lengths: readonly number[], severity: Severi
   return since + Math.min(limitMs, Math.max(RECOVERY_MS, 2 * Math.max(...lengths)));
 }
 
-/** Returns the points whose mute has expired, and the mutes that go on. */
+/** Returns the points whose mute has expired, and the mutes that go on. `onCard` come from a shared card. */
 export function reviewMutes(incident: Incident, onCard: readonly Mute[], at: number) {
   const { muted = [], state } = incident;
   const points = state === 'open' && muted.length + onCard.length > 0 ? currentPoints(incident) : [];
@@ -37,10 +37,8 @@ export function reviewMutes(incident: Incident, onCard: readonly Mute[], at: num
     .map((mute) => (mute.by === undefined || open.has(mute.by) ? mute : { until: at + RECOVERY_MS, ...mute }));
   const expired = [...mutes, ...onCard].filter(({ until }) => until !== undefined && until <= at);
   const names = new Set(expired.flatMap((mute) => mute.points));
-  return withoutMutesOf(
-    points.filter(({ name }) => names.has(name)),
-    mutes,
-  );
+  const due = points.filter(({ name }) => names.has(name));
+  return withoutMutesOf(due, mutes);
 }
 
 /** A message shows all of its problem, so nothing of that has to follow. */

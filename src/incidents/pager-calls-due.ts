@@ -1,7 +1,8 @@
 import { isOneWayChat } from '../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
-import { isEscalationAnswered, lastDueEscalation, tellersOf } from './escalation.ts';
+import { isEscalationAnswered, tellersOf } from './escalation.ts';
+import { hasSeverityAtLeast } from './kinds.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
 import { isAtLeastNow } from './points.ts';
 
@@ -35,11 +36,13 @@ export interface PagerNews {
   readonly escalation: Escalation;
 }
 
+const dueEscalations = ({ escalations = [] }: Incident, least: Severity, now: number) =>
+  escalations.filter(({ at, severity }) => at <= now && hasSeverityAtLeast(severity, least));
+
 /** Returns each alert's last change, unless another of them had said as much. The newest comes last. */
 export function pagerNewsOf(alerts: readonly Incident[], least: Severity, now: number): readonly PagerNews[] {
   const news = alerts.flatMap((incident) => {
-    const escalations = incident.escalations?.filter((escalation) => tellersOf(escalation, alerts).length === 0);
-    const escalation = lastDueEscalation({ ...incident, escalations }, least, now);
+    const escalation = dueEscalations(incident, least, now).findLast((one) => tellersOf(one, alerts).length === 0);
     return escalation ? [{ incident, escalation }] : [];
   });
   return news.sort((one, other) => one.escalation.at - other.escalation.at);
@@ -57,7 +60,7 @@ export function nextPagerCall(
 ): PagerCall | undefined {
   const open = alerts.filter(({ state }) => state === 'open');
   if (open.length === 0) return stateChange(lastCall, 'ok');
-  const isAnswered = (alert: Incident) => isEscalationAnswered(alert, lastDueEscalation(alert, least, now), now);
+  const isAnswered = (alert: Incident) => isEscalationAnswered(alert, dueEscalations(alert, least, now).at(-1), now);
   if (!open.some((alert) => alert.held === undefined && !isAnswered(alert))) {
     const isAcknowledged = open.some((alert) => alert.acknowledged && isAnswered(alert));
     return isAcknowledged ? stateChange(lastCall, 'acknowledged') : undefined;

@@ -3,7 +3,7 @@ import type { News, Severity } from '../core/news.ts';
 import { hasTrait, KINDS } from '../core/news-kinds.ts';
 import { SEVERITIES } from '../core/severity.ts';
 import { guestsWithProblem, hasSeverityAtLeast } from './kinds.ts';
-import { isSystemNews } from './system-groups.ts';
+import { isDataAtRisk, isSystemNews } from './system-groups.ts';
 
 /** A point is one statement of a news item: a severity, an affected thing, or a next step. */
 export interface Point {
@@ -47,6 +47,7 @@ export function pointsOf(news: News): Point[] {
   const partReason = hasTrait(news.kind, 'levels') ? 'worse' : 'new';
   return [
     ...severities.map((severity) => point('worse', severity)),
+    ...(isDataAtRisk(news) ? [point('worse', 'data at risk')] : []),
     ...problemNames(news).map((name) => point('new', name)),
     ...(news.parts ?? []).map((part) => point(partReason, part)),
     ...stepNames(news).map((name) => point('asks', name)),

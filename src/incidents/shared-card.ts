@@ -16,7 +16,7 @@ const MAX_NAMES_IN_TITLE = 3;
 const isOpen = ({ state }: Incident): boolean => state === 'open';
 const clustersOf = (alerts: readonly Incident[]): string[] => [...new Set(alerts.map(({ cluster }) => cluster))].sort();
 
-/** The worst problem comes first, then what is OK for the moment, then what has ended without proof. */
+/** The worst problem comes first, then what has ended without proof. */
 function rankOf(incident: Incident): number {
   if (!isOpen(incident)) return hasEndedWithoutProof(incident) ? 1 : 0;
   return Math.max(2, ...openMembers(incident).map(({ severity }) => 3 + severityRank(severity)));

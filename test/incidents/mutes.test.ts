@@ -149,7 +149,7 @@ test.each([
   });
   const start = site.seconds();
   function see(endpoint: string, data: unknown) {
-    memory = detectNews(memory, { at: start + 60, via: 'n1', endpoint, status: 200, data }).memory;
+    memory = detectNews(memory, { cluster: 'a', at: start + 60, via: 'n1', endpoint, status: 200, data }).memory;
   }
   const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
   const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };

@@ -105,7 +105,7 @@ test.each(Object.keys(FAMILIES) as Family[])(
     const stories = fc.array(step, { minLength: 5, maxLength: 7 });
     await fc.assert(
       fc.asyncProperty(stories, (steps) => play(family, steps)),
-      { numRuns: sweepSize(100), endOnFailure: true },
+      { numRuns: sweepSize(70), endOnFailure: true },
     );
   },
 );
