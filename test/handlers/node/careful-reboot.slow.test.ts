@@ -157,6 +157,8 @@ test('node reboot holds noout too, warns of another kernel, and fails where a me
   packages('ovh3').missingModule = { name: 'drbd', because: 'no-headers' };
   expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('WITHOUT drbd');
   await world.oscar.reads('Rebooted: ovh3', 'NOT the planned 6.17.9-1-pve', 'STARTED by the boot: 115 matomo');
+  // Uptimes are whole seconds. A boot in the last two would pass for the next one, and no real node is back so soon.
+  for (const clock of [world.clock, world.tasks]) clock.passes(10_000);
   await approve('node reboot ovh3 down:yes', 'reboot node ovh3');
   await world.slack.waitFor(() => nooutAtReboots.length === 2, 'the second reboot');
   await failsInTimeAfter('node reboot', 'start-115');
