@@ -1,7 +1,10 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** These files are short, but take minutes. */
-const LONG = /simulated-month|test\/fuzz\/|test\/system\/(crash|spread|demo|package)/;
+const LONG = /simulated-month|story\.slow|demo[\w-]*\.slow|test\/fuzz\/|test\/system\/(crash|spread|demo|package)/;
+
+/** These take the whole machine, and wait for each other (system/node/real-node.ts). */
+const ALONE = /test\/system\/(node-|files-whole-bot)/;
 
 const isLong = ({ moduleId }: TestSpecification): boolean => LONG.test(moduleId);
 
@@ -12,6 +15,17 @@ const isLong = ({ moduleId }: TestSpecification): boolean => LONG.test(moduleId)
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const byProject = Map.groupBy(await super.sort(files), ({ project }) => project);
-    return [...byProject.values()].flatMap((own) => own.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a))));
+    return [...byProject.values()].flatMap((own) =>
+      spaceOut(own.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)))),
+    );
   }
+}
+
+/** Files that wait for each other begin early and apart. Side by side they would hold all three workers, and use one. */
+function spaceOut(files: readonly TestSpecification[]): TestSpecification[] {
+  const { alone = [], others = [] } = Object.groupBy(files, ({ moduleId }) =>
+    ALONE.test(moduleId) ? 'alone' : 'others',
+  );
+  for (const [index, file] of alone.entries()) others.splice(3 * index, 0, file);
+  return others;
 }
