@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
+import { PVE_VERSIONS } from '../setup/extent.ts';
 import { openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 let world: World;
@@ -29,7 +30,7 @@ async function run(line: string, title: string, end: 'done' | 'failed' = 'done')
   return asked;
 }
 
-describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
   test('a protected container gets a disk that is backed up, and is protected afterwards', async () => {
     await openWithStorages(pve, { ssh: true });
     const asked = await run('disk add 117 50G /srv/new', 'add a disk to CT 117');

@@ -8,11 +8,18 @@ export const SEED = Number(process.env['BASCULE_SEED'] ?? 20_261_217);
 export const sweepSize = (all: number): number => (IS_FULL_RUN ? all : Math.ceil(all / 10));
 
 /**
- * Yields the numbers of the journal writes at which a bot is killed, until the caller stops. A sample takes every third:
+ * Yields the numbers of the journal writes at which a bot is killed, until the caller stops. A sample takes every fifth:
  * a step has two writes, so it meets both kinds. Kills before and after a write take different ones.
  */
 export function* killPoints(when: string): Generator<number> {
-  const stride = IS_FULL_RUN ? 1 : 3;
+  const stride = IS_FULL_RUN ? 1 : 5;
   const first = IS_FULL_RUN || when === 'after' ? 1 : 2;
   for (let write = first; ; write += stride) yield write;
 }
+
+/** Returns all cases of a matrix, or in a sample every nth of them. The seed decides with which one that begins. */
+export const everyNth = <T>(n: number, cases: readonly T[]): readonly T[] =>
+  IS_FULL_RUN ? cases : cases.filter((_, index) => index % n === SEED % Math.min(n, cases.length));
+
+/** Long stories run on these versions of Proxmox VE. A test of what differs between the two names both itself. */
+export const PVE_VERSIONS: readonly ('8.4' | '9.2')[] = IS_FULL_RUN ? ['8.4', '9.2'] : ['9.2'];

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { maxBackupAge } from '../../handlers/guest/backups.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { PVE_VERSIONS } from '../setup/extent.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Backups and replication by hand: from the first word to what lies on the storage. */
@@ -52,7 +53,7 @@ function there(vmid: number, hours: number, more: object = {}): void {
   });
 }
 
-describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
+describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
   test('a guest is backed up to the storage of its job, and the list knows it at once', async () => {
     await open({ pve });
     there(103, 40, { protected: true });

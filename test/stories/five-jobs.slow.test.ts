@@ -9,6 +9,7 @@ import {
   SITE_KINDS,
   type SiteKind,
 } from '../../bin/generate/five-jobs.ts';
+import { everyNth } from '../setup/extent.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withRounds } from '../support/fakes/replication-rounds.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
@@ -81,8 +82,11 @@ async function save(vmid: number, source: FileSource): Promise<string> {
   return world.simulator.world.volumes.findLast(({ content }) => content === 'backup')!.volid;
 }
 
+/** Only one kind of site replicates, so every sample has it. */
+const SITES = SITE_KINDS.filter((site) => site.replication === 'yes' || everyNth(3, SITE_KINDS).includes(site));
+
 // The tests of a guest build on each other, so a second try of one of them would prove nothing.
-describe.each(SITE_KINDS)('$name', { retry: 0 }, (site) => {
+describe.each(SITES)('$name', { retry: 0 }, (site) => {
   const index = SITE_KINDS.indexOf(site);
   beforeAll(() => openSite(site, index % 2 === 0 ? '9.2' : '8.4'));
   afterAll(() => world.close());

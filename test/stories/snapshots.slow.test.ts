@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { PVE_VERSIONS } from '../setup/extent.ts';
 import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Snapshots from the first word to the last effect: made, listed, gone back to, deleted, and everything between. */
@@ -84,7 +85,7 @@ test('what the schedule made since does not keep anybody from going back', async
   expect(names(120)).toEqual(['before']);
 });
 
-describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
+describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
   test('made by confirmation, listed, gone back to with another’s approval, and deleted', async () => {
     await open({ pve });
     await makes('snapshot create vmid:120 snapshot:before description:"before v2"');

@@ -18,6 +18,7 @@ import { type Simulator, startSimulator } from '../../adapters/simulator/index.t
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { root } from '../docs/pages.ts';
+import { IS_FULL_RUN } from '../setup/extent.ts';
 import { useRealTime } from '../setup/time.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './clean-install.ts';
@@ -53,8 +54,11 @@ beforeAll(() => {
   git('init', '--quiet');
   git('add', '--all');
   git('commit', '--quiet', '--message', 'All');
-  folders['a git address'] = folder('git');
-  npm(folders['a git address'], 'install', `git+file://${repository}`);
+  // For a git address npm first installs all that a build needs, so a sample leaves it out.
+  if (IS_FULL_RUN) {
+    folders['a git address'] = folder('git');
+    npm(folders['a git address'], 'install', `git+file://${repository}`);
+  }
 
   symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
   npm(repository, 'pack', '--pack-destination', place);
@@ -77,7 +81,9 @@ const address = (demo: Run) =>
 const bascule = (args: readonly string[], more: { env?: Readonly<Record<string, string>>; input?: string } = {}) =>
   run(['node_modules/.bin/bascule', ...args], { cwd: folders['a tarball'], ...more, env: { PATH, ...more.env } });
 
-describe.each(['a tarball', 'a git address'] as const)('installed from %s', (source) => {
+const SOURCES: (keyof typeof folders)[] = IS_FULL_RUN ? ['a tarball', 'a git address'] : ['a tarball'];
+
+describe.each(SOURCES)('installed from %s', (source) => {
   test('npx bascule demo answers, and nothing of it is left when npx is told to end', async () => {
     const demo = run(['npx', 'bascule', 'demo'], { cwd: folders[source], env: { PATH } });
     const page = await fetch(await address(demo));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { handleOfTask } from '../../../src/core/pve/task-handle.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
+import { PVE_VERSIONS } from '../../setup/extent.ts';
 import { type Name, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 const POLICY = `@id("site.oscar-sees-his-own")
@@ -22,7 +23,7 @@ const BACKUP_LOG = [
   'INFO: Backup job finished with errors',
 ];
 
-describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
+describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
   let world: World;
   let backup: string;
   let ofHiddenGuest: string;

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, type WorldSpec, withVmSources } from '../../../adapters/simulator/index.ts';
+import { PVE_VERSIONS } from '../../setup/extent.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
 
@@ -47,7 +48,7 @@ const volumesOf = (vmid: number) => world.simulator.world.volumes.filter((volume
 const images = () => world.simulator.world.volumes.filter(({ content }) => content === 'import');
 const remains = () => [world.guest(202), ...volumesOf(202)].filter(Boolean);
 
-describe.each(['8.4', '9.2'] as const)('vm create on %s', (pve) => {
+describe.each(PVE_VERSIONS)('vm create on %s', (pve) => {
   test('makes a VM from an image, with address, keys, replica and backup, and ends with the line to log in', async () => {
     await open({ pve, ssh: true });
     expect(await approve('vm create builder ovh1 image:Debian 13')).toContain('⚠️ oscar-hub gets PERMANENT root access');
