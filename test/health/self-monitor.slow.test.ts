@@ -100,7 +100,7 @@ test('alerts that a channel refuses go to the other alert channel, and when both
 
 test('a revoked chat token pages once and names the token, while an outage is no alert', async () => {
   const { world, checks, outside } = await openSite();
-  world.slack.failNext('auth.test', { kind: 'http', status: 503 });
+  world.slack.failNext('auth.test', { kind: 'http', status: 503, stored: false });
   expect(await checks()).toEqual([]);
   world.slack.failNext('auth.test', { kind: 'error', error: 'token_revoked' });
   expect(await checks()).toEqual(['critical: Slack REFUSES the token of Bascule']);
