@@ -4,6 +4,7 @@ import { connectChats } from './chat/connect.ts';
 import type { ChatReceiver } from './chat/receiver.ts';
 import { registerMenus } from './chat/register-menu.ts';
 import type { Platform } from './core/chat.ts';
+import { hasElapsed } from './core/clock.ts';
 import { Failed } from './core/failure.ts';
 import type { Observation } from './core/news.ts';
 import { DAY, HOUR, toMs } from './core/time-units.ts';
@@ -223,7 +224,7 @@ export class Bot {
         await this.#wired.spread?.refresh();
         await this.incidents.tick();
         await this.#wired.secondFactor.tick();
-        if (clock.now() - cleanedUpAt >= CLEANUP_INTERVAL_MS) {
+        if (hasElapsed(CLEANUP_INTERVAL_MS, cleanedUpAt, clock.now()) && !clock.check?.isInDoubt()) {
           cleanedUpAt = clock.now();
           await store.forgetDeliveries(cleanedUpAt - DELIVERIES_KEPT_MS);
           await store.forgetIncidents(cleanedUpAt - INCIDENTS_KEPT_MS);

@@ -17,7 +17,7 @@ import { connectGateway, createGatewayClient, watchConnection, watchMembership }
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
 import type { DiscordLog } from './log.ts';
-import { createRoleLookup, fetchMemberName } from './members.ts';
+import { createRoleLookup, fetchMemberName, hasLeftServer } from './members.ts';
 import { discordChannelId } from './messages.ts';
 import { createDiscordPoster } from './posts.ts';
 import { registerCommands } from './register.ts';
@@ -130,6 +130,7 @@ export function createDiscord(options: DiscordOptions): Chat {
       const { changed } = await registerCommands({ botToken, applicationId, guildId, apiUrl, shortMenu, signal }, menu);
       if (changed) log({ level: 'info', says: 'the commands of this version are registered' });
     },
+    hasLeft: (userId) => hasLeftServer(api, guildId, userId),
     nameOf(userId) {
       const name = fetchMemberName(api, guildId, userId).catch((error: unknown) => {
         warn('the name of a person is not known', error);

@@ -16,7 +16,7 @@ import { SlackPictures } from './pictures.ts';
 import { createSlackPoster } from './posting.ts';
 import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
-import { createUserNameLookup } from './user-names.ts';
+import { createUserNameLookup, isDeactivated } from './user-names.ts';
 
 export type { SlackEvent, SlackLog } from './log.ts';
 export { type SlackConnectionMode, type SlackManifest, slackManifest } from './manifest.ts';
@@ -131,6 +131,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       if (botIdentity?.url === undefined) return undefined;
       return permalink(botIdentity.url, posted);
     },
+    hasLeft: (userId) => isDeactivated(api, userId),
     ...groups,
     nameOf,
     connectionFailure: () => socket.lost(),

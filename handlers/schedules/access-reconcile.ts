@@ -42,7 +42,10 @@ const memorySchema = z.strictObject({ known: z.array(z.string()) });
 
 async function run(context: ScheduleContext): Promise<void> {
   const memory = memorySchema.safeParse(await context.recall()).data ?? { known: [] };
-  const { findings, skipped } = await checkAllAccess(context);
+  const { clock } = context;
+  const { findings: all, skipped } = await checkAllAccess(context);
+  // By a clock in doubt no grant has ended. If one has, sshd refuses its keys anyway.
+  const findings = all.filter(({ grant }) => !grant || isGrantActive(grant, clock.now()) || !clock.check?.isInDoubt());
   const cleared = await revokeEnded(findings, context);
   const remaining = findings.filter((found) => !cleared.has(found.id));
   // What could not be checked this time is neither reported again nor forgotten. An id begins with its place.

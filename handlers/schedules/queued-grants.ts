@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { hasElapsed } from '../../src/core/clock.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/kept-records.ts';
@@ -54,7 +55,7 @@ async function run(context: ScheduleContext): Promise<void> {
     const state = await readinessOf(queued, guest, context);
     const lastTry = tried[entry.key];
     if (state === 'waiting' || heldLocks.has(`guest/${cluster}/${queued.grant.vmid}`)) continue;
-    if (lastTry && clock.now() - lastTry.at < RETRY_AFTER_MS) continue;
+    if (lastTry && !hasElapsed(RETRY_AFTER_MS, lastTry.at, clock.now())) continue;
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
     await carryOut(entry, queued, state, context);
@@ -82,7 +83,8 @@ async function readinessOf(
   guest: Guest | undefined,
   context: ScheduleContext,
 ): Promise<Readiness> {
-  if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now())) return 'lapsed';
+  if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now()))
+    return context.clock.check?.isInDoubt() ? 'waiting' : 'lapsed';
   if (kind === 'revoke' && grant.jump && !(await canReachJumpHost(grant.jump.node, context))) return 'waiting';
   if (guest && !mayBeGrantedGuest(guest, grant)) return 'gone';
   // Without the right to see a guest, Proxmox answers as if there were none.

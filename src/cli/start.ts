@@ -9,14 +9,16 @@ import { STANDBY_LINE } from '../bot.ts';
 import { readConfigWithRemarks } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
-import { systemClock } from '../core/clock.ts';
+import { type Clock, systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
 import { logHttpCalls } from '../core/network/call-log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { disableWasmOptimiser } from '../core/v8-flags.cjs';
 import { within } from '../core/within.ts';
+import { CheckedClock } from '../health/checked-clock.ts';
 import { serveHealth } from '../health/health.ts';
+import { nodeClockReader } from '../health/node-clocks.ts';
 import { configuredChannelsOn } from './doctor/chats.ts';
 import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
@@ -71,10 +73,10 @@ async function openChats(config: Config, log: Log): Promise<Chat[]> {
 }
 
 /** SSH is loaded only when a cluster has it. */
-async function connectSshIfConfigured(config: Config, log: Log) {
+async function connectSshIfConfigured(config: Config, clock: Clock, log: Log) {
   if (!Object.values(config.clusters).some(({ shell }) => shell)) return [];
   const { connectSsh } = await import('./connect-ssh.ts');
-  return connectSsh(config, systemClock, log);
+  return connectSsh(config, clock, log);
 }
 
 /** Lists what a valid config may leave out, although the bot does not start without it. */
@@ -129,17 +131,21 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   if (isTerminal) chats = chats.map((chat) => withFirstPostPrinted(chat, config, greeted.promise));
   becomeServiceAccount(config);
   const store = await asOwnerOfStore(config, () => openStore(config.store, auditSealer(config.keys)));
-  const ssh = await connectSshIfConfigured(config, log);
+  const clock: CheckedClock = new CheckedClock(systemClock, () => readNodeClocks());
+  const clusters = connectClusters(config, clock, log);
+  const readNodeClocks = nodeClockReader(clusters);
+  const ssh = await connectSshIfConfigured(config, clock, log);
+  await clock.compare();
   if (!config.policy.directory) disableWasmOptimiser();
   const bot = assembleBot({
     config,
     commands: await loadCommands(config),
     chats,
     store,
-    clusters: connectClusters(config, systemClock, log),
+    clusters,
     ssh,
-    pbs: connectBackupServers(config, systemClock),
-    clock: systemClock,
+    pbs: connectBackupServers(config, clock),
+    clock,
     log,
     monitorsItself: true,
     examineDisk: () => examineStoreDisk(config.store),

@@ -81,6 +81,8 @@ export interface Chat {
   start(receiver: ChatListener): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
+  /** Whether an account is deactivated, or not on the server. It throws Failed, and works without `start`. */
+  hasLeft?(userId: string): Promise<boolean>;
   /** What the platform calls an account. It is undefined where the platform does not say so within a moment. */
   nameOf?(userId: string): Promise<string | undefined>;
   /**

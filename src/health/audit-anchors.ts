@@ -104,7 +104,12 @@ export class AuditAnchors {
   async #run(): Promise<void> {
     const { clock } = this.#parts;
     await this.#tryOrWarn(() => this.#compareWithLastAnchor());
-    const dueAt = (target: Target) => this.#dueAt.get(target) ?? 0;
+    const longestMs = Math.max(RETRY_MS, toMs(this.#parts.config.audit.anchor.every));
+    const dueAt = (target: Target) => {
+      const at = this.#dueAt.get(target) ?? 0;
+      // A time beyond the longest pause means that the clock was set back.
+      return at - clock.now() > longestMs ? clock.now() : at;
+    };
     while (!this.#stop.signal.aborted) {
       const due = this.#targets.filter((target) => dueAt(target) <= clock.now());
       if (due.length > 0) await this.#tryOrWarn(() => this.#write(due));

@@ -127,6 +127,7 @@ export function chatWithPrefix(
     post: async (place, card, key, perhaps) => chat.post(place, await prepare(card, place), key, perhaps),
     update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
     registerMenu: async (menu, signal) => chat.registerMenu?.(menu, signal),
+    hasLeft: chat.hasLeft?.bind(chat),
     nameOf: async (userId) => chat.nameOf?.(userId),
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),

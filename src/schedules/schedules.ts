@@ -60,13 +60,15 @@ export class Schedules {
 
   /** When the request of this id is done, the schedules that wait for its command run at the next tick. */
   async changed(id: string): Promise<void> {
-    const { automations: schedules, clusters, store } = this.#parts;
+    const { automations: schedules, store } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'done') return;
-    for (const { name, after } of schedules) {
-      if (!after?.includes(request.command)) continue;
-      for (const cluster of clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
-    }
+    for (const { name, after } of schedules) if (after?.includes(request.command)) this.trigger(name);
+  }
+
+  /** The schedule runs on every cluster at the next tick. */
+  trigger(name: string): void {
+    for (const cluster of this.#parts.clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
   }
 
   /** Resolves when no schedule is running. */
@@ -109,7 +111,7 @@ export class Schedules {
         const isDue = await this.#claimIfDue(schedule, cluster, now);
         if (!isDue && !isTriggered) continue;
         const outcome = await runSchedule(schedule, cluster, this.#parts);
-        if (outcome === 'postponed' && isDue) await this.#postpone(schedule, cluster, now);
+        if (outcome === 'postponed') await this.#postpone(schedule, cluster, now);
       }
       await roundups.post();
     }

@@ -1,3 +1,4 @@
+import type { ClockOffset } from '../core/clock.ts';
 import type { ClusterReader } from '../core/cluster.ts';
 import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
@@ -15,12 +16,6 @@ const MAX_DRIFT_MS = 5000;
  * HA (pve-ha-manager 5.2, source).
  */
 const RISKY_JUMP_MS = 40_000;
-
-export interface ClockOffset {
-  readonly node: string;
-  /** How far the node is ahead of this machine; negative when it is behind. */
-  readonly ms: number;
-}
 
 export async function examineClocks(reader: ClusterReader): Promise<readonly DoctorFinding[]> {
   const onlineNodes = (await reader.nodes()).filter(({ online }) => online);
