@@ -1,3 +1,4 @@
+import { githubLoginSetting } from './core/github.ts';
 import { Settings } from 'luxon';
 import { openGithub } from '../adapters/github/index.ts';
 import { hasKeyFile, openKeyFile } from '../adapters/key-files/index.ts';
@@ -167,10 +168,10 @@ function connectGithub({ config, store, clock, log, wires }: AssemblyParts) {
     clock: { now: () => clock.now(), wait: (ms, signal) => timeoutClock.wait(ms, signal) },
     remember: {
       async read(login) {
-        const stored = await store.setting(`github/${login}`);
+        const stored = await store.setting(githubLoginSetting(login));
         return stored === undefined ? undefined : JSON.parse(stored);
       },
-      write: (login, entry) => store.saveSetting(`github/${login}`, JSON.stringify(entry)),
+      write: (login, entry) => store.saveSetting(githubLoginSetting(login), JSON.stringify(entry)),
     },
     log: (event) => log[event.level]({ github: event }, event.says),
   });

@@ -1,3 +1,4 @@
+import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
@@ -209,6 +210,7 @@ async function describeFindings(
   const offers = (await offersToMend(findings, context)).slice(0, MAX_BUTTONS);
   const who = `{root}ssh who vmid:${guest.vmid}`;
   lines.push('This was found after its start. A rollback, restore or failover brings back the keys of that time.');
+  lines.push(...(await perhapsRevokedLines(findings, context)));
   lines.push(offers.length > 0 ? 'Next: fix it with the buttons.' : `Next: ${who}`);
   const letsMoreIn = findings.some(({ kind }) => kind === 'unknown' || kind === 'wrong');
   const details = findings.slice(0, MAX_LINES).map(({ says }) => says);

@@ -58,9 +58,23 @@ async function run(context: ScheduleContext): Promise<void> {
     if (lastTry && !hasElapsed(RETRY_AFTER_MS, lastTry.at, clock.now())) continue;
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
-    await carryOut(entry, queued, state, context);
+    const mayBeRevoked = context.storeDoubt?.isProven && entry.at < context.storeDoubt.until;
+    if (mayBeRevoked && queued.kind === 'grant' && state === 'runs') await context.postNotice(perhapsRevokedNotice(entry, queued));
+    else await carryOut(entry, queued, state, context);
   }
 }
+
+const noticeKey = ({ key, run }: KeptRecord): string => `queued-grants/${key}/${run}`;
+
+const perhapsRevokedNotice = (entry: KeptRecord, { grant }: QueuedAccess): Notice => ({
+  key: noticeKey(entry),
+  card: {
+    title: `Waiting SSH access NOT applied: ${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`,
+    tone: 'warning',
+    lines: ['The bot has lost records since it was approved, so it may have been revoked. It needs a new request.'],
+  },
+  offers: [{ label: 'Remove it', command: 'ssh revoke', options: { person: grant.person, vmid: String(grant.vmid) } }],
+});
 
 function readQueued({ key, value }: KeptRecord): QueuedAccess {
   const read = queuedAccessSchema.safeParse(value);
@@ -142,7 +156,7 @@ async function carryOut(
   const dropReason = revokeReason === undefined ? (dropReasons(noun)[state] ?? moot) : undefined;
   const place = `${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`;
   const approval = `Approved in run ${entry.run}`;
-  const post = (card: Notice['card']) => context.postNotice({ key: `queued-grants/${entry.key}/${entry.run}`, card });
+  const post = (card: Notice['card']) => context.postNotice({ key: noticeKey(entry), card });
 
   if (request && dropReason === undefined) {
     // If the request fails later, its own card says so.

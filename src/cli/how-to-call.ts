@@ -4,7 +4,7 @@ import { findProgram } from './find-program.ts';
 import { isInside, isSystemdRunning, servicePlaces } from './systemd/places.ts';
 import { findProgramFiles } from './systemd/program.ts';
 
-const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
+export const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
 
 /** A global installation links the command to the launcher. Another installation of that name does not count. */
 function isOnPath(env: NodeJS.ProcessEnv): boolean {

@@ -62,7 +62,7 @@ const CHAT_OPENERS: Record<ChatService, OpenChat> = {
   },
 };
 
-async function openChats(config: Config, log: Log): Promise<Chat[]> {
+export async function openChats(config: Config, log: Log): Promise<Chat[]> {
   const chats: Chat[] = [];
   const draw = openPictures();
   for (const service of CHAT_SERVICES) {

@@ -1,4 +1,5 @@
-import type { ClockOffset } from '../core/clock.ts';
+import { offsetOfMajority } from './checked-clock.ts';
+import type { ClockCheck, ClockOffset } from '../core/clock.ts';
 import type { ClusterReader } from '../core/cluster.ts';
 import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
@@ -52,6 +53,34 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
     says: `${describeOffset(ms)} this machine`,
     remedy: offsets.length === 1 ? REMEDY_FOR_TWO_CLOCKS : remedyOnNode(node, ms),
   }));
+}
+
+/** Codes of a second factor fail from about here on. A slow answer stays well below it. */
+const ALERT_FROM_MS = 60_000;
+
+/** The running bot reports its clock unless most nodes confirm it. Monitoring reports the clock of a single node. */
+export async function examineOwnClock(check: ClockCheck): Promise<DoctorFinding> {
+  const about = 'clock of the bot';
+  const offsets = (await check.compare()) ?? [];
+  if (offsets.length === 0) return { about, state: 'unknown', says: 'no node told its time' };
+  const nodesMs = offsetOfMajority(offsets, ALERT_FROM_MS);
+  if (nodesMs !== undefined && Math.abs(nodesMs) <= ALERT_FROM_MS)
+    return { about, state: 'ok', says: 'it agrees with the nodes' };
+  const differences = clockFindings(offsets).map((found) => `${found.about} is ${found.says}`);
+  const lines = check.isInDoubt() ? ['Until the clocks agree, the bot removes no ended SSH access and no old records.'] : [];
+  return {
+    about,
+    state: 'wrong',
+    says: `the bot has compared its machine with the nodes. The ${differences.join(', and the ')}`,
+    remedy:
+      'check date -u on the bot’s machine. If it is wrong, run timedatectl set-ntp true there, or on the host of its container. For the clock of a node, follow bascule doctor, since a jump can make HA restart that node',
+    alert: {
+      title: 'Clocks DIFFER between the bot and the nodes',
+      over: 'The clocks of the bot and the nodes agree again',
+      severity: 'warning',
+      lines,
+    },
+  };
 }
 
 function describeOffset(ms: number): string {

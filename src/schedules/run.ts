@@ -1,3 +1,4 @@
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
@@ -42,7 +43,7 @@ export async function runSchedule(
     return 'postponed';
   const run = new ScheduleRun(schedule, cluster, parts);
   try {
-    await schedule.run(run.context());
+    await schedule.run({ ...run.context(), storeDoubt: await readStoreDoubt(parts.store) });
   } catch (error) {
     if (error instanceof LostLead) throw error;
     // Monitoring takes some minutes to call a cluster silent.
@@ -123,7 +124,7 @@ class ScheduleRun {
       people: () => listKnownPeople(people, kept),
       requestCommand: (command, options) => this.#ask(command, options),
       heldBack: planning.heldBack(this.#person, this.#place, cluster),
-      recall: () => this.#load('kept'),
+      recall: (schedule) => this.#load('kept', schedule),
       remember: (value) => this.#save('kept', value),
       postNotice: (notice) => this.#post(notice),
     };
@@ -244,8 +245,8 @@ class ScheduleRun {
     return storedFailure.safeParse(await this.#load('failing')).data;
   }
 
-  async #load(slot: Slot): Promise<Json | undefined> {
-    const text = await this.#parts.store.setting(this.#settingKey(slot));
+  async #load(slot: Slot, schedule?: string): Promise<Json | undefined> {
+    const text = await this.#parts.store.setting(this.#settingKey(slot, schedule));
     if (text === undefined) return undefined;
     return JSON.parse(text) as Json;
   }
@@ -254,8 +255,8 @@ class ScheduleRun {
     return this.#parts.store.saveSetting(this.#settingKey(slot), JSON.stringify(value));
   }
 
-  #settingKey(slot: Slot): string {
-    return `automation/${this.#cluster}/${this.#schedule.name}/${slot}`;
+  #settingKey(slot: Slot, schedule = this.#schedule.name): string {
+    return `automation/${this.#cluster}/${schedule}/${slot}`;
   }
 
   #zone(): string {

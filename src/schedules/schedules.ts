@@ -1,3 +1,4 @@
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { nextCronTime } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
@@ -23,6 +24,8 @@ const TRUSTED_WITHIN_MS = toMs(HOUR);
 const CACHE_MS = toMs(MINUTE);
 /** A check that was postponed is due again after this time, so that a weekly one is not lost. */
 const POSTPONED_BY_MS = toMs(10 * MINUTE);
+/** This setting names the last gap after which the schedules have run. */
+const CHECKED_GAP = 'automation/checked-gap';
 
 /**
  * Runs the bot's own schedules, one at a time. Each due time is a row that is advanced by compare-and-set, so that a
@@ -63,11 +66,11 @@ export class Schedules {
     const { automations: schedules, store } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'done') return;
-    for (const { name, after } of schedules) if (after?.includes(request.command)) this.trigger(name);
+    for (const { name, after } of schedules) if (after?.includes(request.command)) this.#trigger(name);
   }
 
   /** The schedule runs on every cluster at the next tick. */
-  trigger(name: string): void {
+  #trigger(name: string): void {
     for (const cluster of this.#parts.clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
   }
 
@@ -99,7 +102,11 @@ export class Schedules {
 
   /** Each schedule goes through all clusters before the next begins, so that what it finds there is posted together. */
   async #runDue(): Promise<void> {
-    const { automations: schedules, clock, clusters, config, roundups } = this.#parts;
+    const { automations: schedules, clock, clusters, config, roundups, store } = this.#parts;
+    const doubt = await readStoreDoubt(store);
+    const gap = doubt && `${doubt.until}/${doubt.isProven}`;
+    const isNewGap = gap !== undefined && gap !== (await store.setting(CHECKED_GAP));
+    if (isNewGap) for (const { name, runsAfterGap } of schedules) if (runsAfterGap) this.#trigger(name);
     const heard = [...clusters.keys()].filter((cluster) => noticePlaces(config, cluster).length > 0);
     for (const schedule of schedules) {
       const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
@@ -115,6 +122,7 @@ export class Schedules {
       }
       await roundups.post();
     }
+    if (isNewGap) await store.saveSetting(CHECKED_GAP, gap);
   }
 
   async #postpone(schedule: Schedule, cluster: string, now: number): Promise<void> {

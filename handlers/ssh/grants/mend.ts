@@ -1,3 +1,4 @@
+import { findPerhapsRevoked } from './forgotten.ts';
 import type { CommandOffer } from '../../../src/core/card.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import { parseStamp } from '../../../src/core/plan.ts';
@@ -14,13 +15,15 @@ export async function offersToMend(
   const nameOf = (person: string) => people.find(({ id }) => id === person)?.name ?? person;
   const removals: CommandOffer[] = [];
   const grants: CommandOffer[] = [];
-  for (const { kind, grant, holder, place } of findings) {
+  const perhapsRevoked = new Set(await findPerhapsRevoked(findings, context));
+  for (const found of findings) {
+const { kind, grant, holder, place } = found;
     const person = grant?.person ?? holder;
     if (person === undefined) continue;
     const options = { person, vmid: String(place) };
-    if (['unknown', 'gone', 'ended', 'wrong'].includes(kind))
+    if (['unknown', 'gone', 'ended', 'wrong'].includes(kind) || perhapsRevoked.has(found))
       removals.push({ label: `Remove ${nameOf(person)} from ${place}`, command: 'ssh revoke', options });
-    if (grant && (kind === 'lost' || kind === 'wrong'))
+    if (grant && (kind === 'lost' || kind === 'wrong') && !perhapsRevoked.has(found))
       grants.push({
         label: `Grant ${nameOf(person)} ${place} again`,
         command: 'ssh grant',

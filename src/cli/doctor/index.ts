@@ -1,3 +1,5 @@
+import { hostNameFindings } from './docker.ts';
+import { departureFindings } from './people.ts';
 import { findLackingPrivileges, hasPrivilegesOnRequest } from '../../../adapters/proxmox/command-privileges.ts';
 import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
 import { isBackupPrivilege } from '../../../adapters/proxmox/reading-token.ts';
@@ -85,6 +87,8 @@ export async function runDoctor(file: string, report: (line: string) => void = p
     ]),
     ...Object.entries(config.pbs).map(([name, server]) => pbsCheck(name, server, config)),
     ...chatChecks(config),
+{ about: 'people', look: () => departureFindings(config) },
+{ about: 'host name', look: async () => hostNameFindings() },
     ...webhookChecks(config),
   ];
   return runDoctorChecks(checks, report);
