@@ -1,4 +1,3 @@
-import { githubLoginSetting } from './core/github.ts';
 import { Settings } from 'luxon';
 import { openGithub } from '../adapters/github/index.ts';
 import { hasKeyFile, openKeyFile } from '../adapters/key-files/index.ts';
@@ -25,6 +24,7 @@ import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
 import type { Command } from './core/command.ts';
+import { githubLoginSetting } from './core/github.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';

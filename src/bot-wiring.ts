@@ -147,7 +147,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   });
   incidents.pagers = pagers;
   const chatHealth = new ChatHealth({ ...parts, failures: outbox.failures });
-  const checks = selfChecks({ ...parts, chatHealth });
+  const checks = selfChecks({ ...parts, chatHealth, people });
   const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
   const leading = () => isConnected() && chatHealth.isHeard && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);

@@ -1,4 +1,3 @@
-import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
@@ -11,6 +10,7 @@ import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-ac
 import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type AccessFinding, compareAccountsWithGrants } from '../ssh/grants/compare.ts';
+import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';

@@ -1,4 +1,3 @@
-import { ACCESS_CHECK_SCHEDULE, intactGrants, intactGrantsSchema, perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
@@ -21,6 +20,12 @@ import {
   accessFinding,
   compareAccountsWithGrants,
 } from '../ssh/grants/compare.ts';
+import {
+  ACCESS_CHECK_SCHEDULE,
+  intactGrants,
+  intactGrantsSchema,
+  perhapsRevokedLines,
+} from '../ssh/grants/forgotten.ts';
 import { containerOrVm, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { RUNNING_STATES, readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
@@ -55,7 +60,10 @@ async function run(context: ScheduleContext): Promise<void> {
   const known = new Set(memory.known);
   const news = remaining.filter(({ id }) => !known.has(id));
   const intact = await intactGrants(context, inPlace);
-  await context.remember({ known: [...new Set([...kept, ...remaining.map(({ id }) => id)])], ...(intact && { intact }) });
+  await context.remember({
+    known: [...new Set([...kept, ...remaining.map(({ id }) => id)])],
+    ...(intact && { intact }),
+  });
   if (news.length > 0) await postFindings(news, remaining.length - news.length, context);
 }
 
@@ -105,7 +113,9 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
     .filter(({ place }) => !changed.some((vmid) => vmid === place))
     .filter(({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: queued }) => queued.id === grant?.id));
   const differing = new Set(findings.map(({ grant }) => grant));
-  const inPlace = [...before.grants.values()].flat().filter((grant) => !skipped.has(`${grant.vmid}`) && !differing.has(grant));
+  const inPlace = [...before.grants.values()]
+    .flat()
+    .filter((grant) => !skipped.has(`${grant.vmid}`) && !differing.has(grant));
   return { findings: [...reliable, ...(await findStrayJumpKeys(context, skipped))], skipped, inPlace };
 }
 

@@ -59,7 +59,8 @@ async function run(context: ScheduleContext): Promise<void> {
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
     const mayBeRevoked = context.storeDoubt?.isProven && entry.at < context.storeDoubt.until;
-    if (mayBeRevoked && queued.kind === 'grant' && state === 'runs') await context.postNotice(perhapsRevokedNotice(entry, queued));
+    if (mayBeRevoked && queued.kind === 'grant' && state === 'runs')
+      await context.postNotice(perhapsRevokedNotice(entry, queued));
     else await carryOut(entry, queued, state, context);
   }
 }

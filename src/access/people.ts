@@ -217,6 +217,10 @@ export class People {
     else this.#departed.delete(`${platform}:${account}`);
   }
 
+  withoutDeparted(mentions: readonly string[], platform: Platform): readonly string[] {
+    return mentions.filter((account) => !this.#departed.has(`${platform}:${account}`));
+  }
+
   #hasLeftEveryChat(id: string): boolean {
     const accounts = Object.entries(this.accountsOf(id)).filter(([platform]) => this.#chats.has(platform as Platform));
     return accounts.length > 0 && accounts.every(([platform, account]) => this.#departed.has(`${platform}:${account}`));
@@ -228,13 +232,13 @@ export class People {
       .filter(([name]) => this.#withIncludedRoles([name]).includes(role))
       .flatMap(([, ids]) => (isChatService(platform) ? ids.map(PLATFORMS[platform].mentionOfGroup) : []));
     const accounts = this.#listedWithRole(role, except).flatMap(([, entry]) => entry[platform] ?? []);
-    const present = accounts.filter((account) => !this.#departed.has(`${platform}:${account}`));
-    return [...groups, ...present].slice(0, MAX_MENTIONS);
+    return [...groups, ...this.withoutDeparted(accounts, platform)].slice(0, MAX_MENTIONS);
   }
 
   #listedWithRole(role: string, except: readonly string[]) {
     return Object.entries(this.#config.people).filter(
-      ([id, entry]) => !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role) && !this.#hasLeftEveryChat(id),
+      ([id, entry]) =>
+        !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role) && !this.#hasLeftEveryChat(id),
     );
   }
 

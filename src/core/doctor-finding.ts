@@ -53,5 +53,7 @@ export interface SelfCheck {
   readonly name: string;
   /** The seconds between two runs. */
   readonly every: number;
+  /** Otherwise its first run is a minute after the start. */
+  readonly runsAtStart?: true;
   look(): Promise<readonly DoctorFinding[]>;
 }

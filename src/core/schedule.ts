@@ -1,4 +1,3 @@
-import type { StoreDoubt } from './store-doubt.ts';
 import type { Card, CommandOffer } from './card.ts';
 import type { Clock } from './clock.ts';
 import type { VisibleCluster } from './cluster.ts';
@@ -10,6 +9,7 @@ import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
 import type { WhyHeldBack } from './policy.ts';
 import type { RequestRecord } from './request.ts';
+import type { StoreDoubt } from './store-doubt.ts';
 import type { SystemReport } from './systems.ts';
 
 /**

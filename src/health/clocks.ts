@@ -1,9 +1,9 @@
-import { offsetOfMajority } from './checked-clock.ts';
-import type { ClockCheck, ClockOffset } from '../core/clock.ts';
+import type { Clock, ClockOffset } from '../core/clock.ts';
 import type { ClusterReader } from '../core/cluster.ts';
 import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
+import { offsetOfMajority } from './checked-clock.ts';
 
 /**
  * This file compares the clocks of the nodes with this machine's: times on cards, time limits and codes rely on
@@ -59,15 +59,17 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
 const ALERT_FROM_MS = 60_000;
 
 /** The running bot reports its clock unless most nodes confirm it. Monitoring reports the clock of a single node. */
-export async function examineOwnClock(check: ClockCheck): Promise<DoctorFinding> {
+export async function examineOwnClock({ check }: Clock): Promise<DoctorFinding> {
   const about = 'clock of the bot';
-  const offsets = (await check.compare()) ?? [];
+  const offsets = (await check?.compare()) ?? [];
   if (offsets.length === 0) return { about, state: 'unknown', says: 'no node told its time' };
   const nodesMs = offsetOfMajority(offsets, ALERT_FROM_MS);
   if (nodesMs !== undefined && Math.abs(nodesMs) <= ALERT_FROM_MS)
     return { about, state: 'ok', says: 'it agrees with the nodes' };
   const differences = clockFindings(offsets).map((found) => `${found.about} is ${found.says}`);
-  const lines = check.isInDoubt() ? ['Until the clocks agree, the bot removes no ended SSH access and no old records.'] : [];
+  const lines = check?.isInDoubt()
+    ? ['Until the clocks agree, the bot removes no ended SSH access and no old records.']
+    : [];
   return {
     about,
     state: 'wrong',

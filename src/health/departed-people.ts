@@ -1,13 +1,20 @@
-import { parseStamp } from '../core/plan.ts';
+import { z } from 'zod';
 import type { People } from '../access/people.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat, Platform } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { Failed, type Failure } from '../core/failure.ts';
-import { GRANT_RECORDS, type Grant, grantSchema, type KeptRecords, QUEUED_GRANT_RECORDS, readRecords } from '../core/kept-records.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  type KeptRecords,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../core/kept-records.ts';
+import { parseStamp } from '../core/plan.ts';
 import { capitalize } from '../core/text/format.ts';
-import { z } from 'zod';
 
 interface DepartureParts {
   readonly config: Pick<Config, 'people'>;

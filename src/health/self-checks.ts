@@ -1,13 +1,18 @@
+import type { People } from '../access/people.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import type { DoctorFinding, SelfCheck } from '../core/doctor-finding.ts';
+import type { Github } from '../core/github.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { Store } from '../core/store.ts';
 import { HOUR, MINUTE } from '../core/time-units.ts';
 import { examineCertificates, examineClusterToken, examinePbsToken } from './api-access.ts';
 import type { ChatHealth } from './chat-health.ts';
+import { examineOwnClock } from './clocks.ts';
+import { examinePeople } from './departed-people.ts';
+import { githubLoginCheck } from './github-logins.ts';
 import { secondCopyFindings } from './second-copy.ts';
 
 export interface SelfCheckParts {
@@ -17,12 +22,15 @@ export interface SelfCheckParts {
   readonly clusters: readonly ClusterConnection[];
   readonly pbs?: readonly PbsConnection[];
   readonly examineDisk?: () => readonly DoctorFinding[];
+  readonly people: People;
+  readonly github: Github;
   readonly store: Store;
   readonly clock: Clock;
 }
 
 /** Lists the checks of `bascule doctor` whose result can change while the bot runs. */
 export function selfChecks(parts: SelfCheckParts): SelfCheck[] {
+  const kept = { entries: (kind: string) => parts.store.keptRecords(kind) };
   return [
     { name: 'chats', every: MINUTE, look: () => parts.chatHealth.look() },
     ...parts.chats.map((chat) => ({
@@ -33,6 +41,9 @@ export function selfChecks(parts: SelfCheckParts): SelfCheck[] {
     { name: 'tokens', every: HOUR, look: () => examineTokens(parts) },
     { name: 'certificates', every: HOUR, look: () => Promise.all(parts.clusters.map(examineCertificates)) },
     { name: 'disk', every: MINUTE, look: async () => parts.examineDisk?.() ?? [] },
+    { name: 'clock', every: 10 * MINUTE, look: async () => [await examineOwnClock(parts.clock)] },
+    { name: 'people', every: HOUR, runsAtStart: true, look: () => examinePeople({ ...parts, kept }) },
+    githubLoginCheck(parts),
   ];
 }
 

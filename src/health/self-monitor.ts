@@ -63,7 +63,7 @@ export class SelfMonitor {
   async #repeat(check: SelfCheck): Promise<void> {
     const { signal } = this.#stop;
     // The first minute belongs to the start, in which the outbox also learns again which channels refuse it.
-    await this.#parts.clock.wait(toMs(MINUTE), signal);
+    if (!check.runsAtStart) await this.#parts.clock.wait(toMs(MINUTE), signal);
     while (!signal.aborted) {
       const isCalm = await this.#run(check);
       await this.#parts.clock.wait(toMs(isCalm ? check.every : Math.min(check.every, RECHECK_AFTER)), signal);

@@ -75,7 +75,7 @@ export class Reminders {
     if (role === undefined) return true;
     const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
     await messages.escalate(request, (place) => {
-      const onThisPlatform = mentionsOnPlatform(escalateTo, place.platform);
+      const onThisPlatform = people.withoutDeparted(mentionsOnPlatform(escalateTo, place.platform), place.platform);
       return onThisPlatform.length > 0 ? onThisPlatform : mentionsIn(place);
     });
     return true;

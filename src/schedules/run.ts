@@ -1,4 +1,3 @@
-import { readStoreDoubt } from '../core/store-doubt.ts';
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
@@ -15,6 +14,7 @@ import type { Person } from '../core/person.ts';
 import { formatStamp, type Json } from '../core/plan.ts';
 import type { Notice, Schedule, ScheduleContext } from '../core/schedule.ts';
 import { LostLead } from '../core/store.ts';
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';

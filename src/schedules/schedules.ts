@@ -1,9 +1,9 @@
-import { readStoreDoubt } from '../core/store-doubt.ts';
 import { nextCronTime } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
 import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import type { Outbox } from '../messages/outbox.ts';

@@ -15,7 +15,10 @@ type IntactGrants = z.infer<typeof intactGrantsSchema>;
 const keyOf = ({ vmid, user }: Grant): string => `${vmid}/${user}`;
 
 /** Adds `found` to the grants that were seen in place since the last gap. Without a gap it resolves undefined. */
-export async function intactGrants(context: ScheduleContext, found: readonly Grant[] = []): Promise<IntactGrants | undefined> {
+export async function intactGrants(
+  context: ScheduleContext,
+  found: readonly Grant[] = [],
+): Promise<IntactGrants | undefined> {
   const after = context.storeDoubt?.until;
   if (after === undefined) return undefined;
   const memory = z.object({ intact: intactGrantsSchema }).safeParse(await context.recall(ACCESS_CHECK_SCHEDULE)).data;
@@ -24,14 +27,22 @@ export async function intactGrants(context: ScheduleContext, found: readonly Gra
 }
 
 /** Picks the findings that a forgotten revocation, or a forgotten grant on other terms, would explain. */
-export async function findPerhapsRevoked(findings: readonly AccessFinding[], context: ScheduleContext): Promise<readonly AccessFinding[]> {
+export async function findPerhapsRevoked(
+  findings: readonly AccessFinding[],
+  context: ScheduleContext,
+): Promise<readonly AccessFinding[]> {
   const intact = await intactGrants(context);
   if (!intact) return [];
   const isInDoubt = (grant: Grant) => parseStamp(grant.from) < intact.after && !intact.keys.includes(keyOf(grant));
   return findings.filter(({ kind, grant }) => (kind === 'lost' || kind === 'wrong') && grant && isInDoubt(grant));
 }
 
-export async function perhapsRevokedLines(findings: readonly AccessFinding[], context: ScheduleContext): Promise<string[]> {
+export async function perhapsRevokedLines(
+  findings: readonly AccessFinding[],
+  context: ScheduleContext,
+): Promise<string[]> {
   if ((await findPerhapsRevoked(findings, context)).length === 0) return [];
-  return ['The bot may have lost records while it was away, so this access may have been revoked or changed on purpose.'];
+  return [
+    'The bot may have lost records while it was away, so this access may have been revoked or changed on purpose.',
+  ];
 }

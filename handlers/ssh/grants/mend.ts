@@ -1,10 +1,10 @@
-import { findPerhapsRevoked } from './forgotten.ts';
 import type { CommandOffer } from '../../../src/core/card.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import { parseStamp } from '../../../src/core/plan.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
 import { DAY, MINUTE, toSeconds, WEEK } from '../../../src/core/time-units.ts';
 import type { AccessFinding } from './compare.ts';
+import { findPerhapsRevoked } from './forgotten.ts';
 
 /** The buttons that bring a guest back to what was granted. Those that remove access come first. */
 export async function offersToMend(
@@ -17,7 +17,7 @@ export async function offersToMend(
   const grants: CommandOffer[] = [];
   const perhapsRevoked = new Set(await findPerhapsRevoked(findings, context));
   for (const found of findings) {
-const { kind, grant, holder, place } = found;
+    const { kind, grant, holder, place } = found;
     const person = grant?.person ?? holder;
     if (person === undefined) continue;
     const options = { person, vmid: String(place) };

@@ -1,5 +1,3 @@
-import { hostNameFindings } from './docker.ts';
-import { departureFindings } from './people.ts';
 import { findLackingPrivileges, hasPrivilegesOnRequest } from '../../../adapters/proxmox/command-privileges.ts';
 import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
 import { isBackupPrivilege } from '../../../adapters/proxmox/reading-token.ts';
@@ -38,11 +36,13 @@ import { chatChecks } from './chats.ts';
 import { type DoctorCheck, failedFinding, okFinding, runDoctorChecks } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 import { containerNetworkFindings } from './container-network.ts';
+import { hostNameFindings } from './docker.ts';
 import { externalCephChecks } from './external-ceph.ts';
 import { guestAgentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { networkChecks } from './network.ts';
+import { departureFindings } from './people.ts';
 import { readingTokenFindings } from './reading-token.ts';
 import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';
@@ -87,8 +87,8 @@ export async function runDoctor(file: string, report: (line: string) => void = p
     ]),
     ...Object.entries(config.pbs).map(([name, server]) => pbsCheck(name, server, config)),
     ...chatChecks(config),
-{ about: 'people', look: () => departureFindings(config) },
-{ about: 'host name', look: async () => hostNameFindings() },
+    { about: 'people', look: () => departureFindings(config) },
+    { about: 'host name', look: async () => hostNameFindings() },
     ...webhookChecks(config),
   ];
   return runDoctorChecks(checks, report);

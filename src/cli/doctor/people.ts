@@ -20,7 +20,10 @@ export async function departureFindings(config: Config): Promise<DoctorFinding[]
     const found = await examinePeople({ config, chats, kept, people: new People(config, chats), clock: systemClock });
     const reasons = new Set(found.filter(({ state }) => state === 'unknown').map(({ says }) => says));
     const warnings = found.filter(({ state }) => state === 'warning');
-    return [...warnings.map((one) => ({ ...one, remedy: withRoot(one.remedy ?? '', 'the chat command ') })), ...[...reasons].map(notChecked)];
+    return [
+      ...warnings.map((one) => ({ ...one, remedy: withRoot(one.remedy ?? '', 'the chat command ') })),
+      ...[...reasons].map(notChecked),
+    ];
   } catch (error) {
     // The check of the store says what is wrong with it. A new database has no tables yet.
     return [notChecked(`the grants were not read: ${(error as NodeJS.ErrnoException).code ?? String(error)}`)];
