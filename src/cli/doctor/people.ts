@@ -9,24 +9,28 @@ import { withRoot } from '../../messages/command-prefix.ts';
 import { peekAtRecords } from '../peek-at-records.ts';
 import { openChats } from '../start.ts';
 
+/** PostgreSQL answers with this code until the first start has made the tables. */
+const NO_SUCH_TABLE = '42P01';
+
 /** Lists people who have left but keep access. Before the first start nobody has any. */
 export async function departureFindings(config: Config): Promise<DoctorFinding[]> {
   const { store } = config;
   if ('file' in store && !existsSync(store.file)) return [];
   const chats = await openChats(config, makeLog('silent'));
-  const notChecked = (why: string): DoctorFinding => ({ about: 'people who have left', state: 'unknown', says: why });
+  const about = 'people who have left';
   try {
     const kept = { entries: (kind: string) => peekAtRecords(store, kind) };
     const found = await examinePeople({ config, chats, kept, people: new People(config, chats), clock: systemClock });
-    const reasons = new Set(found.filter(({ state }) => state === 'unknown').map(({ says }) => says));
+    const byReason = new Map(found.filter(({ state }) => state === 'unknown').map((one) => [one.says, one]));
     const warnings = found.filter(({ state }) => state === 'warning');
     return [
       ...warnings.map((one) => ({ ...one, remedy: withRoot(one.remedy ?? '', 'the chat command ') })),
-      ...[...reasons].map(notChecked),
+      ...byReason.values(),
     ];
   } catch (error) {
-    // The check of the store says what is wrong with it. A new database has no tables yet.
-    return [notChecked(`the grants were not read: ${(error as NodeJS.ErrnoException).code ?? String(error)}`)];
+    const { code = String(error) } = error as NodeJS.ErrnoException;
+    if (code === NO_SUCH_TABLE) return [];
+    return [{ about, state: 'unknown', says: `the grants were not read: ${code}`, remedy: 'fix the store first' }];
   } finally {
     await Promise.all(chats.map((chat) => chat.stop()));
   }
