@@ -1,3 +1,4 @@
+import { examinePeople } from './access/departed-people.ts';
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
@@ -147,7 +148,8 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   });
   incidents.pagers = pagers;
   const chatHealth = new ChatHealth({ ...parts, failures: outbox.failures });
-  const checks = selfChecks({ ...parts, chatHealth, people });
+  const kept = { entries: (kind: string) => store.keptRecords(kind) };
+  const checks = selfChecks({ ...parts, chatHealth, examinePeople: () => examinePeople({ ...parts, people, kept }) });
   const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
   const leading = () => isConnected() && chatHealth.isHeard && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);

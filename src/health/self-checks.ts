@@ -1,4 +1,3 @@
-import type { People } from '../access/people.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
@@ -11,7 +10,6 @@ import { HOUR, MINUTE } from '../core/time-units.ts';
 import { examineCertificates, examineClusterToken, examinePbsToken } from './api-access.ts';
 import type { ChatHealth } from './chat-health.ts';
 import { examineOwnClock } from './clocks.ts';
-import { examinePeople } from './departed-people.ts';
 import { githubLoginCheck } from './github-logins.ts';
 import { secondCopyFindings } from './second-copy.ts';
 
@@ -22,7 +20,7 @@ export interface SelfCheckParts {
   readonly clusters: readonly ClusterConnection[];
   readonly pbs?: readonly PbsConnection[];
   readonly examineDisk?: () => readonly DoctorFinding[];
-  readonly people: People;
+  readonly examinePeople: SelfCheck['look'];
   readonly github: Github;
   readonly store: Store;
   readonly clock: Clock;
@@ -30,7 +28,6 @@ export interface SelfCheckParts {
 
 /** Lists the checks of `bascule doctor` whose result can change while the bot runs. */
 export function selfChecks(parts: SelfCheckParts): SelfCheck[] {
-  const kept = { entries: (kind: string) => parts.store.keptRecords(kind) };
   return [
     { name: 'chats', every: MINUTE, look: () => parts.chatHealth.look() },
     ...parts.chats.map((chat) => ({
@@ -42,7 +39,7 @@ export function selfChecks(parts: SelfCheckParts): SelfCheck[] {
     { name: 'certificates', every: HOUR, look: () => Promise.all(parts.clusters.map(examineCertificates)) },
     { name: 'disk', every: MINUTE, look: async () => parts.examineDisk?.() ?? [] },
     { name: 'clock', every: 10 * MINUTE, look: async () => [await examineOwnClock(parts.clock)] },
-    { name: 'people', every: HOUR, runsAtStart: true, look: () => examinePeople({ ...parts, kept }) },
+    { name: 'people', every: HOUR, runsAtStart: true, look: parts.examinePeople },
     githubLoginCheck(parts),
   ];
 }

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
+import { examinePeople } from '../../access/departed-people.ts';
 import { People } from '../../access/people.ts';
 import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { makeLog } from '../../core/log.ts';
-import { examinePeople } from '../../health/departed-people.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { peekAtRecords } from '../peek-at-records.ts';
 import { openChats } from '../start.ts';

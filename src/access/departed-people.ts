@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import type { People } from '../access/people.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat, Platform } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
@@ -15,6 +14,7 @@ import {
 } from '../core/kept-records.ts';
 import { parseStamp } from '../core/plan.ts';
 import { capitalize } from '../core/text/format.ts';
+import type { People } from './people.ts';
 
 interface DepartureParts {
   readonly config: Pick<Config, 'people'>;
