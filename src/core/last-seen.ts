@@ -8,7 +8,7 @@ export interface LastSeenCluster {
   readonly guests: readonly LastSeenGuest[];
   /** Whether the token’s rights prove that a guest which is not listed does not exist. */
   readonly seesAllGuests?: boolean;
-  /** When a task last destroyed a guest with the vmid of a listed one, in epoch seconds. */
+  /** When a guest with this vmid was last destroyed, in epoch seconds. */
   readonly destroyedAt?: Readonly<Record<number, number>>;
   readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
   /** The last successful run of each replication job, in epoch seconds. */

@@ -138,11 +138,12 @@ describe('an alert that an earlier release stored', () => {
 test.each([
   { when: 'is no longer listed', isListed: false, left: 0 },
   { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
+  { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
   { when: 'is still there', left: 1 },
   { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
   { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
   { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
-])('a silenced guest that $when leaves $left silences', async ({ isListed = true, task, rights, left }) => {
+])('a silenced guest that $when leaves $left silences', async ({ isListed = true, hasHeir, task, rights, left }) => {
   let memory = blankDetectorMemory('a');
   const site = await openClusters({
     parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
@@ -154,12 +155,13 @@ test.each([
   const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
   const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
   await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
+  memory.world.rights = rights;
   for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
   if (task)
     see('/cluster/tasks', [
       { node: 'n1', type: 'vzdestroy', id: '102', starttime: start + task.after, status: task.status },
     ]);
-  memory.world.rights = rights;
+  if (hasHeir) see('/cluster/resources', rows);
   await site.pass(1);
   expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
 });

@@ -4,7 +4,7 @@ import { MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
-import { isStorageOutOfSight } from './rights/sight.ts';
+import { isGuestOutOfSight, isStorageOutOfSight } from './rights/sight.ts';
 import { readStartedTasks, TASK_LIST_PATH, taskSucceededAt } from './task-rows.ts';
 
 /**
@@ -21,7 +21,7 @@ export interface WorldMemory {
   listedAt?: number;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
-  /** Only its task shows that a guest was destroyed, if another got its vmid before the next list. */
+  /** This is when a vmid last became free. It outlives the guest, as another may get that vmid at once. */
   destroyedAt?: Record<number, number>;
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
@@ -38,7 +38,8 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathWithoutQuery(endpoint);
   if (NODE_REPLICATION_PATH.test(path)) updateSyncs(world, data, at);
-  if (TASK_LIST_PATH.test(path)) noteDestroyedGuests(world, data);
+  for (const task of TASK_LIST_PATH.test(path) ? readStartedTasks(data) : [])
+    if (/^(vz|qm)destroy$/.test(task.type)) noteDestroyed(world, Number(task.id), taskSucceededAt(task));
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
@@ -53,13 +54,9 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   }
 }
 
-function noteDestroyedGuests(world: WorldMemory, data: unknown): void {
-  for (const task of readStartedTasks(data).filter(({ type }) => type === 'vzdestroy' || type === 'qmdestroy')) {
-    const [vmid, at = 0] = [Number(task.id), taskSucceededAt(task)];
-    if (!world.guests[vmid] || at <= (world.destroyedAt?.[vmid] ?? 0)) continue;
-    const stillListed = Object.entries(world.destroyedAt ?? {}).filter(([other]) => other in world.guests);
-    world.destroyedAt = { ...Object.fromEntries(stillListed), [vmid]: at };
-  }
+function noteDestroyed(world: WorldMemory, vmid: number, at = 0): void {
+  world.destroyedAt ??= {};
+  if (at > (world.destroyedAt[vmid] ?? 0)) world.destroyedAt[vmid] = at;
 }
 
 function updateNodeRam(world: WorldMemory, data: unknown): void {
@@ -71,16 +68,18 @@ function updateNodeRam(world: WorldMemory, data: unknown): void {
 }
 
 function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
-  const { guests } = world;
+  const { guests, listedAt = 0 } = world;
   const listedVmids = new Set<number>();
   for (const row of listed) {
     const previous = guests[row.vmid];
     listedVmids.add(row.vmid);
+    if (world.missed[row.vmid] && row.name && row.name !== previous?.name) noteDestroyed(world, row.vmid, listedAt);
     if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, previous);
   }
   const missed: Record<number, number> = {};
   for (const { vmid } of Object.values(guests)) {
     if (listedVmids.has(vmid)) continue;
+    if (world.missed[vmid] && !isGuestOutOfSight(world, vmid)) noteDestroyed(world, vmid, listedAt);
     if (world.missed[vmid]) delete guests[vmid];
     else missed[vmid] = 1;
   }
