@@ -32,6 +32,8 @@ import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
+import { ChangeHold } from './runs/change-hold.ts';
+import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {
@@ -111,6 +113,8 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
   const plan = planning.rehearse.bind(planning);
   const offerChecks = new OfferChecks({ commands: registry.commands, setups, plan, clock, log });
   const override = new EmergencyOverride({ config, store, people, planning, outbox, clock });
+  const changeHold = new ChangeHold(store, clock);
+  const isUnchecked = (id: string) => isRequestUnchecked(store, id);
   const messages = new RequestMessages({
     config,
     store,
@@ -122,8 +126,10 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     clock,
     log,
     setups,
+    mayCardBeNewer: (request) => mayCardBeNewer(store, request),
+    whyHeld: (held) => changeHold.whyHeld(held),
   });
-  const requests = new Requests({ override, config, store, people, planning, messages, clock });
+  const requests = new Requests({ override, config, store, people, planning, messages, clock, isUnchecked });
   return {
     ...planningParts,
     orders,
@@ -137,5 +143,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     messages,
     override,
     requests,
+    changeHold,
+    isUnchecked,
   };
 }

@@ -28,6 +28,7 @@ import { LastCheck } from './requests/last-check.ts';
 import { commandPrefixAt } from './requests/planning.ts';
 import { Reminders } from './requests/reminders.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
+import { StartCheck } from './restart/start-check.ts';
 import { DowntimeTracker } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
@@ -84,10 +85,10 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   });
 
   const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
-  const { people, planning, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
+  const { people, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
   const spellForShortMenu = shortMenuSpelling(side.registry.menu);
   const downtime = new DowntimeTracker(store, clock);
-  const reminders = new Reminders({ config, store, people, planning, messages, clock });
+  const reminders = new Reminders(side);
   const lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });
   const recheck = new LastCheck({ ...side, store, clock, log });
   const runnerHooks = makeRunnerHooks(side, recheck, (id) => schedules.changed(id));
@@ -117,7 +118,16 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const spread = config.spread && 'url' in config.store ? new Spread({ ...ownerParts, ...config.store }) : undefined;
   // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
   const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
-  const runner = new Runner({ ...side, store, clock, log, side: runnerHooks, leaves: isLeftToOwner, onBroken });
+  const runner = new Runner({
+    ...side,
+    store,
+    clock,
+    log,
+    side: runnerHooks,
+    leaves: isLeftToOwner,
+    whyHeld: async (plan) => side.changeHold.whyHeld(plan),
+    onBroken,
+  });
   requests.onApproved = () => void (spread ?? runner).wake();
   const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
   messages.onChanged = () => anchors.anchorNow();
@@ -167,9 +177,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     aliases: parts.aliases,
   });
   const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
+  const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, runner, onBroken });
 
   return {
     parts,
+    startCheck,
     outbox,
     receiver,
     requests,

@@ -128,7 +128,7 @@ export class Bot {
 
   /** Resolves once this process leads and every chat that can be reached is connected. A standby waits here. */
   async start(): Promise<void> {
-    const { store, clock, log, chats, factors } = this.#parts;
+    const { clock, log, chats, factors } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
     let leads = await this.#tryToLead();
@@ -144,10 +144,7 @@ export class Bot {
       });
     }
     this.#leading = true;
-    this.runner.absence = await this.#wired.downtime.absence();
-    const gap = await this.#wired.downtime.gapBeforeStart();
-    await this.#wired.downtime.writeSignOfLife();
-    await store.beginSealing(clock.now());
+    await this.#wired.startCheck.begin();
     await this.#wired.readOnly.load();
     await this.#wired.names.load();
     await this.#wired.spread?.refresh();
@@ -158,10 +155,7 @@ export class Bot {
       log,
       signal: this.#stopping.signal,
     });
-    await this.#wired.messages.redraw();
-    await this.outbox.resume();
-    await postMonitoringGap(gap, this.#parts.config, this.outbox);
-    await this.incidents.resume();
+    await this.#wired.startCheck.resume();
     await this.requests.expire();
     await this.requests.recount();
     if (this.#wired.spread) await this.#wired.spread.lead();
@@ -211,6 +205,7 @@ export class Bot {
       try {
         await postMonitoringGap(this.#wired.downtime.gapSinceLastTick(), this.#parts.config, this.outbox);
         await this.#wired.downtime.writeSignOfLife();
+        await this.#wired.startCheck.tick();
         if (await this.#wired.readOnly.tick()) await this.#wired.messages.redraw();
         await this.requests.expire();
         await this.requests.recount();
@@ -251,6 +246,7 @@ export class Bot {
   async stop(): Promise<void> {
     const { chats, clusters, ssh, pbs = [], kubernetes, store } = this.#parts;
     this.#stopping.abort();
+    await this.#wired.startCheck.stop();
     await this.#webhooks?.stop();
     await this.#wired.heartbeat?.stop();
     await this.selfMonitor.stop();

@@ -14,6 +14,7 @@ import { createEditQueue } from './edit-queue.ts';
 import { createEditTokens } from './edit-tokens.ts';
 import { errorLogFields, failedFromDiscordError } from './errors.ts';
 import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
+import { createDiscordHistory } from './history.ts';
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
 import type { DiscordLog } from './log.ts';
@@ -144,6 +145,7 @@ export function createDiscord(options: DiscordOptions): Chat {
         throw failedFromDiscordError(error, 'The message was not updated');
       });
     },
+    history: createDiscordHistory(api),
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
     ...createRoleLookup(api, guildId, clock),
     connectionFailure: () => connectionFailure?.() ?? removed,

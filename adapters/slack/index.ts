@@ -8,6 +8,7 @@ import { examineSlackPosting } from './doctor.ts';
 import { createMessageEditor } from './edits.ts';
 import { type AttachFiles, createFileAttacher } from './files.ts';
 import { groupLookup } from './groups.ts';
+import { createSlackHistory } from './history.ts';
 import { httpReceiver } from './http.ts';
 import { registerListeners } from './listeners.ts';
 import { boltLogger, redactedReason, type SlackLog } from './log.ts';
@@ -127,6 +128,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       await edits.update(posted, card);
       await attach(posted, card);
     },
+    history: createSlackHistory(api),
     linkTo(posted) {
       if (botIdentity?.url === undefined) return undefined;
       return permalink(botIdentity.url, posted);

@@ -75,6 +75,30 @@ export type ButtonPress = Pick<ButtonClick, 'actor' | 'place' | 'ref'>;
  */
 export const GROUP_MEMORY_MS = toMs(WEEK);
 
+/** What a message of the bot shows now. */
+export interface ShownCard {
+  readonly footer: string;
+  /** The references of its buttons. */
+  readonly refs: readonly string[];
+  /** Whether its tone is `busy`. It is undefined where the message shows no tone. */
+  readonly isBusy: boolean | undefined;
+  /** It is undefined if the card has no progress bar. */
+  readonly stepsDone: number | undefined;
+}
+
+/** A moment in a chat. The id of a message of any channel is exact, and without one the time `at` has to do. */
+export interface ChatPosition {
+  readonly message?: string | undefined;
+  readonly at: number;
+}
+
+/** Reads the bot's own messages back. Both methods throw Failed, and work without `start`. */
+export interface ChatHistory {
+  card(posted: PostedMessage): Promise<ShownCard | undefined>;
+  /** It searches a thousand messages at most, and no threads. */
+  cardsAfter(channel: string, position: ChatPosition): Promise<readonly ShownCard[]>;
+}
+
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
@@ -94,6 +118,8 @@ export interface Chat {
   post(place: ChatPlace, card: Card, key: string, mayBePosted: boolean): Promise<PostedMessage>;
   /** Replaces the content of a message in place. Later content wins over earlier. */
   update(posted: PostedMessage, card: Card): Promise<void>;
+  /** The demo's page has none, since its messages end with the process. */
+  readonly history?: ChatHistory | undefined;
   /** The URL that opens a message, if the platform has one. */
   linkTo?(posted: PostedMessage): string | undefined;
   /**

@@ -129,6 +129,7 @@ export function chatWithPrefix(
     registerMenu: async (menu, signal) => chat.registerMenu?.(menu, signal),
     hasLeft: chat.hasLeft?.bind(chat),
     nameOf: async (userId) => chat.nameOf?.(userId),
+    history: chat.history,
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),

@@ -97,8 +97,9 @@ export class Outbox {
   }
 
   /** Takes up what an earlier process left undelivered. */
-  async resume(): Promise<void> {
-    for (const { key, place } of await this.#store.undelivered()) if (!isReplacement(key)) this.#deliver(key, place);
+  async resume(isHeld?: (key: string) => boolean): Promise<void> {
+    for (const { key, place } of await this.#store.undelivered())
+      if (!isReplacement(key) && !isHeld?.(key)) this.#deliver(key, place);
   }
 
   /** What became of the first try, if that is known soon. */
@@ -367,7 +368,7 @@ const isReplacement = (key: string): boolean => key.endsWith(REPOSTED_SUFFIX) ||
 const isTestAlert = (key: string): boolean => key.startsWith('incident/test-');
 
 /** This stands in place of the id of a message that was never posted, and never will be. */
-const NEVER_POSTED = '';
+export const NEVER_POSTED = '';
 
 interface Delivery {
   /** Something is left to send: new content, or a try that failed. */

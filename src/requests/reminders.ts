@@ -20,6 +20,8 @@ export interface RemindersParts {
   readonly people: People;
   readonly planning: Planning;
   readonly messages: RequestMessages;
+  /** Such a request may have been decided without the store knowing. */
+  readonly isUnchecked?: (id: string) => Promise<boolean>;
   readonly clock: Clock;
 }
 
@@ -61,6 +63,7 @@ export class Reminders {
   /** Resolves false if the stage cannot be dealt with now, so that a later tick tries again. */
   async #post(request: RequestRecord, stage: Stage): Promise<boolean> {
     const { config, people, planning, messages } = this.#parts;
+    if (await this.#parts.isUnchecked?.(request.id)) return false;
     // Nobody could answer while the cluster is read-only.
     if (planning.isReadOnly(request.cluster)) return false;
     const { person, doubt } = await people.identify(request.actor);

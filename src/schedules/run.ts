@@ -165,6 +165,9 @@ class ScheduleRun {
     const values = checkOptions(parsed, '');
     const asker = { person: this.#person, place: this.#place, cluster: this.#cluster };
     const plan = await planning.plan(command, values, asker);
+    // A schedule may have done this already in the time that an older store has forgotten.
+    const why = this.#parts.changeHold.whyHeld(plan);
+    if (why !== undefined) throw new Failed(failure('conflict', { what: `Not run: ${name}`, why, next: '' }));
     let shownOptions = parsed.options;
     if (clusters.size > 1) shownOptions = { ...shownOptions, [CLUSTER_OPTION]: this.#cluster };
     const actor = { platform: 'bot', id: this.#schedule.name, name: this.#schedule.name } as const;

@@ -192,6 +192,7 @@ export const MONITORING = {
     ],
     ['The state of HA is no longer being updated.', 'error', 'It is updated.'],
   ],
+  'store-outdated': [['The bot has started from an older copy of its store.', 'critical', 'An admin allows changes.']],
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
     ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],
