@@ -1,5 +1,4 @@
 import { GROUP_MEMORY_MS } from '../../src/core/chat.ts';
-import { hasElapsed } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
@@ -20,10 +19,10 @@ export function groupLookup(api: SlackApi, now: () => number) {
   const lookups = new Map<string, { at: number; members: Promise<ReadonlySet<string>> }>();
   const lastAnswers = new Map<string, { at: number; members: ReadonlySet<string> }>();
   const groupsInUse = new Set<string>();
-  let rateLimit = { at: 0, pauseMs: 0 };
+  let rateLimitedUntil = Number.NEGATIVE_INFINITY;
 
   const fetchMembers = async (group: string): Promise<ReadonlySet<string>> => {
-    if (!hasElapsed(rateLimit.pauseMs, rateLimit.at, now())) return failAsRateLimited(group);
+    if (now() < rateLimitedUntil) return failAsRateLimited(group);
     const at = now();
     try {
       const { users } = await api.call<{ users?: readonly string[] }>('usergroups.users.list', { usergroup: group });
@@ -43,7 +42,7 @@ export function groupLookup(api: SlackApi, now: () => number) {
           },
           error,
         );
-      rateLimit = { at: now(), pauseMs };
+      rateLimitedUntil = now() + pauseMs;
       return failAsRateLimited(group);
     }
   };

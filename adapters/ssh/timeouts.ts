@@ -1,8 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 
 interface Timeout {
-  at: number;
-  readonly ms: number;
+  readonly at: number;
   readonly onTimeout: () => void;
 }
 
@@ -24,7 +23,7 @@ export class Timeouts {
 
   /** Calls `onTimeout` once after `ms`. Returns the function that cancels it. */
   set(ms: number, onTimeout: () => void): () => void {
-    const timeout = { at: this.#clock.now() + ms, ms, onTimeout };
+    const timeout = { at: this.#clock.now() + ms, onTimeout };
     this.#timeouts.add(timeout);
     this.#sleepUntil(timeout.at);
     return () => {
@@ -52,8 +51,6 @@ export class Timeouts {
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const timeout of [...this.#timeouts]) {
-      // After the clock was set back, a timeout begins anew instead of waiting for its old time.
-      timeout.at = Math.min(timeout.at, now + timeout.ms);
       if (timeout.at > now) next = Math.min(next, timeout.at);
       else if (this.#timeouts.delete(timeout)) timeout.onTimeout();
     }

@@ -264,10 +264,6 @@ export class SqlStore implements Store {
     return readStoreCounts(this.#db);
   }
 
-  lastPosted(platform: PostedMessage['platform']) {
-    return messages.lastPosted(this.#db, platform);
-  }
-
   undelivered() {
     return messages.readUndeliveredMessages(this.#db);
   }

@@ -28,12 +28,6 @@ export function noticePlaces(
   return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
 
-/** Every channel that gets some of a cluster's alerts. */
-export function alertPlaces(config: ChannelConfig, cluster: string): readonly ChatPlace[] {
-  const { alerts = [] } = config.clusters[cluster] ?? {};
-  return alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
-}
-
 /** Whether a channel gets the alerts of every guest. */
 export const coversAllGuests = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
 
@@ -114,6 +108,6 @@ export function placeOfSetting(setting: ChannelSetting): ChatPlace {
 
 export const placeKey = ({ platform, channel }: ChatPlace): string => `${platform}:${channel}`;
 
-export function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
+function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
   return { platform: platformOfChannel(channel, config), channel };
 }

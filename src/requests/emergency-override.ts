@@ -202,10 +202,7 @@ export class EmergencyOverride {
       ...routes.flatMap(({ mentions }) => mentions),
       ...(config.clusters[cluster]?.approvals.escalateTo ?? []),
     ];
-    const onThisPlatform = people.withoutDeparted(
-      mentionsOnPlatform([...new Set(configured)], place.platform),
-      place.platform,
-    );
+    const onThisPlatform = mentionsOnPlatform([...new Set(configured)], place.platform);
     if (onThisPlatform.length > 0) return onThisPlatform;
     return people.mentionsForRole('operator', place.platform, [by]);
   }

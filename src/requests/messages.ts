@@ -47,9 +47,6 @@ export interface RequestMessagesParts {
   readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
   readonly outbox: Outbox;
   readonly setups: Pick<ClusterSetups, 'fit' | 'nameCluster'>;
-  /** Such a card is left as it is, since the chat may know more than the store. */
-  readonly mayCardBeNewer?: (request: RequestRecord) => Promise<boolean>;
-  readonly whyHeld?: (plan: RequestRecord['plan']) => string | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -127,7 +124,7 @@ export class RequestMessages {
   }
 
   async #show(request: RequestRecord, steps: readonly StepRecord[], log?: string, reply?: Reply): Promise<void> {
-    if ((await this.#isUnannounced(request)) || (await this.#parts.mayCardBeNewer?.(request))) return;
+    if (await this.#isUnannounced(request)) return;
     const { outbox } = this.#parts;
     const scene = await this.#readScene(request, steps, log);
     await outbox.show(
@@ -221,13 +218,13 @@ export class RequestMessages {
       approvers: (role) => describeApprovers(request, role, this.#parts),
       zone: config.clusters[request.cluster]?.zone ?? 'UTC',
       now: clock.now(),
-      verdict: { ...verdict, why: verdict.why || (this.#parts.whyHeld?.(request.plan) ?? '') },
+      verdict,
       isHiddenFromApprovers: needsApproval && isOnlyInDirectMessage,
       steps,
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),
       stopping,
-      audit: ['failed', 'withdrawn', 'expired'].includes(request.state) ? await store.auditOf(request.id) : [],
+      audit: request.state === 'failed' || request.state === 'withdrawn' ? await store.auditOf(request.id) : [],
       stopNeedsSecondPerson: stopping && (await stopLacksSecondPerson(request, store)),
       rivals: await this.#rivalLines(request),
       log,

@@ -77,9 +77,7 @@ const userRow = (user: User) => ({
 function listUsers(call: RouteCall): ApiRow[] {
   const seesAll =
     hasPrivilege(call, '/access/groups', 'User.Modify') || hasPrivilege(call, '/access/groups', 'Sys.Audit');
-  const users = [...call.state.users.values()].filter((user) => seesAll || user.userid === call.caller.user);
-  if (call.params.full !== '1') return users.map(userRow);
-  return users.map((user) => ({ ...userRow(user), tokens: listTokens(call, user) }));
+  return [...call.state.users.values()].filter((user) => seesAll || user.userid === call.caller.user).map(userRow);
 }
 
 function requireUser(call: RouteCall): User {
@@ -109,9 +107,9 @@ function requireToken(call: RouteCall): SimulatedToken {
   return token;
 }
 
-const listTokens = (call: RouteCall, user: User) =>
+const listTokens = (call: RouteCall) =>
   [...call.state.tokens.values()]
-    .filter((token) => token.user === user.userid)
+    .filter((token) => token.user === requireUser(call).userid)
     .map((token) => ({ tokenid: token.tokenid, ...tokenInfo(token) }));
 
 function updateToken(call: RouteCall): unknown {
@@ -185,7 +183,7 @@ export const accessRoutes: ApiRoute[] = [
     method: 'GET',
     path: '/access/users/{userid}/token',
     rules: { userid },
-    run: (call) => listTokens(call, requireUser(call)),
+    run: listTokens,
     checkRights: requireSelfOrUserModify,
   },
   {
