@@ -1,13 +1,12 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { IS_FULL_RUN } from '../setup/extent.ts';
 import { type Message, titleOf, woke } from './month/channel.ts';
 import { life } from './month/life.ts';
 import { Month, ONCALL, OPS } from './month/month.ts';
 
 /**
  * A month of ordinary life and some trouble, with the whole bot beside it. It takes minutes, so it happens once, and
- * every test reads what the channels got. A sample lives through the four days in spring only.
+ * every test reads what the channels got.
  */
 const posted = (month: Month, channel: string): Message[] =>
   month.channels.messages.filter((one) => one.channel === channel && one.thread === undefined);
@@ -19,7 +18,7 @@ const KEEP_OFF =
   'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 const STARTED = 'Monitoring started: no problems on cluster off';
 
-describe.runIf(IS_FULL_RUN)('in a month', () => {
+describe('in a month', () => {
   let month: Month;
   beforeAll(async () => {
     month = await Month.begins('2026-10-01T08:00');

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { BUILT_IN_ACTIONS, type PolicyAction } from '../../policies/index.ts';
 import type { Command } from '../../src/core/command.ts';
 import type { PolicyQuestion, PolicyResource } from '../../src/core/policy.ts';
-import { everyNth } from '../setup/extent.ts';
 import { judge, request, robotoff, someActions, tuesday } from '../support/fakes/policy-questions.ts';
 
 const registry = new URL('../../handlers/index.ts', import.meta.url);
@@ -39,7 +38,7 @@ describe.each(presets)('preset %s', (preset) => {
 
   test('no command that changes a cluster runs for any role when nobody has said yes', () => {
     expect(changes.length).toBeGreaterThan(0);
-    for (const { action, risk } of everyNth(preset === 'team' ? 1 : 8, changes)) {
+    for (const { action, risk } of changes) {
       for (const resource of resources) {
         for (const roles of [[], ...everyRole.map((role) => [role]), everyRole]) {
           const asked = question(action, resource, roles, { risk });
