@@ -6,6 +6,8 @@ services:
     read_only: true
     # A first process ignores Ctrl-C unless it handles that itself, and short commands do not.
     init: true
+    # The bot recognises its own guest by the host name, and warns before a command stops that guest.
+    uts: host
     working_dir: /data
     environment:
       # The bot then prints the commands of this set-up, and not those for `docker run`.

@@ -14,7 +14,7 @@ import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
 import { roleTable } from './access/people.ts';
-import { Bot } from './bot.ts';
+import { Bot, type BotParts } from './bot.ts';
 import { readDefaults } from './config/defaults.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
@@ -24,6 +24,7 @@ import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
 import type { Command } from './core/command.ts';
+import { githubLoginSetting } from './core/github.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';
@@ -139,7 +140,7 @@ export function auditSealer(keys: string): AuditSealerFactory {
   };
 }
 
-export interface AssemblyParts {
+export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examineDisk'> {
   readonly config: Config;
   readonly chats: readonly Chat[];
   readonly store: Store;
@@ -167,10 +168,10 @@ function connectGithub({ config, store, clock, log, wires }: AssemblyParts) {
     clock: { now: () => clock.now(), wait: (ms, signal) => timeoutClock.wait(ms, signal) },
     remember: {
       async read(login) {
-        const stored = await store.setting(`github/${login}`);
+        const stored = await store.setting(githubLoginSetting(login));
         return stored === undefined ? undefined : JSON.parse(stored);
       },
-      write: (login, entry) => store.saveSetting(`github/${login}`, JSON.stringify(entry)),
+      write: (login, entry) => store.saveSetting(githubLoginSetting(login), JSON.stringify(entry)),
     },
     log: (event) => log[event.level]({ github: event }, event.says),
   });

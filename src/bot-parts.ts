@@ -11,6 +11,7 @@ import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
 import type { Command } from './core/command.ts';
 import type { Defaults } from './core/defaults.ts';
+import type { DoctorFinding } from './core/doctor-finding.ts';
 import type { Github } from './core/github.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
@@ -31,6 +32,8 @@ import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
+import { ChangeHold } from './runs/change-hold.ts';
+import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {
@@ -59,6 +62,10 @@ export interface BotParts {
   readonly wished: () => Promise<string | undefined>;
   /** With `by hand`, which tests use, no cluster is polled until `poller.poll` is called. */
   readonly polls?: 'always' | 'by hand';
+  /** Whether the bot repeats the checks of itself. Otherwise they run only when `selfMonitor.pass` is called. */
+  readonly monitorsItself?: boolean;
+  /** Looks at the disk that holds the store. */
+  readonly examineDisk?: () => readonly DoctorFinding[];
   /** Is called when the journal is out of reach or another process leads. This process must then end and start again. */
   readonly onBroken: (error: unknown) => void;
 }
@@ -106,6 +113,8 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
   const plan = planning.rehearse.bind(planning);
   const offerChecks = new OfferChecks({ commands: registry.commands, setups, plan, clock, log });
   const override = new EmergencyOverride({ config, store, people, planning, outbox, clock });
+  const changeHold = new ChangeHold(store, clock);
+  const isUnchecked = (id: string) => isRequestUnchecked(store, id);
   const messages = new RequestMessages({
     config,
     store,
@@ -117,8 +126,10 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     clock,
     log,
     setups,
+    mayCardBeNewer: (request) => mayCardBeNewer(store, request),
+    whyHeld: (held) => changeHold.whyHeld(held),
   });
-  const requests = new Requests({ override, config, store, people, planning, messages, clock });
+  const requests = new Requests({ override, config, store, people, planning, messages, clock, isUnchecked });
   return {
     ...planningParts,
     orders,
@@ -132,5 +143,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     messages,
     override,
     requests,
+    changeHold,
+    isUnchecked,
   };
 }

@@ -1,3 +1,4 @@
+import { examinePeople } from './access/departed-people.ts';
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
@@ -6,12 +7,16 @@ import { shortMenuSpelling } from './core/short-menu.ts';
 import type { StoredOffer } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
+import { ChatHealth } from './health/chat-health.ts';
 import { Heartbeat } from './health/heartbeat.ts';
+import { selfChecks } from './health/self-checks.ts';
+import { SelfMonitor } from './health/self-monitor.ts';
 import { Incidents } from './incidents/incidents.ts';
+import { postLastMessage } from './incidents/last-message.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
 import { Pagers } from './incidents/pagers.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
-import { createFallbackFinder } from './messages/fallback.ts';
+import { createFallbackFinder, waitsForChannel } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Outbox } from './messages/outbox.ts';
@@ -23,6 +28,7 @@ import { LastCheck } from './requests/last-check.ts';
 import { commandPrefixAt } from './requests/planning.ts';
 import { Reminders } from './requests/reminders.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
+import { StartCheck } from './restart/start-check.ts';
 import { DowntimeTracker } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
@@ -75,13 +81,14 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     log,
     limit: toMs(config.undelivered),
     elsewhere: createFallbackFinder(config),
+    waitsForChannel: (key, place) => waitsForChannel(config, key, place),
   });
 
   const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
-  const { people, planning, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
+  const { people, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
   const spellForShortMenu = shortMenuSpelling(side.registry.menu);
   const downtime = new DowntimeTracker(store, clock);
-  const reminders = new Reminders({ config, store, people, planning, messages, clock });
+  const reminders = new Reminders(side);
   const lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });
   const recheck = new LastCheck({ ...side, store, clock, log });
   const runnerHooks = makeRunnerHooks(side, recheck, (id) => schedules.changed(id));
@@ -111,7 +118,16 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const spread = config.spread && 'url' in config.store ? new Spread({ ...ownerParts, ...config.store }) : undefined;
   // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
   const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
-  const runner = new Runner({ ...side, store, clock, log, side: runnerHooks, leaves: isLeftToOwner, onBroken });
+  const runner = new Runner({
+    ...side,
+    store,
+    clock,
+    log,
+    side: runnerHooks,
+    leaves: isLeftToOwner,
+    whyHeld: async (plan) => side.changeHold.whyHeld(plan),
+    onBroken,
+  });
   requests.onApproved = () => void (spread ?? runner).wake();
   const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
   messages.onChanged = () => anchors.anchorNow();
@@ -141,7 +157,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     root: firstChat && commandPrefixAt(firstChat, config),
   });
   incidents.pagers = pagers;
-  const leading = () => isConnected() && !spread?.stalled.length;
+  const chatHealth = new ChatHealth({ ...parts, failures: outbox.failures });
+  const kept = { entries: (kind: string) => store.keptRecords(kind) };
+  const checks = selfChecks({ ...parts, chatHealth, examinePeople: () => examinePeople({ ...parts, people, kept }) });
+  const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
+  const leading = () => isConnected() && chatHealth.isHeard && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);
   const heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
 
@@ -157,9 +177,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     aliases: parts.aliases,
   });
   const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
+  const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, runner, onBroken });
 
   return {
     parts,
+    startCheck,
     outbox,
     receiver,
     requests,
@@ -182,6 +204,9 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     incidents,
     pagers,
     heartbeat,
+    selfMonitor,
+    postLastMessage: (reason: string) =>
+      postLastMessage({ ...parts, adminsOn: (platform) => people.mentionsForRole('admin', platform, []) }, reason),
     selftests,
     schedules,
   };

@@ -4,10 +4,12 @@ import { connectChats } from './chat/connect.ts';
 import type { ChatReceiver } from './chat/receiver.ts';
 import { registerMenus } from './chat/register-menu.ts';
 import type { Platform } from './core/chat.ts';
+import { hasElapsed } from './core/clock.ts';
 import { Failed } from './core/failure.ts';
 import type { Observation } from './core/news.ts';
 import { DAY, HOUR, toMs } from './core/time-units.ts';
 import { metricsText } from './health/metrics.ts';
+import type { SelfMonitor } from './health/self-monitor.ts';
 import type { Incidents } from './incidents/incidents.ts';
 import { postMonitoringGap } from './incidents/monitoring-gap.ts';
 import type { Pagers } from './incidents/pagers.ts';
@@ -54,6 +56,7 @@ export class Bot {
   readonly incidents: Incidents;
   readonly poller: Poller;
   readonly pagers: Pagers;
+  readonly selfMonitor: SelfMonitor;
   readonly #parts: BotParts;
   readonly #wired: WiredBot;
   #webhooks: Webhooks | undefined;
@@ -78,6 +81,7 @@ export class Bot {
     this.incidents = wired.incidents;
     this.poller = wired.poller;
     this.pagers = wired.pagers;
+    this.selfMonitor = wired.selfMonitor;
   }
 
   get leading(): boolean {
@@ -124,7 +128,7 @@ export class Bot {
 
   /** Resolves once this process leads and every chat that can be reached is connected. A standby waits here. */
   async start(): Promise<void> {
-    const { store, clock, log, chats, factors } = this.#parts;
+    const { clock, log, chats, factors } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
     let leads = await this.#tryToLead();
@@ -140,10 +144,7 @@ export class Bot {
       });
     }
     this.#leading = true;
-    this.runner.absence = await this.#wired.downtime.absence();
-    const gap = await this.#wired.downtime.gapBeforeStart();
-    await this.#wired.downtime.writeSignOfLife();
-    await store.beginSealing(clock.now());
+    await this.#wired.startCheck.begin();
     await this.#wired.readOnly.load();
     await this.#wired.names.load();
     await this.#wired.spread?.refresh();
@@ -154,10 +155,7 @@ export class Bot {
       log,
       signal: this.#stopping.signal,
     });
-    await this.#wired.messages.redraw();
-    await this.outbox.resume();
-    await postMonitoringGap(gap, this.#parts.config, this.outbox);
-    await this.incidents.resume();
+    await this.#wired.startCheck.resume();
     await this.requests.expire();
     await this.requests.recount();
     if (this.#wired.spread) await this.#wired.spread.lead();
@@ -171,6 +169,7 @@ export class Bot {
     this.pagers.start();
     if (!this.#wired.spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#wired.heartbeat?.start();
+    if (this.#parts.monitorsItself) this.selfMonitor.start();
     this.#wired.anchors.start();
     const { signal } = this.#stopping;
     await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#wired.notices, signal });
@@ -206,6 +205,7 @@ export class Bot {
       try {
         await postMonitoringGap(this.#wired.downtime.gapSinceLastTick(), this.#parts.config, this.outbox);
         await this.#wired.downtime.writeSignOfLife();
+        await this.#wired.startCheck.tick();
         if (await this.#wired.readOnly.tick()) await this.#wired.messages.redraw();
         await this.requests.expire();
         await this.requests.recount();
@@ -219,7 +219,7 @@ export class Bot {
         await this.#wired.spread?.refresh();
         await this.incidents.tick();
         await this.#wired.secondFactor.tick();
-        if (clock.now() - cleanedUpAt >= CLEANUP_INTERVAL_MS) {
+        if (hasElapsed(CLEANUP_INTERVAL_MS, cleanedUpAt, clock.now()) && !clock.check?.isInDoubt()) {
           cleanedUpAt = clock.now();
           await store.forgetDeliveries(cleanedUpAt - DELIVERIES_KEPT_MS);
           await store.forgetIncidents(cleanedUpAt - INCIDENTS_KEPT_MS);
@@ -233,12 +233,23 @@ export class Bot {
     }
   }
 
+  /** Halts all changes, and says without the store that it cannot be written. The process must end afterwards. */
+  async postLastMessage(reason: string): Promise<void> {
+    this.#stopping.abort();
+    this.outbox.stop();
+    // These may hang or fail on the store, and the message must not wait for them.
+    void Promise.allSettled([this.runner.stop(), this.#wired.spread?.stop(), this.#wired.heartbeat?.stop()]);
+    await this.#wired.postLastMessage(reason);
+  }
+
   /** Takes no new requests. Runs stop between two polls of the cluster, and resume at the next start. */
   async stop(): Promise<void> {
     const { chats, clusters, ssh, pbs = [], kubernetes, store } = this.#parts;
     this.#stopping.abort();
+    await this.#wired.startCheck.stop();
     await this.#webhooks?.stop();
     await this.#wired.heartbeat?.stop();
+    await this.selfMonitor.stop();
     await this.pagers.stop();
     await this.#wired.spread?.stop();
     await this.poller.stop();

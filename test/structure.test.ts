@@ -15,6 +15,7 @@ const FLOORS: Readonly<Record<string, number>> = {
   selftest: 7,
   chat: 6,
   spread: 6,
+  restart: 6,
   requests: 5,
   access: 4,
   incidents: 4,

@@ -9,7 +9,8 @@ import {
   type REST,
   Routes,
 } from 'discord.js';
-import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
+import type { ChatFindings } from '../../src/core/chat.ts';
+import { type DoctorFinding, failedChatFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { failedFromDiscordError } from './errors.ts';
 import { OPTIONAL_PERMISSIONS, REQUIRED_PERMISSIONS } from './invitation.ts';
@@ -59,11 +60,27 @@ export async function examineChannels(
         const channel = (await rest.get(Routes.channel(checkSnowflake(id)))) as APIChannel;
         return { about, ...judgeChannel(channel, guildId, await bot) };
       } catch (error) {
-        const { why, next } = failedFromDiscordError(error, about).failure;
-        return { about, state: 'wrong', says: why, remedy: next };
+        return failedChatFinding(about, failedFromDiscordError(error, about).failure);
       }
     }),
   );
+}
+
+/** This is the part of `doctor` that the running bot repeats. */
+export async function examineDiscordPosting(
+  rest: REST,
+  guildId: string,
+  ids: readonly string[],
+): Promise<ChatFindings> {
+  const about = 'Discord: bot token';
+  try {
+    await rest.get(Routes.user('@me'));
+  } catch (error) {
+    return { token: failedChatFinding(about, failedFromDiscordError(error, about).failure), channels: new Map() };
+  }
+  const findings = await examineChannels(rest, guildId, ids);
+  const channels = new Map(ids.map((id, index) => [id, findings[index]]));
+  return { token: { about, state: 'ok', says: 'accepted' }, channels };
 }
 
 async function fetchBotMember(rest: REST, guildId: string): Promise<BotMember> {
@@ -88,7 +105,7 @@ function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omi
   if (!('guild_id' in channel) || channel.guild_id !== guildId)
     return { state: 'wrong', says: `${name} is not on the server that the config names`, remedy: NAME_A_TEXT_CHANNEL };
   const says = whyChannelTakesNoMessages(channel);
-  if (says) return { state: 'wrong', says, remedy: NAME_A_TEXT_CHANNEL };
+  if (says) return { state: 'wrong', says, remedy: NAME_A_TEXT_CHANNEL, blocksPosts: true };
   const threadless = NO_THREADS.get(channel.type);
   if (threadless)
     return {
@@ -108,6 +125,7 @@ function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omi
   return {
     state: needed.length > 0 ? 'wrong' : 'warning',
     says: lacks,
+    blocksPosts: needed.length > 0,
     remedy: 'Edit Channel, Permissions: allow it to the bot',
   };
 }

@@ -22,7 +22,8 @@ export function createIdentifyThrottler(clock: Clock) {
         LONGEST_PAUSE_MS,
       );
       const lastStart = startTimes.at(-1);
-      if (lastStart !== undefined && lastStart + pauseMs > now) await clock.wait(lastStart + pauseMs - now, signal);
+      if (lastStart !== undefined && lastStart + pauseMs > now)
+        await clock.wait(Math.min(pauseMs, lastStart + pauseMs - now), signal);
       signal.throwIfAborted();
       startTimes = [...startTimes, clock.now()];
     },

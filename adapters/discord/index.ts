@@ -7,21 +7,23 @@ import type { DrawPicture } from '../../src/core/picture.ts';
 import { within } from '../../src/core/within.ts';
 import { FIRST_ANSWER_MS } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
-import { examineChannels } from './channels.ts';
+import { examineChannels, examineDiscordPosting } from './channels.ts';
 import type { MenuLength } from './commands.ts';
 import { RecentIds } from './deduplicate.ts';
 import { createEditQueue } from './edit-queue.ts';
 import { createEditTokens } from './edit-tokens.ts';
 import { errorLogFields, failedFromDiscordError } from './errors.ts';
 import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
+import { createDiscordHistory } from './history.ts';
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
 import type { DiscordLog } from './log.ts';
-import { createRoleLookup, fetchMemberName } from './members.ts';
+import { createRoleLookup, fetchMemberName, hasLeftServer } from './members.ts';
 import { discordChannelId } from './messages.ts';
 import { createDiscordPoster } from './posts.ts';
 import { registerCommands } from './register.ts';
 import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
+import { watchForSecondCopy } from './second-copy.ts';
 import { createMessageUpdater } from './updates.ts';
 
 export { discordCommands } from './commands.ts';
@@ -69,6 +71,7 @@ export function createDiscord(options: DiscordOptions): Chat {
   const identifyThrottler = createIdentifyThrottler(clock);
   let client: Client | undefined;
   let connectionFailure: (() => Failure | undefined) | undefined;
+  let findSecondCopy: ReturnType<typeof watchForSecondCopy> | undefined;
   let removed: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
@@ -113,6 +116,7 @@ export function createDiscord(options: DiscordOptions): Chat {
       watchMembership(gateway, guildId, log, (why) => {
         removed = why;
       });
+      findSecondCopy = watchForSecondCopy(gateway.rest, clock);
       logRateLimits(gateway.rest, log);
       gateway.on(Events.InteractionCreate, interactionListener(receiver));
       client = gateway;
@@ -127,6 +131,7 @@ export function createDiscord(options: DiscordOptions): Chat {
       const { changed } = await registerCommands({ botToken, applicationId, guildId, apiUrl, shortMenu, signal }, menu);
       if (changed) log({ level: 'info', says: 'the commands of this version are registered' });
     },
+    hasLeft: (userId) => hasLeftServer(api, guildId, userId),
     nameOf(userId) {
       const name = fetchMemberName(api, guildId, userId).catch((error: unknown) => {
         warn('the name of a person is not known', error);
@@ -140,9 +145,15 @@ export function createDiscord(options: DiscordOptions): Chat {
         throw failedFromDiscordError(error, 'The message was not updated');
       });
     },
+    history: createDiscordHistory(api),
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
     ...createRoleLookup(api, guildId, clock),
     connectionFailure: () => connectionFailure?.() ?? removed,
+    examine(ids) {
+      const rest = newRest(apiUrl, botToken);
+      return examineDiscordPosting(rest, guildId, ids).finally(() => closeRest(rest));
+    },
+    findSecondCopy: async () => findSecondCopy?.(),
     stop: () => {
       stopping ??= stop();
       return stopping;

@@ -42,7 +42,7 @@ export function createRoleLookup(
   }
 
   function forgetExpired(): void {
-    for (const [user, { at }] of lookups) if (clock.now() - at > FRESH_MS) lookups.delete(user);
+    for (const [user, { at }] of lookups) if (Math.abs(clock.now() - at) > FRESH_MS) lookups.delete(user);
     for (const [user, { at }] of lastAnswers) if (clock.now() - at > GROUP_MEMORY_MS) lastAnswers.delete(user);
   }
 
@@ -72,5 +72,16 @@ export async function fetchMemberName(api: DiscordApi, guildId: string, userId: 
     if (discordErrorCode(error) !== UNKNOWN_MEMBER) throw error;
     const user = await api.user(userId);
     return user.global_name ?? user.username;
+  }
+}
+
+export async function hasLeftServer(api: DiscordApi, guildId: string, userId: string): Promise<boolean> {
+  try {
+    await api.member(guildId, userId);
+    return false;
+  } catch (error) {
+    const code = discordErrorCode(error);
+    if (code === UNKNOWN_MEMBER || code === UNKNOWN_USER) return true;
+    throw failedFromDiscordError(error, 'Discord member not read');
   }
 }

@@ -149,7 +149,7 @@ async function explainRefusal(api: DiscordApi, { channel, thread }: ChatPlace, e
 }
 
 /** Without Read Message History Discord lists nothing, whatever there is. */
-async function isHistoryHidden(api: DiscordApi, channelId: string): Promise<boolean> {
+export async function isHistoryHidden(api: DiscordApi, channelId: string): Promise<boolean> {
   const channel = await api.channel(channelId);
   if (!('last_message_id' in channel) || !channel.last_message_id) return false;
   try {

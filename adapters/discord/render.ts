@@ -63,7 +63,7 @@ import {
  * footer is one description, so the order of the card is the order people read.
  */
 
-const COLOURS: Readonly<Record<Tone, number>> = {
+export const COLOURS: Readonly<Record<Tone, number>> = {
   plain: 0x5865f2,
   good: 0x2e8b57,
   warning: 0xe6a700,

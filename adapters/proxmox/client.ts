@@ -2,12 +2,14 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import type { ApiCall } from '../../src/core/plan.ts';
 import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import type { RefusedCertificate } from '../../src/core/refused-certificate.ts';
 import { assertCleanApiPath, assertTokenForm, failOnBadAddress, isCleanApiPath, parseBaseUrl } from './addresses.ts';
 import {
   type ApiAttempt,
   closedConnectionFailure,
   failureFromRefusal,
   refusalMessage,
+  refusedCertificateOf,
   unansweredCallFailure,
   unreadableAnswerFailure,
 } from './errors.ts';
@@ -188,7 +190,10 @@ export class ProxmoxClient {
         const { why } = unansweredCallFailure(attempt, base, error, sentStateOf(error));
         if (isSlow && isTimeoutError(error)) return { url: base, error: why };
         this.#reportUnreachable(base, error);
-        firstFailure ??= { url: base, error: why };
+        const certificate = refusedCertificateOf(base, error);
+        // A node that shows a certificate is running, which says more than one that is silent.
+        if (certificate && !firstFailure?.certificate && !firstFailure?.answer) firstFailure = undefined;
+        firstFailure ??= { url: base, error: why, certificate };
       }
       if (this.#closing.signal.aborted) break;
     }
@@ -280,5 +285,6 @@ export type ReadOnlyClient = Pick<
 export interface AnswerOrError {
   readonly url: string;
   readonly answer?: ApiResponse;
+  readonly certificate?: RefusedCertificate;
   readonly error?: string;
 }

@@ -1,5 +1,6 @@
 import { type Failure, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
 import { ProxyError } from '../../src/core/network/proxy-error.ts';
+import type { RefusedCertificate } from '../../src/core/refused-certificate.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import {
@@ -269,10 +270,18 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
+const UNFIT_CERTIFICATE = ['ERR_TLS_CERT_ALTNAME_INVALID', 'CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'];
+
+export function refusedCertificateOf(url: string, error: unknown): RefusedCertificate | undefined {
+  if (error instanceof PinMismatch) return { url, fingerprint: error.seen };
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return UNKNOWN_AUTHORITY.has(code) || UNFIT_CERTIFICATE.includes(code) ? { url } : undefined;
+}
+
 const ACCEPT_CERTIFICATE = 'type bascule init on the machine of the bot, which shows the new certificate and takes it';
 
 function untrustedCertificateFailure(attempt: ApiAttempt, url: string, code: string): Failure {
-  const notSent = { what: describeAttempt(attempt), sent: 'no' as const };
+  const notSent = { what: describeAttempt(attempt), sent: 'no', reason: 'certificate' } as const;
   if (UNKNOWN_AUTHORITY.has(code))
     return failure('unavailable', {
       ...notSent,
@@ -301,6 +310,7 @@ function wrongCertificateFailure(attempt: ApiAttempt, url: string, error: PinMis
     what: describeAttempt(attempt),
     why: `${url} has another certificate than the config expects (${error.expected.join(' or ')}): ${error.seen}; nothing was sent`,
     next: `it has changed. If \`pvenode cert info\` on the node shows the same fingerprint, it was renewed: ${ACCEPT_CERTIFICATE}`,
+    reason: 'certificate',
     sent: 'no',
   });
 }

@@ -5,7 +5,7 @@ import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
 import { DAY, toSeconds } from '../../src/core/time-units.ts';
-import { describeNetworkError } from './errors.ts';
+import { describeNetworkError, refusedCertificateOf } from './errors.ts';
 import { BACKUP_LIST_TIMEOUT_MS } from './raw-reader.ts';
 import { createTlsConnector, PinMismatch, type TlsTrust } from './tls.ts';
 
@@ -78,7 +78,9 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
 
   const get = async (endpoint: string, { isSlow } = { isSlow: false }): Promise<PbsObservation> => {
     const http = isSlow ? slowHttp : quickHttp;
-    const toObservation = (answer: Pick<PbsObservation, 'status' | 'data' | 'error'>): PbsObservation => ({
+    const toObservation = (
+      answer: Pick<PbsObservation, 'status' | 'data' | 'error' | 'certificate'>,
+    ): PbsObservation => ({
       at: toSeconds(clock.now()),
       via: `pbs:${name}`,
       endpoint,
@@ -91,7 +93,11 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       return toObservation(parseAnswer(answer));
     } catch (error) {
       const why = describeError(error);
-      return toObservation({ status: 0, error: `${base}: ${why}`.replaceAll(secret, '***') });
+      return toObservation({
+        status: 0,
+        error: `${base}: ${why}`.replaceAll(secret, '***'),
+        certificate: refusedCertificateOf(base, error),
+      });
     }
   };
 

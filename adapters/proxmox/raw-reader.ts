@@ -66,7 +66,7 @@ export class RawReader {
     );
   }
 
-  async #toObservation(endpoint: string, { url, answer, error }: AnswerOrError): Promise<Observation> {
+  async #toObservation(endpoint: string, { url, answer, error, certificate }: AnswerOrError): Promise<Observation> {
     const { name: cluster } = this.#client;
     const at = toSeconds(this.#clock.now());
     if (!answer)
@@ -77,6 +77,7 @@ export class RawReader {
         endpoint,
         status: 0,
         error: error ?? '',
+        certificate,
       };
     const via = await this.#nodeAt(url, endpoint, answer);
     const observation = { cluster, at, via, endpoint, ...contentOf(answer) };

@@ -1,4 +1,5 @@
-import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
+import type { ChatFindings } from '../../src/core/chat.ts';
+import { type DoctorFinding, failedChatFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
 import { OPTIONAL_SCOPES, REQUIRED_SCOPES } from './manifest.ts';
@@ -38,6 +39,18 @@ export async function examineSlack({
   } finally {
     api.stop();
   }
+}
+
+/** This is the part of the examination that the running bot repeats. */
+export async function examineSlackPosting(api: SlackApi, ids: readonly string[]): Promise<ChatFindings> {
+  const about = 'Slack: bot token';
+  const token = await reportFailure(about, async () => {
+    await api.call('auth.test', {});
+    return { about, state: 'ok', says: 'accepted' };
+  });
+  const channels = new Map<string, DoctorFinding>();
+  if (token.state === 'ok') for (const id of ids) channels.set(id, await examineChannel(api, id));
+  return { token, channels };
 }
 
 const FILES_SCOPE = 'files:write';
@@ -85,12 +98,23 @@ interface Channel {
 /** An archived channel can still be read, so only its description tells that nothing can be posted there. */
 async function examineChannel(api: SlackApi, channel: string): Promise<DoctorFinding> {
   const about = `Slack: channel ${channel}`;
-  const wrong = (says: string, remedy: string): DoctorFinding => ({ about, state: 'wrong', says, remedy });
+  const wrong = (says: string, remedy: string): DoctorFinding => ({
+    about,
+    state: 'wrong',
+    says,
+    remedy,
+    blocksPosts: true,
+  });
   return reportFailure(about, async () => {
     const info = await fetchChannel(api, channel);
     const name = info.name ? `#${info.name}` : 'the channel';
     if (info.id !== undefined && info.id !== channel)
-      return wrong(`${name} has a new id: ${info.id}`, `write ${info.id} in the config`);
+      return {
+        about,
+        state: 'wrong',
+        says: `${name} has a new id: ${info.id}`,
+        remedy: `write ${info.id} in the config`,
+      };
     if (info.is_archived)
       return wrong(
         `${name} is archived: nothing can be posted there`,
@@ -130,6 +154,8 @@ async function reportFailure(about: string, examine: () => Promise<DoctorFinding
     return await examine();
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { about, state: 'wrong', says: error.failure.why, remedy: error.failure.next };
+    const finding = failedChatFinding(about, error.failure);
+    // These calls only read, and posting takes another scope.
+    return slackErrorCode(error) === 'missing_scope' ? { ...finding, blocksPosts: false } : finding;
   }
 }

@@ -1,4 +1,5 @@
 import { GROUP_MEMORY_MS } from '../../src/core/chat.ts';
+import { hasElapsed } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
@@ -19,10 +20,10 @@ export function groupLookup(api: SlackApi, now: () => number) {
   const lookups = new Map<string, { at: number; members: Promise<ReadonlySet<string>> }>();
   const lastAnswers = new Map<string, { at: number; members: ReadonlySet<string> }>();
   const groupsInUse = new Set<string>();
-  let rateLimitedUntil = Number.NEGATIVE_INFINITY;
+  let rateLimit = { at: 0, pauseMs: 0 };
 
   const fetchMembers = async (group: string): Promise<ReadonlySet<string>> => {
-    if (now() < rateLimitedUntil) return failAsRateLimited(group);
+    if (!hasElapsed(rateLimit.pauseMs, rateLimit.at, now())) return failAsRateLimited(group);
     const at = now();
     try {
       const { users } = await api.call<{ users?: readonly string[] }>('usergroups.users.list', { usergroup: group });
@@ -42,7 +43,7 @@ export function groupLookup(api: SlackApi, now: () => number) {
           },
           error,
         );
-      rateLimitedUntil = now() + pauseMs;
+      rateLimit = { at: now(), pauseMs };
       return failAsRateLimited(group);
     }
   };

@@ -4,9 +4,11 @@ import { type Failed, fail } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
 import { ackFirst } from './ack-first.ts';
 import { type SlackApi, slackApi } from './api.ts';
+import { examineSlackPosting } from './doctor.ts';
 import { createMessageEditor } from './edits.ts';
 import { type AttachFiles, createFileAttacher } from './files.ts';
 import { groupLookup } from './groups.ts';
+import { createSlackHistory } from './history.ts';
 import { httpReceiver } from './http.ts';
 import { registerListeners } from './listeners.ts';
 import { boltLogger, redactedReason, type SlackLog } from './log.ts';
@@ -15,7 +17,7 @@ import { SlackPictures } from './pictures.ts';
 import { createSlackPoster } from './posting.ts';
 import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
-import { createUserNameLookup } from './user-names.ts';
+import { createUserNameLookup, isDeactivated } from './user-names.ts';
 
 export type { SlackEvent, SlackLog } from './log.ts';
 export { type SlackConnectionMode, type SlackManifest, slackManifest } from './manifest.ts';
@@ -126,13 +128,17 @@ export function createSlack(options: SlackOptions): SlackChat {
       await edits.update(posted, card);
       await attach(posted, card);
     },
+    history: createSlackHistory(api),
     linkTo(posted) {
       if (botIdentity?.url === undefined) return undefined;
       return permalink(botIdentity.url, posted);
     },
+    hasLeft: (userId) => isDeactivated(api, userId),
     ...groups,
     nameOf,
     connectionFailure: () => socket.lost(),
+    examine: (ids) => examineSlackPosting(api, ids),
+    findSecondCopy: () => socket.findSecondCopy(),
     async stop() {
       if (isRunning) await receiver.stop();
       isRunning = false;

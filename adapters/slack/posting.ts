@@ -1,6 +1,6 @@
 import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail, isLastingRefusal } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import { KeyedQueue } from '../../src/core/keyed-queue.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
@@ -32,11 +32,29 @@ const PAGE_SIZE = 200;
 const MAX_PAGES = 20;
 const MAX_KEYS = 2_000;
 
+const isPersonId = (id: string): boolean => /^[UW]/.test(id);
+
 /** Posts once per key, one post at a time per channel, so that a 429 holds up only its own channel. */
 export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFiles, pictures?: SlackPictures) {
   const channelQueues = new KeyedQueue();
   /** For each thread whose first message was deleted, this has the message that its replies go below since. */
   const threadSuccessors = new Map<string, string>();
+  /** Slack takes a person's id for a post, but shows the history only for the id of the conversation with them. */
+  const conversations = new Map<string, string>();
+  /** The last try with these keys was refused. They may wait for weeks, and need no search of the history each time. */
+  const refusedKeys = new Map<string, true>();
+
+  const conversationOf = async (place: ChatPlace): Promise<ChatPlace> => {
+    if (!isPersonId(place.channel)) return place;
+    const known = conversations.get(place.channel);
+    if (known) return { ...place, channel: known };
+    // `conversations.open` needs a scope that installed apps lack, so only the answer to a post has the id.
+    const greeting = { channel: place.channel, text: 'One moment…' };
+    const { channel, ts } = await api.callWithRateLimit<PostAnswer>('chat.postMessage', greeting);
+    conversations.set(place.channel, channel);
+    await api.callWithRateLimit('chat.delete', { channel, ts });
+    return { ...place, channel };
+  };
 
   const send = async (place: ChatPlace, card: Card, key: string): Promise<PostedMessage> => {
     const thread = place.thread && (threadSuccessors.get(`${place.channel} ${place.thread}`) ?? place.thread);
@@ -56,8 +74,11 @@ export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFi
       log,
       pictures,
     ).catch((error: unknown) => {
+      if (error instanceof Failed && isLastingRefusal(error.failure)) refusedKeys.set(key, true);
+      forgetOldest(refusedKeys, MAX_KEYS);
       throw thread ? explainClosedThread(error) : error;
     });
+    if (isPersonId(place.channel)) conversations.set(place.channel, answer.channel);
     let posted: PostedMessage = { platform: 'slack', channel: answer.channel, message: answer.ts };
     if (note) posted = { ...posted, note };
     if (!thread) return posted;
@@ -80,7 +101,8 @@ export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFi
     async post(place: ChatPlace, card: Card, key: string, perhaps: boolean): Promise<PostedMessage> {
       const posted = await channelQueues.run(place.channel, async () => {
         let message = postedByKey.get(key);
-        if (perhaps) message ??= await findByKey(api, place, key);
+        const wasRefused = refusedKeys.delete(key);
+        if (perhaps && !wasRefused) message ??= await findByKey(api, await conversationOf(place), key);
         message ??= await send(place, card, key);
         return remember(key, message);
       });

@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
 import { WebSocket } from 'ws';
 import { RECONNECT_GRACE_MS } from '../../src/core/chat.ts';
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { type Failure, failure } from '../../src/core/failure.ts';
 import { webSocketConnection } from '../../src/core/network/connectors.ts';
 import { describeConnectionError } from '../../src/core/network/explain.ts';
@@ -65,6 +66,8 @@ class SocketReceiver implements SlackReceiver {
   #cutAt: number | undefined;
   /** Why the last try to open one failed. */
   #lastError: string | undefined;
+  /** How many connections the last hello counted beyond ours. */
+  #foreignConnections: number | undefined;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #staggerTimer: NodeJS.Timeout | undefined;
 
@@ -109,6 +112,21 @@ class SocketReceiver implements SlackReceiver {
       why: `Socket Mode has no connection${reason}`,
       next: 'run bascule doctor, which checks the app token and the way to Slack. The bot keeps trying',
     });
+  }
+
+  /** Only a hello has Slack's count, so one that was too high is checked again with a connection for that purpose. */
+  async findSecondCopy(): Promise<DoctorFinding | undefined> {
+    if (this.#foreignConnections === undefined) return undefined;
+    if (this.#foreignConnections > 0) {
+      const probe = await this.#connect();
+      probe.leaving = true;
+      await closeConnection(probe);
+    }
+    const about = 'a second copy on Slack';
+    if (this.#foreignConnections <= 0) return { about, state: 'ok', says: 'all connections are ours' };
+    const says =
+      'Slack counts more connections of the app than this copy has, and sends some commands to those. After a crash or a network fault, they can also be dead ones that Slack has yet to drop';
+    return { about, state: 'warning', says };
   }
 
   #countOpen(): number {
@@ -165,7 +183,7 @@ class SocketReceiver implements SlackReceiver {
   }
 
   /** Opens one connection, and resolves once Slack has said hello on it. */
-  async #connect(): Promise<void> {
+  async #connect(): Promise<Connection> {
     const { signal } = this.#stopping;
     const address = await this.#options.address();
     signal.throwIfAborted();
@@ -190,6 +208,7 @@ class SocketReceiver implements SlackReceiver {
     socket.on('message', (data: Buffer) => this.#onMessage(connection, String(data), resolve));
     try {
       await promise;
+      return connection;
     } catch (error) {
       socket.close();
       throw error;
@@ -205,6 +224,8 @@ class SocketReceiver implements SlackReceiver {
     if (message?.type === 'hello') {
       connection.helloAt = this.#options.now();
       this.#connections.add(connection);
+      if (typeof message.num_connections === 'number')
+        this.#foreignConnections = message.num_connections - this.#connections.size;
       this.#connectedSince ??= connection.helloAt;
       this.#lastError = undefined;
       onHello();

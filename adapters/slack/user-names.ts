@@ -1,3 +1,4 @@
+import { fail } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import { within } from '../../src/core/within.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
@@ -28,4 +29,15 @@ export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string)
     if (!names.has(id) && mayAsk) await within(NAME_WITHIN_MS, fetchName(id));
     return names.get(id);
   };
+}
+
+/** Slack keeps the account of somebody who leaves, and marks it as `deleted`. */
+export async function isDeactivated(api: SlackApi, id: string): Promise<boolean> {
+  try {
+    const { user } = await api.callWithRateLimit<{ user?: { deleted?: boolean } }>('users.info', { user: id });
+    return user?.deleted === true;
+  } catch (error) {
+    const next = 'check the id in the config, and that the app has the scope users:read';
+    return fail('unavailable', { what: 'Slack account not read', why: redactedReason(error), next }, error);
+  }
 }

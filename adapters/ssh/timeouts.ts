@@ -1,7 +1,8 @@
 import type { Clock } from '../../src/core/clock.ts';
 
 interface Timeout {
-  readonly at: number;
+  at: number;
+  readonly ms: number;
   readonly onTimeout: () => void;
 }
 
@@ -23,7 +24,7 @@ export class Timeouts {
 
   /** Calls `onTimeout` once after `ms`. Returns the function that cancels it. */
   set(ms: number, onTimeout: () => void): () => void {
-    const timeout = { at: this.#clock.now() + ms, onTimeout };
+    const timeout = { at: this.#clock.now() + ms, ms, onTimeout };
     this.#timeouts.add(timeout);
     this.#sleepUntil(timeout.at);
     return () => {
@@ -51,6 +52,8 @@ export class Timeouts {
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const timeout of [...this.#timeouts]) {
+      // After the clock was set back, a timeout begins anew instead of waiting for its old time.
+      timeout.at = Math.min(timeout.at, now + timeout.ms);
       if (timeout.at > now) next = Math.min(next, timeout.at);
       else if (this.#timeouts.delete(timeout)) timeout.onTimeout();
     }

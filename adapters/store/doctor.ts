@@ -1,15 +1,13 @@
-import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { MIB } from '../../src/core/byte-units.ts';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
+import { examineStoreDisk } from './disk.ts';
 import type { StoreLocation } from './location.ts';
 import { examinePostgres } from './postgres-checks.ts';
 import { explainPostgresError, type PostgresProblem } from './postgres-problems.ts';
 import { assertSqliteVersion, isDamagedStoreError } from './sqlite.ts';
 
-/** With less free space than this, the journal may soon fail to be written. */
-const MIN_FREE_BYTES = 200 * MIB;
 const about = 'store';
 
 /** Looks at the store, also while the bot uses it; changes nothing. Throws Failed for an engine that is too old. */
@@ -23,17 +21,7 @@ export async function examineStore(location: StoreLocation): Promise<readonly Do
     const says = `other accounts of this machine may read ${file}`;
     findings.push({ about, state: 'wrong', says, remedy: `chmod 600 ${file}` });
   }
-  const { bavail, bsize } = statfsSync(dirname(file));
-  const freeBytes = bavail * bsize;
-  if (freeBytes < MIN_FREE_BYTES) {
-    const says = `only ${Math.floor(freeBytes / 1024 / 1024)} MiB are free in ${dirname(file)}`;
-    findings.push({
-      about,
-      state: 'wrong',
-      says,
-      remedy: 'free some space: the bot cannot run anything without its store',
-    });
-  }
+  findings.push(...examineStoreDisk(location).filter(({ state }) => state !== 'ok'));
   return [...findings, checkIntegrity(file)];
 }
 

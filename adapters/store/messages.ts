@@ -1,6 +1,6 @@
 import type { Kysely } from 'kysely';
 import type { Card } from '../../src/core/card.ts';
-import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
+import type { ChatPlace, Platform, PostedMessage } from '../../src/core/chat.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import type { OutboxMessage } from '../../src/core/store.ts';
 import { toMessage } from './rows.ts';
@@ -56,6 +56,19 @@ export async function readOutboxMessage(db: Kysely<Tables>, key: string): Promis
   const parsed = toMessage(row);
   await giveWay();
   return parsed;
+}
+
+export async function lastPosted(db: Kysely<Tables>, platform: Platform): Promise<PostedMessage | undefined> {
+  const row = await db
+    .selectFrom('messages')
+    .select('posted_json')
+    .where('posted_json', 'like', `%"platform":"${platform}"%`)
+    // A message that was given up has an empty id.
+    .where('posted_json', 'not like', '%"message":""%')
+    .orderBy('at', 'desc')
+    .limit(1)
+    .executeTakeFirst();
+  return row?.posted_json ? (JSON.parse(row.posted_json) as PostedMessage) : undefined;
 }
 
 export async function deadLetters(

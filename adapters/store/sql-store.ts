@@ -264,6 +264,10 @@ export class SqlStore implements Store {
     return readStoreCounts(this.#db);
   }
 
+  lastPosted(platform: PostedMessage['platform']) {
+    return messages.lastPosted(this.#db, platform);
+  }
+
   undelivered() {
     return messages.readUndeliveredMessages(this.#db);
   }

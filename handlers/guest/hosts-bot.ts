@@ -6,7 +6,7 @@ export const isSameHost = (host: string, other: string): boolean => shortName(ho
 
 const shortName = (host: string): string => host.toLowerCase().split('.')[0] ?? '';
 
-/** Guesses by name or MAC address whether the bot runs on this machine. Inside Docker the bot sees neither of them. */
+/** Guesses by name or MAC address whether the bot runs on this machine. Docker shows only the name, with `uts: host`. */
 export function hostsBot({ host, macs = [] }: BotLocation, name: string, cards: readonly NetworkCard[] = []): boolean {
   return isSameHost(name, host) || cards.some(({ mac }) => mac !== undefined && macs.includes(mac));
 }

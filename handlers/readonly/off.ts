@@ -24,6 +24,13 @@ export const readonlyOff = defineCommand({
       });
     }
     if (remainingHold) return { title: `Still read-only: ${where}`, tone: 'warning', lines: [remainingHold.says] };
+    const others = cluster === undefined ? readOnly.holds : [];
+    if (others.length > 0)
+      return {
+        title: `Still read-only: ${[...new Set(others.map((hold) => hold.cluster))].join(', ')}`,
+        tone: 'warning',
+        lines: [...others.map(({ says }) => says), 'Any other cluster can be changed again.'],
+      };
     return {
       title: `Read-only mode OFF: ${where} can be changed again`,
       tone: 'good',

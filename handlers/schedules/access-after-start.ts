@@ -10,6 +10,7 @@ import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-ac
 import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type AccessFinding, compareAccountsWithGrants } from '../ssh/grants/compare.ts';
+import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';
@@ -209,6 +210,7 @@ async function describeFindings(
   const offers = (await offersToMend(findings, context)).slice(0, MAX_BUTTONS);
   const who = `{root}ssh who vmid:${guest.vmid}`;
   lines.push('This was found after its start. A rollback, restore or failover brings back the keys of that time.');
+  lines.push(...(await perhapsRevokedLines(findings, context)));
   lines.push(offers.length > 0 ? 'Next: fix it with the buttons.' : `Next: ${who}`);
   const letsMoreIn = findings.some(({ kind }) => kind === 'unknown' || kind === 'wrong');
   const details = findings.slice(0, MAX_LINES).map(({ says }) => says);

@@ -20,6 +20,12 @@ import {
   accessFinding,
   compareAccountsWithGrants,
 } from '../ssh/grants/compare.ts';
+import {
+  ACCESS_CHECK_SCHEDULE,
+  intactGrants,
+  intactGrantsSchema,
+  perhapsRevokedLines,
+} from '../ssh/grants/forgotten.ts';
 import { containerOrVm, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { RUNNING_STATES, readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
@@ -29,27 +35,35 @@ import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
 
 export const accessReconcile = defineSchedule({
-  name: 'access-reconcile',
+  name: ACCESS_CHECK_SCHEDULE,
   summary: 'Checks every night who can really log in, and reports what was not granted',
   schedule: '40 3 * * *',
   budget: 50,
   isCheck: true,
+  runsAfterGap: true,
   run: (context) => run(context),
 });
 
 /** `known` holds the ids of the findings that were reported and are still there. */
-const memorySchema = z.strictObject({ known: z.array(z.string()) });
+const memorySchema = z.strictObject({ known: z.array(z.string()), intact: intactGrantsSchema.optional() });
 
 async function run(context: ScheduleContext): Promise<void> {
   const memory = memorySchema.safeParse(await context.recall()).data ?? { known: [] };
-  const { findings, skipped } = await checkAllAccess(context);
+  const { clock } = context;
+  const { findings: all, skipped, inPlace } = await checkAllAccess(context);
+  // By a clock in doubt no grant has ended. If one has, sshd refuses its keys anyway.
+  const findings = all.filter(({ grant }) => !grant || isGrantActive(grant, clock.now()) || !clock.check?.isInDoubt());
   const cleared = await revokeEnded(findings, context);
   const remaining = findings.filter((found) => !cleared.has(found.id));
   // What could not be checked this time is neither reported again nor forgotten. An id begins with its place.
   const kept = memory.known.filter((id) => skipped.has(id.replace(/\/.*/s, '')));
   const known = new Set(memory.known);
   const news = remaining.filter(({ id }) => !known.has(id));
-  await context.remember({ known: [...new Set([...kept, ...remaining.map(({ id }) => id)])] });
+  const intact = await intactGrants(context, inPlace);
+  await context.remember({
+    known: [...new Set([...kept, ...remaining.map(({ id }) => id)])],
+    ...(intact && { intact }),
+  });
   if (news.length > 0) await postFindings(news, remaining.length - news.length, context);
 }
 
@@ -57,6 +71,8 @@ interface CheckResult {
   readonly findings: readonly AccessFinding[];
   /** Nothing can be concluded now about these containers and jump accounts: a run works on them, or they do not run. */
   readonly skipped: ReadonlySet<string>;
+  /** These grants were found as they are recorded. */
+  readonly inPlace: readonly Grant[];
 }
 
 async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
@@ -96,7 +112,11 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   const reliable = findings
     .filter(({ place }) => !changed.some((vmid) => vmid === place))
     .filter(({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: queued }) => queued.id === grant?.id));
-  return { findings: [...reliable, ...(await findStrayJumpKeys(context, skipped))], skipped };
+  const differing = new Set(findings.map(({ grant }) => grant));
+  const inPlace = [...before.grants.values()]
+    .flat()
+    .filter((grant) => !skipped.has(`${grant.vmid}`) && !differing.has(grant));
+  return { findings: [...reliable, ...(await findStrayJumpKeys(context, skipped))], skipped, inPlace };
 }
 
 /** Finds keys on jump hosts that nobody was granted. A key that a run is writing just now is recorded a moment later. */
@@ -269,6 +289,7 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
     lines.push(`${HEADINGS[kind]}:`, ...ofKind.slice(0, MAX_LINES).map(({ says }) => says));
     if (ofKind.length > MAX_LINES) lines.push(moreItemsNote(ofKind.length - MAX_LINES, 'line'));
   }
+  lines.push(...(await perhapsRevokedLines(news, context)));
   const vmidOption = container === undefined ? '' : ` vmid:${container}`;
   let footer = `${root}ssh who${vmidOption} shows all access to a guest`;
   if (known > 0) footer = `${countOf(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;

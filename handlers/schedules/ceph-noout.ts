@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { nextStep } from '../../src/core/advice.ts';
 import type { CardText } from '../../src/core/card.ts';
+import { hasElapsed } from '../../src/core/clock.ts';
 import { parseStamp } from '../../src/core/plan.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
@@ -30,7 +31,7 @@ async function run(context: ScheduleContext): Promise<void> {
     await context.postNotice(resolvedNotice(memory.until, noout, context));
     await context.remember(null);
   }
-  if (!noout || parseStamp(noout.until) > clock.now()) return;
+  if (!noout || parseStamp(noout.until) > clock.now() || clock.check?.isInDoubt()) return;
   const openRequests = await context.requests(['waiting', 'approved', 'running', 'undoing', 'in-doubt']);
   if (openRequests.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
   const { until } = noout;
@@ -43,7 +44,7 @@ async function run(context: ScheduleContext): Promise<void> {
       decisionNotice(noout, [danger.says, nextStep({ id: 'bring-disks-back', says, needs: 'any' })], context),
     );
   }
-  if (clock.now() - triedAt < RETRY_AFTER_MS) return;
+  if (!hasElapsed(RETRY_AFTER_MS, triedAt, clock.now())) return;
   await context.remember({ until, triedAt: clock.now() });
   const { request, refused } = await context.requestCommand('ceph unset', {});
   if (request) return;

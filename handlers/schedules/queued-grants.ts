@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { hasElapsed } from '../../src/core/clock.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/kept-records.ts';
@@ -54,12 +55,27 @@ async function run(context: ScheduleContext): Promise<void> {
     const state = await readinessOf(queued, guest, context);
     const lastTry = tried[entry.key];
     if (state === 'waiting' || heldLocks.has(`guest/${cluster}/${queued.grant.vmid}`)) continue;
-    if (lastTry && clock.now() - lastTry.at < RETRY_AFTER_MS) continue;
+    if (lastTry && !hasElapsed(RETRY_AFTER_MS, lastTry.at, clock.now())) continue;
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
-    await carryOut(entry, queued, state, context);
+    const mayBeRevoked = context.storeDoubt?.isProven && entry.at < context.storeDoubt.until;
+    if (mayBeRevoked && queued.kind === 'grant' && state === 'runs')
+      await context.postNotice(perhapsRevokedNotice(entry, queued));
+    else await carryOut(entry, queued, state, context);
   }
 }
+
+const noticeKey = ({ key, run }: KeptRecord): string => `queued-grants/${key}/${run}`;
+
+const perhapsRevokedNotice = (entry: KeptRecord, { grant }: QueuedAccess): Notice => ({
+  key: noticeKey(entry),
+  card: {
+    title: `Waiting SSH access NOT applied: ${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`,
+    tone: 'warning',
+    lines: ['The bot has lost records since it was approved, so it may have been revoked. It needs a new request.'],
+  },
+  offers: [{ label: 'Remove it', command: 'ssh revoke', options: { person: grant.person, vmid: String(grant.vmid) } }],
+});
 
 function readQueued({ key, value }: KeptRecord): QueuedAccess {
   const read = queuedAccessSchema.safeParse(value);
@@ -82,7 +98,8 @@ async function readinessOf(
   guest: Guest | undefined,
   context: ScheduleContext,
 ): Promise<Readiness> {
-  if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now())) return 'lapsed';
+  if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now()))
+    return context.clock.check?.isInDoubt() ? 'waiting' : 'lapsed';
   if (kind === 'revoke' && grant.jump && !(await canReachJumpHost(grant.jump.node, context))) return 'waiting';
   if (guest && !mayBeGrantedGuest(guest, grant)) return 'gone';
   // Without the right to see a guest, Proxmox answers as if there were none.
@@ -140,7 +157,7 @@ async function carryOut(
   const dropReason = revokeReason === undefined ? (dropReasons(noun)[state] ?? moot) : undefined;
   const place = `${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`;
   const approval = `Approved in run ${entry.run}`;
-  const post = (card: Notice['card']) => context.postNotice({ key: `queued-grants/${entry.key}/${entry.run}`, card });
+  const post = (card: Notice['card']) => context.postNotice({ key: noticeKey(entry), card });
 
   if (request && dropReason === undefined) {
     // If the request fails later, its own card says so.

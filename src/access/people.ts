@@ -74,6 +74,8 @@ export class People {
   readonly #names: SeenNames;
   /** The last question to a platform about each name that was unknown. */
   readonly #nameLookups = new Map<string, { readonly atMs: number; readonly done: Promise<void> }>();
+  /** The accounts that are deactivated or no longer on the server, as `platform:id`. */
+  readonly #departed = new Set<string>();
 
   constructor(
     config: Pick<Config, 'people' | 'roles' | 'everyone'>,
@@ -197,17 +199,31 @@ export class People {
   areDifferentHumans(one: string, other: string): boolean {
     if (one === other) return false;
     if ([one, other].some((id) => id.startsWith(SCHEDULE_PREFIX))) return true;
-    const [ours, theirs] = [this.#accountsOf(one), this.#accountsOf(other)];
-    if (ours.listed && theirs.listed) return true;
-    return ours.platforms.some((platform) => theirs.platforms.includes(platform));
+    // An id that names no account comes from the config, if perhaps from an older one.
+    if (!ACCOUNT_ID.test(one) && !ACCOUNT_ID.test(other)) return true;
+    return Object.keys(this.accountsOf(one)).some((platform) => platform in this.accountsOf(other));
   }
 
-  /** An id that names no account comes from the config, if perhaps from an older one. */
-  #accountsOf(id: string): { readonly listed: boolean; readonly platforms: readonly string[] } {
-    const [, accountPlatform] = ACCOUNT_ID.exec(id) ?? [];
-    if (accountPlatform !== undefined) return { listed: false, platforms: [accountPlatform] };
-    const entry = this.#config.people[id];
-    return { listed: true, platforms: PLATFORM_IDS.filter((platform) => entry?.[platform] !== undefined) };
+  accountsOf(id: string): Partial<Record<Platform, string>> {
+    const [, accountPlatform, account] = ACCOUNT_ID.exec(id) ?? [];
+    if (accountPlatform !== undefined) return { [accountPlatform]: account };
+    const accounts = PLATFORM_IDS.map((platform) => [platform, this.#config.people[id]?.[platform]]);
+    return Object.fromEntries(accounts.filter(([, listed]) => listed !== undefined));
+  }
+
+  /** An account that has left is not named or mentioned as one to ask. Its roles stay, since it may come back. */
+  noteMembership(platform: Platform, account: string, hasLeft: boolean): void {
+    if (hasLeft) this.#departed.add(`${platform}:${account}`);
+    else this.#departed.delete(`${platform}:${account}`);
+  }
+
+  withoutDeparted(mentions: readonly string[], platform: Platform): readonly string[] {
+    return mentions.filter((account) => !this.#departed.has(`${platform}:${account}`));
+  }
+
+  #hasLeftEveryChat(id: string): boolean {
+    const accounts = Object.entries(this.accountsOf(id)).filter(([platform]) => this.#chats.has(platform as Platform));
+    return accounts.length > 0 && accounts.every(([platform, account]) => this.#departed.has(`${platform}:${account}`));
   }
 
   /** Lists whom to mention for a role on that platform: first the groups that give it, then listed people apart from `except`. */
@@ -216,12 +232,13 @@ export class People {
       .filter(([name]) => this.#withIncludedRoles([name]).includes(role))
       .flatMap(([, ids]) => (isChatService(platform) ? ids.map(PLATFORMS[platform].mentionOfGroup) : []));
     const accounts = this.#listedWithRole(role, except).flatMap(([, entry]) => entry[platform] ?? []);
-    return [...groups, ...accounts].slice(0, MAX_MENTIONS);
+    return [...groups, ...this.withoutDeparted(accounts, platform)].slice(0, MAX_MENTIONS);
   }
 
   #listedWithRole(role: string, except: readonly string[]) {
     return Object.entries(this.#config.people).filter(
-      ([id, entry]) => !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role),
+      ([id, entry]) =>
+        !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role) && !this.#hasLeftEveryChat(id),
     );
   }
 

@@ -1,5 +1,5 @@
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
-import type { Clock } from '../core/clock.ts';
+import { type Clock, hasElapsed } from '../core/clock.ts';
 import type { Guest } from '../core/cluster.ts';
 import type { NodeReader } from '../core/nodes.ts';
 import { formatIsoDateTimeWithZone } from '../core/text/format.ts';
@@ -60,7 +60,7 @@ export class PathCompleter {
   #cached(key: string, list: () => Promise<readonly CompletionChoice[]>): Promise<readonly CompletionChoice[]> {
     const now = this.#clock.now();
     const cached = this.#cache.get(key);
-    if (cached && now - cached.at < CACHE_LIFETIME_MS) return cached.choices;
+    if (cached && !hasElapsed(CACHE_LIFETIME_MS, cached.at, now)) return cached.choices;
     if (this.#cache.size >= MAX_CACHED_LISTINGS) this.#cache.clear();
     const choices = list();
     this.#cache.set(key, { at: now, choices });

@@ -5,6 +5,7 @@ import type { ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION, commandNamed } from '../commands/registry.ts';
 import { cachePerObject } from '../core/cache-per-object.ts';
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
+import { hasElapsed } from '../core/clock.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { ALL_CLUSTERS, type Command, type CommandOption, shownCommandName } from '../core/command.ts';
 import { shortUnitName } from '../core/node-allowances.ts';
@@ -53,7 +54,7 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
   const sharedReaderOf = (cluster: string): SharedReader | undefined => {
     const now = parts.clock.now();
     const cached = readers.get(cluster);
-    if (cached && now - cached.createdAt < READER_LIFETIME_MS) return cached;
+    if (cached && !hasElapsed(READER_LIFETIME_MS, cached.createdAt, now)) return cached;
     const reader = parts.clusters.get(cluster)?.reader();
     if (!reader) return undefined;
     const shared: SharedReader = { createdAt: now, reader, views: new Map() };

@@ -10,10 +10,12 @@ import type { EmergencyOverride } from '../requests/emergency-override.ts';
 import type { RequestMessages } from '../requests/messages.ts';
 import type { Planning, PlanningParts } from '../requests/planning.ts';
 import type { Requests } from '../requests/requests.ts';
+import type { ChangeHold } from '../runs/change-hold.ts';
 
 /** The rest of the bot, as the code that handles commands and clicks needs it. */
 export interface ChatParts extends PlanningParts {
   readonly registry: CommandRegistry;
+  readonly changeHold: ChangeHold;
   readonly log: Log;
   readonly setups: ClusterSetups;
   readonly offerChecks: OfferChecks;

@@ -123,7 +123,7 @@ export class HandlerContexts {
     cluster: string | undefined,
     showProgress?: ShowProgress,
   ): ReadContext {
-    const { clusters, config, github, judge, people, planning, readOnly, registry, store } = this.#parts;
+    const { changeHold, clusters, config, github, judge, people, planning, readOnly, registry, store } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
     const kept = recordsWithCurrentIds(store, people);
     const clusterName = cluster ?? onlyClusterName(clusters);
@@ -189,7 +189,9 @@ export class HandlerContexts {
       alerts: this.alerts(person, place),
       monitoring: monitoringSettingsOf(config.clusters[cluster ?? '']),
       get readOnlyHolds() {
-        return readOnly.holds.filter(({ cluster }) => cluster === undefined || clusterNames().includes(cluster));
+        return [...readOnly.holds, ...changeHold.holds].filter(
+          ({ cluster }) => cluster === undefined || clusterNames().includes(cluster),
+        );
       },
       findPerson: personFinder(people, kept, place.platform, person.id),
       people: () => listKnownPeople(people, kept),

@@ -241,6 +241,7 @@ export class ChatReceiver implements ChatListener {
     { actor, delivery, place, reply }: IncomingCommand | ButtonClick,
   ): Promise<boolean> {
     const { clock, log, store } = this.#parts;
+    if (clock.check) await clock.check.settled();
     const account = this.#personIdOf(actor);
     const id = deliveryId({ actor, delivery });
     const exceeded = this.#limits.countUse(account, kind);

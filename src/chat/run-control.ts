@@ -6,6 +6,8 @@ import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAuditEntry } from '../core/store.ts';
+import { newRequestId } from '../requests/draft.ts';
+import { decisionFooter } from '../requests/plan-card.ts';
 import { clusterOrBot } from './choose-cluster.ts';
 import {
   assertIsJudgedRequest,
@@ -16,7 +18,7 @@ import {
   failRolesUnknown,
 } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
-import type { CommandInvocation, DispatchTools } from './invocation.ts';
+import { auditBody, type CommandInvocation, type DispatchTools } from './invocation.ts';
 import { refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
 import { deliveryId } from './refusals.ts';
 
@@ -195,7 +197,7 @@ export async function runSwitchCommand(
   tools: DispatchTools,
 ): Promise<void> {
   assertRolesKnownUnlessStopping(command, asked.doubt);
-  const { clock, judge, planning, readOnly, store, messages } = tools.parts;
+  const { changeHold, clock, judge, people, planning, readOnly, store, messages } = tools.parts;
   const { ask, cluster } = asked;
   const person = personToJudge(command, asked, tools.parts);
   const values = checkOptions(asked.parsed, tools.root);
@@ -211,15 +213,24 @@ export async function runSwitchCommand(
       get hold() {
         return readOnly.holdOn(cluster);
       },
+      get holds() {
+        const visible = planning.visibleClusters(person, ask.place);
+        return readOnly.holds.filter((hold) => hold.cluster === undefined || visible.includes(hold.cluster));
+      },
       on: (reason, until) => {
         const hold = { ...scope, by: person.id, reason, at: clock.now() };
         return readOnly.switchOn(until === undefined ? hold : { ...hold, until });
       },
-      off: (reason) => readOnly.switchOff(cluster, person.id, reason),
+      // The click that accepts an older store must not also end a read-only mode that somebody has switched on.
+      off: async (reason) =>
+        (await changeHold.end(cluster, person.id, reason)) || readOnly.switchOff(cluster, person.id, reason),
     },
     running: running.length,
   });
-  await ask.reply(card);
+  // The switch leaves no trace in Proxmox, so only this card can show that an older store has forgotten it.
+  const id = newRequestId();
+  await store.audit([{ at: clock.now(), id, kind: 'control', who: person.id, body: auditBody(asked) }]);
+  await ask.reply({ ...card, footer: decisionFooter(id, cluster, people.nameOf(person.id)) });
   // The cards of waiting requests say whether read-only mode holds them back.
   await messages.redraw();
 }

@@ -37,13 +37,16 @@ export async function isStillSilent(cluster: string, parts: ChatParts): Promise<
 }
 
 async function givesNoAnswer(cluster: string, { clusters }: ChatParts): Promise<boolean> {
-  const reader = clusters.get(cluster)?.reader();
-  if (!reader) return false;
+  const connection = clusters.get(cluster);
+  if (!connection) return false;
   try {
-    return (await within(PROBE_MS, reader.nodes())) === undefined;
+    return (await within(PROBE_MS, connection.reader().nodes())) === undefined;
   } catch (error) {
-    if (error instanceof Failed) return error.failure.kind === 'unavailable';
-    throw error;
+    if (!(error instanceof Failed)) throw error;
+    if (error.failure.reason !== 'certificate') return error.failure.kind === 'unavailable';
+    // If every address shows a certificate, the cluster runs, and people need that error rather than old facts.
+    const answers = await within(PROBE_MS, connection.observeAllNodes('/version'));
+    return !answers?.every(({ certificate }) => certificate);
   }
 }
 

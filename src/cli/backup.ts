@@ -110,7 +110,9 @@ export async function restoreStore(
     report(
       `Keys NOT restored: there is no ${file}.keys. Without them the bot cannot check old audit records and second factors.`,
     );
-  report('Requests that were running or waiting at the time of the backup continue when the bot starts.');
+  report(
+    'At its start, the bot compares this store with Proxmox and the chat. If they show later work, it closes the open requests, and changes wait for an admin.',
+  );
 }
 
 function describeStore(config: Pick<Config, 'store' | 'keys'>): string {

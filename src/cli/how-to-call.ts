@@ -4,7 +4,7 @@ import { findProgram } from './find-program.ts';
 import { isInside, isSystemdRunning, servicePlaces } from './systemd/places.ts';
 import { findProgramFiles } from './systemd/program.ts';
 
-const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
+export const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
 
 /** A global installation links the command to the launcher. Another installation of that name does not count. */
 function isOnPath(env: NodeJS.ProcessEnv): boolean {
@@ -39,7 +39,7 @@ const isUnderCompose = (env: NodeJS.ProcessEnv): boolean => env['BASCULE_COMPOSE
 /** The image alone starts the bot with the config in its volume. */
 function howToStartImage(env: NodeJS.ProcessEnv): string {
   if (isUnderCompose(env)) return 'docker compose up -d';
-  return 'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
+  return 'docker run -d --name bascule --restart unless-stopped --read-only --uts=host -v bascule:/data bascule';
 }
 
 /** Writes a call whose output is a script. With a terminal, Docker would end its lines with CR LF, which sh refuses. */

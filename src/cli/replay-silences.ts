@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs';
-import { keptRecords } from '../../adapters/store/kept-records.ts';
-import { openPostgres } from '../../adapters/store/postgres.ts';
-import { openSqliteReadOnly } from '../../adapters/store/sqlite.ts';
 import type { Config } from '../config/schema.ts';
 import { Failed } from '../core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS, type Silence } from '../core/incident.ts';
-import { asOwnerOf } from './without-root.ts';
+import { peekAtRecords } from './peek-at-records.ts';
 
 /** This file reads what people have silenced. The bot may run beside it, since nothing is locked or written. */
 
@@ -23,12 +20,7 @@ export async function readSilences(store: () => Config['store'], now: number): P
     const storeConfig = store();
     if ('file' in storeConfig && !existsSync(storeConfig.file))
       return unknownBecause(`there is no store ${storeConfig.file} yet`);
-    const read = (db: ReturnType<typeof openSqliteReadOnly>) =>
-      keptRecords(db, SILENCE_RECORDS).finally(() => db.destroy());
-    const entries =
-      'url' in storeConfig
-        ? await read(openPostgres(storeConfig.url).db)
-        : await asOwnerOf(storeConfig.file, () => read(openSqliteReadOnly(storeConfig.file)));
+    const entries = await peekAtRecords(storeConfig, SILENCE_RECORDS);
     return { of: (cluster) => readActiveSilences({ entries: async () => entries }, cluster, now) };
   } catch (error) {
     if (error instanceof Failed) return unknownBecause(error.failure.why);

@@ -2,19 +2,23 @@
 
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
+import { diskFaultOf, examineStoreDisk } from '../../adapters/store/disk.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { STANDBY_LINE } from '../bot.ts';
 import { readConfigWithRemarks } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
-import { systemClock } from '../core/clock.ts';
+import { type Clock, systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
 import { logHttpCalls } from '../core/network/call-log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { disableWasmOptimiser } from '../core/v8-flags.cjs';
+import { within } from '../core/within.ts';
+import { CheckedClock } from '../health/checked-clock.ts';
 import { serveHealth } from '../health/health.ts';
+import { nodeClockReader } from '../health/node-clocks.ts';
 import { configuredChannelsOn } from './doctor/chats.ts';
 import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
@@ -23,6 +27,7 @@ import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
 import { asOwnerOfStore, becomeServiceAccount } from './without-root.ts';
 
+const LAST_MESSAGE_WITHIN_MS = 15_000;
 const PARENT_CHECK_MS = 500;
 /** The first commands are answered by then, and writing the cache does not hold them up. */
 const CACHE_FLUSH_AFTER_MS = 5000;
@@ -57,7 +62,7 @@ const CHAT_OPENERS: Record<ChatService, OpenChat> = {
   },
 };
 
-async function openChats(config: Config, log: Log): Promise<Chat[]> {
+export async function openChats(config: Config, log: Log): Promise<Chat[]> {
   const chats: Chat[] = [];
   const draw = openPictures();
   for (const service of CHAT_SERVICES) {
@@ -68,10 +73,10 @@ async function openChats(config: Config, log: Log): Promise<Chat[]> {
 }
 
 /** SSH is loaded only when a cluster has it. */
-async function connectSshIfConfigured(config: Config, log: Log) {
+async function connectSshIfConfigured(config: Config, clock: Clock, log: Log) {
   if (!Object.values(config.clusters).some(({ shell }) => shell)) return [];
   const { connectSsh } = await import('./connect-ssh.ts');
-  return connectSsh(config, systemClock, log);
+  return connectSsh(config, clock, log);
 }
 
 /** Lists what a valid config may leave out, although the bot does not start without it. */
@@ -126,19 +131,25 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   if (isTerminal) chats = chats.map((chat) => withFirstPostPrinted(chat, config, greeted.promise));
   becomeServiceAccount(config);
   const store = await asOwnerOfStore(config, () => openStore(config.store, auditSealer(config.keys)));
-  const ssh = await connectSshIfConfigured(config, log);
+  const clock: CheckedClock = new CheckedClock(systemClock, () => readNodeClocks());
+  const clusters = connectClusters(config, clock, log);
+  const readNodeClocks = nodeClockReader(clusters);
+  const ssh = await connectSshIfConfigured(config, clock, log);
+  await clock.compare();
   if (!config.policy.directory) disableWasmOptimiser();
   const bot = assembleBot({
     config,
     commands: await loadCommands(config),
     chats,
     store,
-    clusters: connectClusters(config, systemClock, log),
+    clusters,
     ssh,
-    pbs: connectBackupServers(config, systemClock),
-    clock: systemClock,
+    pbs: connectBackupServers(config, clock),
+    clock,
     log,
-    onBroken: (error) => exitOnBrokenStore(log, error),
+    monitorsItself: true,
+    examineDisk: () => examineStoreDisk(config.store),
+    onBroken: exitAfterLastMessage(log, (reason): Promise<void> => bot.postLastMessage(reason)),
   });
 
   const healthServers = await Promise.all(
@@ -168,6 +179,19 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   );
   if (isTerminal) print(await startupGreeting(config));
   greeted.resolve();
+}
+
+/** Only a fault of the disk gets a last message. After any other, a standby may already be taking over. */
+function exitAfterLastMessage(log: Log, post: (reason: string) => Promise<void>): (error: unknown) => void {
+  let isEnding = false;
+  return (error) => {
+    if (isEnding) return;
+    isEnding = true;
+    const exit = () => exitOnBrokenStore(log, error);
+    const fault = diskFaultOf(error);
+    if (fault === undefined) exit();
+    else within(LAST_MESSAGE_WITHIN_MS, post(fault)).then(exit, exit);
+  };
 }
 
 /** The bot must not go on without its journal. It ends at once, and its supervisor starts it again. */

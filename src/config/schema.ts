@@ -311,7 +311,7 @@ export const configSchema = z.strictObject({
       'Where the bot answers /healthz, /readyz and /metrics (Prometheus). There is no login: use a private address.',
     ),
   undelivered: durationSetting(
-    'An alert that could not be posted for this long is posted on the other platform.',
+    'An alert that could not be posted for this long is posted in another alert channel.',
   ).prefault('10min'),
   pagers: z
     .record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'), pagerSchema)

@@ -1,4 +1,5 @@
 import type { ButtonForm, Card } from './card.ts';
+import type { DoctorFinding } from './doctor-finding.ts';
 import type { Failure } from './failure.ts';
 import type { SetupStep } from './init-steps.ts';
 import type { Platform } from './platforms.ts';
@@ -74,12 +75,38 @@ export type ButtonPress = Pick<ButtonClick, 'actor' | 'place' | 'ref'>;
  */
 export const GROUP_MEMORY_MS = toMs(WEEK);
 
+/** What a message of the bot shows now. */
+export interface ShownCard {
+  readonly footer: string;
+  /** The references of its buttons. */
+  readonly refs: readonly string[];
+  /** Whether its tone is `busy`. It is undefined where the message shows no tone. */
+  readonly isBusy: boolean | undefined;
+  /** It is undefined if the card has no progress bar. */
+  readonly stepsDone: number | undefined;
+}
+
+/** A moment in a chat. The id of a message of any channel is exact, and without one the time `at` has to do. */
+export interface ChatPosition {
+  readonly message?: string | undefined;
+  readonly at: number;
+}
+
+/** Reads the bot's own messages back. Both methods throw Failed, and work without `start`. */
+export interface ChatHistory {
+  card(posted: PostedMessage): Promise<ShownCard | undefined>;
+  /** It searches a thousand messages at most, and no threads. */
+  cardsAfter(channel: string, position: ChatPosition): Promise<readonly ShownCard[]>;
+}
+
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
   start(receiver: ChatListener): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
+  /** Whether an account is deactivated, or not on the server. It throws Failed, and works without `start`. */
+  hasLeft?(userId: string): Promise<boolean>;
   /** What the platform calls an account. It is undefined where the platform does not say so within a moment. */
   nameOf?(userId: string): Promise<string | undefined>;
   /**
@@ -91,6 +118,8 @@ export interface Chat {
   post(place: ChatPlace, card: Card, key: string, mayBePosted: boolean): Promise<PostedMessage>;
   /** Replaces the content of a message in place. Later content wins over earlier. */
   update(posted: PostedMessage, card: Card): Promise<void>;
+  /** The demo's page has none, since its messages end with the process. */
+  readonly history?: ChatHistory | undefined;
   /** The URL that opens a message, if the platform has one. */
   linkTo?(posted: PostedMessage): string | undefined;
   /**
@@ -109,7 +138,20 @@ export interface Chat {
    * {@link RECONNECT_GRACE_MS} after the connection was cut.
    */
   connectionFailure?(): Failure | undefined;
+  /** Checks the token and these channels as `doctor` does, and posts nothing. */
+  examine?(channels: readonly string[]): Promise<ChatFindings | undefined>;
+  /**
+   * Looks for another program that is connected as this bot. A `warning` may also be a connection that is just ending. It is
+   * undefined where the platform shows nothing either way.
+   */
+  findSecondCopy?(): Promise<DoctorFinding | undefined>;
   stop(): Promise<void>;
+}
+
+export interface ChatFindings {
+  readonly token: DoctorFinding;
+  /** The keys are ids. It is empty unless the token was accepted. */
+  readonly channels: ReadonlyMap<string, DoctorFinding | undefined>;
 }
 
 /** What the bot offers to the chat adapters. None of these methods throws: failures come back as cards. */

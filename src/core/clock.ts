@@ -6,7 +6,27 @@ export interface Clock {
   now(): number;
   /** Resolves after `ms`, or as soon as `signal` aborts. It never rejects. */
   wait(ms: number, signal?: AbortSignal): Promise<void>;
+  /** The clock of `bascule start` is checked against the nodes. Any other is taken as right. */
+  readonly check?: ClockCheck;
 }
+
+export interface ClockOffset {
+  readonly node: string;
+  /** How far the node is ahead of this machine; negative when it is behind. */
+  readonly ms: number;
+}
+
+export interface ClockCheck {
+  /** The nodes have not confirmed this machine's time, so nothing may be removed for its age. */
+  isInDoubt(): boolean;
+  /** If the machine's clock has just jumped, this resolves when the nodes were asked about it. */
+  settled(): Promise<void>;
+  /** Asks some nodes now. It resolves undefined if none answers. */
+  compare(): Promise<readonly ClockOffset[] | undefined>;
+}
+
+/** The distance counts in both directions, so that a clock that was set back does not prolong a pause. */
+export const hasElapsed = (ms: number, since: number, now: number): boolean => Math.abs(now - since) >= ms;
 
 /**
  * Makes a function that returns true at most once in `intervalMs`. It guards log lines that an outsider could cause by
@@ -15,8 +35,7 @@ export interface Clock {
 export function createThrottle(now: () => number, intervalMs = toMs(MINUTE)): () => boolean {
   let lastAt = Number.NEGATIVE_INFINITY;
   return () => {
-    // The distance counts in both directions, so that a clock that was put back does not silence the log.
-    if (Math.abs(now() - lastAt) < intervalMs) return false;
+    if (!hasElapsed(intervalMs, lastAt, now())) return false;
     lastAt = now();
     return true;
   };

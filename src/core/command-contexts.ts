@@ -200,6 +200,8 @@ export interface SwitchContext extends CommandContext {
   readonly readOnly: {
     /** It is there while read-only mode is on. */
     readonly hold: DescribedReadOnlyHold | undefined;
+    /** Those of all clusters that the person may see. */
+    readonly holds: readonly DescribedReadOnlyHold[];
     on(reason: string, until: number | undefined): Promise<void>;
     /** It returns false if nobody had switched the mode on for exactly this scope. */
     off(reason: string): Promise<boolean>;

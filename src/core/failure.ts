@@ -38,7 +38,7 @@ export const NODE_REASONS = [
 
 /** It tells failures of one kind apart. `about` names the unknown question. */
 export interface ReasonCode {
-  readonly reason?: (typeof NODE_REASONS)[number] | 'unfit-default';
+  readonly reason?: (typeof NODE_REASONS)[number] | 'unfit-default' | 'certificate';
   readonly about?: string;
 }
 
@@ -80,6 +80,10 @@ export function failure(kind: FailureKind, { next, ...text }: FailureText): Fail
 /** A copy of a failure that was given another `next` still has the parts of the first, which no longer count. */
 export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
   cardTextAsString(nextParts) === next ? nextParts : next;
+
+/** The other side said no, and will again until somebody changes something. */
+export const isLastingRefusal = ({ sent, kind, status }: Failure): boolean =>
+  sent === 'refused' && kind !== 'unavailable' && status !== 429;
 
 /** Carries a {@link Failure} through code that cannot return one. It is caught once, where the answer is made. */
 export class Failed extends Error {

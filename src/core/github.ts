@@ -37,3 +37,6 @@ export interface Github {
   signer(message: string, signature: string): string | undefined;
   close(): Promise<void>;
 }
+
+/** The store keeps a login's account id and last keys under this name. */
+export const githubLoginSetting = (login: string): string => `github/${login.toLowerCase()}`;

@@ -36,26 +36,31 @@ export interface Incident {
   readonly news: readonly News[];
   readonly acknowledged?: { readonly by: string; readonly at: number };
   readonly snoozed?: { readonly by: string; readonly at: number; readonly until: number; readonly reason: string };
-  /**
-   * It is there while a silence, quiet hours or flapping hold the incident back. It is then listed, but not posted yet.
-   */
+  /** An alert that is held back is listed, but not posted yet. `held` words the reason for people. */
+  readonly heldFor?: 'existing' | 'silenced' | 'planned' | 'recurring';
   readonly held?: string;
+  readonly muted?: readonly Mute[];
   readonly reminders: number;
   readonly remindedAt?: number;
   /** How often it was resolved and opened again within the flapping time. */
   readonly flaps: number;
   /** The id of an earlier alert with the same cause, mostly of another cluster. Channels show both on one card. */
   readonly sharesCardOf?: string;
-  /** Its link has dropped for a short time before. `count` includes this time. */
-  readonly drops?: {
-    readonly count: number;
-    /** Until this time and up to this severity it is like those before, and is held back. */
-    readonly usual?: { readonly until: number; readonly severity: Severity };
-  };
+  /** It comes and goes. `count` includes this time, and until `usualUntil` it is like the times before. */
+  readonly repeats?: { readonly count: number; readonly usualUntil?: number };
   /** The most recent times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
   /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */
   readonly advising?: readonly AdviceLine[];
+}
+
+/** These points of an alert have notified nobody, because people are taken to know of them. */
+export interface Mute {
+  readonly reason: 'recurring' | 'same-cause' | 'shared-card';
+  readonly points: readonly string[];
+  /** This point was posted in their place. When it is over, the mute gets an end. */
+  readonly by?: string;
+  readonly until?: number;
 }
 
 export interface AdviceLine extends Wording, Pick<News, 'severity' | 'phase' | 'unseen'> {
@@ -69,8 +74,8 @@ export interface Escalation {
   readonly number: number;
   /** When it is posted. That lies in the future while it waits for the pause after the previous one. */
   readonly at: number;
-  /** Something is new, has got worse, or asks people for another step. */
-  readonly why: 'new' | 'worse' | 'asks';
+  /** Something is new, has got worse, asks people for another step, or has outlasted its mute. */
+  readonly why: 'new' | 'worse' | 'asks' | 'stays';
   readonly severity: Severity;
   /** The first line of the news that caused it. */
   readonly title: string;
@@ -104,7 +109,7 @@ export interface Silence {
   readonly by: string;
 }
 
-/** The collection of silences, by id. One for all clusters has several records, whose keys begin with its id. Only `alert silence` and `alert unsilence` write it. */
+/** The collection of silences, by id. One for all clusters has several records, whose keys begin with its id. */
 export const SILENCE_RECORDS = 'silences';
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
@@ -114,7 +119,7 @@ const silenceSchema = z.strictObject({
   node: z.string().optional(),
   vmid: z.number().optional(),
   storage: z.string().optional(),
-  kind: z.string().optional(),
+  kind: z.custom<NewsKind>((kind) => typeof kind === 'string').optional(),
   until: endStampSchema.optional(),
   reason: z.string(),
   by: z.string(),
@@ -155,15 +160,8 @@ export async function readActiveSilences(
     .filter(({ until }) => until === undefined || until > now);
 }
 
-function toSilence({ until, node, vmid, storage, kind, ...required }: z.output<typeof silenceSchema>): Silence {
-  const silence: { -readonly [Key in keyof Silence]: Silence[Key] } = required;
-  if (node !== undefined) silence.node = node;
-  if (vmid !== undefined) silence.vmid = vmid;
-  if (storage !== undefined) silence.storage = storage;
-  if (kind !== undefined) silence.kind = kind as NewsKind;
-  if (until !== undefined) silence.until = parseStamp(until);
-  return silence;
-}
+const toSilence = ({ until, ...scope }: z.output<typeof silenceSchema>): Silence =>
+  until === undefined ? scope : { ...scope, until: parseStamp(until) };
 
 /** Says what a silence covers: `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
 export function describeSilence({

@@ -145,8 +145,11 @@ export const KINDS = {
   'guest-out-of-memory': row('guest', 'guest', 'Out of memory'),
   'cluster-blind': row('other', ALONE, 'Cluster blind'),
   'cluster-seen': row('other', ALONE, 'Cluster seen'),
+  'store-outdated': row('other', ALONE, 'Store outdated'),
   'not-monitored': row('other', ALONE, 'NOT MONITORED'),
   'monitored-again': row('other', ALONE, 'Monitored again'),
+  'bot-trouble': row('other', ALONE, 'Bot trouble'),
+  'bot-ok': row('other', ALONE, 'Bot ok'),
   'unparseable-notification': row('other', ALONE, 'Unparseable notification', 'oneOff'),
 } as const;
 

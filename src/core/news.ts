@@ -6,6 +6,7 @@ import type { RightsTable } from './monitoring-rights.ts';
 import type { DataLoss, GuestName, NewsFacts } from './news-facts.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { CurvesPicture } from './picture.ts';
+import type { RefusedCertificate } from './refused-certificate.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
 
@@ -31,6 +32,7 @@ export interface Observation {
   /** The `data` of the answer, which is untrusted and unchecked. It is undefined if the answer was not JSON. */
   readonly data?: unknown;
   readonly error?: string;
+  readonly certificate?: RefusedCertificate;
   /** This list of backups was made from task logs: from all that there are, or only from some. */
   readonly fromLogs?: 'all' | 'some';
   /** With a list of backups come the guests of the other clusters that have the same storage. */

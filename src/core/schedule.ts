@@ -9,6 +9,7 @@ import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
 import type { WhyHeldBack } from './policy.ts';
 import type { RequestRecord } from './request.ts';
+import type { StoreDoubt } from './store-doubt.ts';
 import type { SystemReport } from './systems.ts';
 
 /**
@@ -35,6 +36,8 @@ export interface Schedule {
    * outdated.
    */
   readonly after?: readonly string[];
+  /** It also runs at once when the store may have lost records. */
+  readonly runsAfterGap?: true;
   /** Runs once for each cluster. It throws Failed if it could not check; that is posted once, until it works again. */
   run(context: ScheduleContext): Promise<void>;
 }
@@ -66,12 +69,14 @@ export interface ScheduleContext {
     command: string,
     options: Readonly<Record<string, string>>,
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: string }>;
+  /** The last time of which the store may have lost records. */
+  readonly storeDoubt?: StoreDoubt;
   readonly heldBack?: WhyHeldBack;
   /**
    * What this schedule last stored for this cluster with {@link remember}, if anything. An older version may have
-   * written it, so parse it.
+   * written it, so parse it. With a name, it reads what that schedule has stored.
    */
-  recall(): Promise<Json | undefined>;
+  recall(schedule?: string): Promise<Json | undefined>;
   /**
    * Stores what the schedule has seen and posted, so that it posts only news. Anything that grants access belongs in
    * the kept records instead.

@@ -1,6 +1,6 @@
 import type { AuditFilter, AuditHead } from './audit-chain.ts';
 import type { Card } from './card.ts';
-import type { ChatPlace, PostedMessage } from './chat.ts';
+import type { ChatPlace, Platform, PostedMessage } from './chat.ts';
 import type { IncidentStore } from './incident.ts';
 import type { KeptRecord } from './kept-records.ts';
 import type { MonitoringStore } from './news.ts';
@@ -113,6 +113,8 @@ export interface Store extends IncidentStore, MonitoringStore {
   /** The messages whose latest card has not been delivered. */
   undelivered(): Promise<readonly OutboxMessage[]>;
   message(key: string): Promise<OutboxMessage | undefined>;
+  /** Of the messages that were posted on a platform, the one that was queued last. */
+  lastPosted(platform: Platform): Promise<PostedMessage | undefined>;
   /** The messages that were queued before `before` and have never been posted, oldest first. They are still retried. */
   deadLetters(before: number, limit: number): Promise<readonly OutboxMessage[]>;
   /** It is called before the first attempt to post. From then on the message may exist on the platform. */

@@ -59,9 +59,23 @@ export function readStoredNews<N extends StoredNews>(stored: N): N & Wording {
   return { ...news, title, lines, advice: { ...advice, further: further.map(readLine) } };
 }
 
+/** Releases up to 0.4.0 stored only the words of the reason why an alert was held. */
+function readHoldReason(held: string): Incident['heldFor'] {
+  if (held.startsWith('comes and goes')) return 'recurring';
+  return (['silenced', 'planned'] as const).find((reason) => held.startsWith(reason)) ?? 'existing';
+}
+
 export function readStoredAlert(incident: Incident): Incident {
-  const { news, advising } = incident;
-  return { ...incident, news: news.map(readStoredNews), ...(advising && { advising: advising.map(readStoredNews) }) };
+  const { news, advising, held, heldFor, flaps, key, severity, changedAt } = incident;
+  // Those releases also kept a flapping alert open, and muted its later episodes with no end.
+  const isMuted = flaps >= 2 && !incident.muted && news.some(({ phase }) => phase === 'ends');
+  return {
+    ...incident,
+    news: news.map(readStoredNews),
+    ...(advising && { advising: advising.map(readStoredNews) }),
+    ...(held && { heldFor: heldFor ?? readHoldReason(held) }),
+    ...(isMuted && { muted: [{ reason: 'recurring', points: [`${key} worse ${severity}`], until: changedAt }] }),
+  };
 }
 
 type StoredTrouble = Pick<SystemTrouble, 'means' | 'nodes'> & { next: unknown; commands?: readonly string[] };

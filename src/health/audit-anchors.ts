@@ -6,7 +6,7 @@ import type { AuditHead } from '../core/audit-chain.ts';
 import type { AuditAnchor } from '../core/audit-check.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import { fail } from '../core/failure.ts';
+import { fail, unlessFailed } from '../core/failure.ts';
 import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
 import { describeConnectionError } from '../core/network/explain.ts';
@@ -104,7 +104,12 @@ export class AuditAnchors {
   async #run(): Promise<void> {
     const { clock } = this.#parts;
     await this.#tryOrWarn(() => this.#compareWithLastAnchor());
-    const dueAt = (target: Target) => this.#dueAt.get(target) ?? 0;
+    const longestMs = Math.max(RETRY_MS, toMs(this.#parts.config.audit.anchor.every));
+    const dueAt = (target: Target) => {
+      const at = this.#dueAt.get(target) ?? 0;
+      // A time beyond the longest pause means that the clock was set back.
+      return at - clock.now() > longestMs ? clock.now() : at;
+    };
     while (!this.#stop.signal.aborted) {
       const due = this.#targets.filter((target) => dueAt(target) <= clock.now());
       if (due.length > 0) await this.#tryOrWarn(() => this.#write(due));
@@ -123,6 +128,13 @@ export class AuditAnchors {
     } catch (error) {
       this.#parts.log.warn({ error: String(error) }, 'the audit anchor was not written; it is tried again');
     }
+  }
+
+  /** Whether the file has anchored records that the store lacks. A file that cannot be read is logged by {@link start}. */
+  async isAheadOfStore(): Promise<boolean> {
+    const { file } = this.#parts.config.audit.anchor;
+    const anchor = file === undefined ? undefined : await unlessFailed(async () => readAuditAnchors(file).at(-1));
+    return anchor !== undefined && anchor.seq > (await this.#parts.store.auditHead()).seq;
   }
 
   /** The store may have been cut or exchanged while the bot was down. */

@@ -9,7 +9,7 @@ export interface HeartbeatParts {
   readonly url: string;
   readonly clock: Clock;
   readonly log: Log;
-  /** Whether this process leads and is connected to its chats, and no other bot has stopped monitoring its clusters. */
+  /** Whether this process leads, is connected to its chats and can post alerts, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
   /** Counts the checks of clusters since the start. It returns undefined if no cluster is monitored. */
   readonly checkCount: () => number | undefined;

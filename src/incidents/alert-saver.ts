@@ -1,22 +1,20 @@
 import type { Incident } from '../core/incident.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
-import { newsHeadline } from './ending.ts';
-import { type AlertChange, addEscalation } from './escalation.ts';
-import { openMembers } from './grouping.ts';
-import { DROPS_COUNTED_FOR_MS, isAboutLinks, withEarlierDrops } from './link-drops.ts';
+import { type AlertChange, addEscalation, changeOf } from './escalation.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
+import { currentPoints } from './points.ts';
 import { mayShareCard, type SharedAlerts } from './shared-alerts.ts';
 
 /** Stores an alert together with what other alerts mean for it: whose card it shares, and who has told its news. */
 export class AlertSaver {
-  readonly #parts: Pick<IncidentParts, 'store' | 'clock'>;
+  readonly #parts: IncidentParts;
   readonly #shared: SharedAlerts;
   readonly #messages: IncidentMessages;
   /** Of two clusters that report one cause at the same moment, the second must see the first. */
   readonly #queue = new KeyedQueue();
 
-  constructor(parts: Pick<IncidentParts, 'store' | 'clock'>, shared: SharedAlerts, messages: IncidentMessages) {
+  constructor(parts: IncidentParts, shared: SharedAlerts, messages: IncidentMessages) {
     this.#parts = parts;
     this.#shared = shared;
     this.#messages = messages;
@@ -37,9 +35,12 @@ export class AlertSaver {
     const save = async () => {
       const sharesCardOf = await this.#findCardToJoin(before, after);
       let next = sharesCardOf === undefined ? after : { ...after, sharesCardOf };
-      const toTell = sharesCardOf === undefined ? change : joiningAsChange(next);
+      // To a card that is posted, an alert that joins it is a change like any other.
+      const toTell = sharesCardOf === undefined ? change : changeOf(currentPoints(next), 'new');
       if (toTell) next = await this.#escalate(before, next, toTell, at);
       await this.save(next);
+      const { id: alert, cluster, kind } = next;
+      this.#parts.log.debug({ alert, cluster, kind, ...describeDecision(before, next, at) }, 'alert judged');
       return next;
     };
     return mayShareCard(after) ? this.#queue.run('all', save) : save();
@@ -54,30 +55,22 @@ export class AlertSaver {
   }
 
   async #escalate(before: Incident | undefined, after: Incident, change: AlertChange, at: number): Promise<Incident> {
-    const told = this.#shared.withTellers(change, before, after);
+    const told = this.#shared.withTellers(change, before, after, at);
     // What nobody has said yet gets reminders of its own, which follow those that the card has had.
     const reminders = Math.max(after.reminders, told.toldBy ? 0 : this.#shared.remindersOnCardOf(after));
     const places = await this.#messages.postedPlaceKeys(after);
     return addEscalation(before ?? after, { ...after, reminders }, told, places, at);
   }
-
-  /** Notes in a new alert about links how often they have dropped before. */
-  async withEarlierDrops(incident: Incident): Promise<Incident> {
-    if (!isAboutLinks(incident)) return incident;
-    const since = incident.openedAt - DROPS_COUNTED_FOR_MS;
-    const resolved = await this.#parts.store.incidents({ cluster: incident.cluster, states: ['resolved'], since });
-    return withEarlierDrops(incident, resolved);
-  }
 }
 
-/** To a card that is posted, an alert that joins it is a change like any other. */
-function joiningAsChange(incident: Incident): AlertChange {
-  const problems = openMembers(incident);
-  return {
-    why: 'new',
-    severity: incident.severity,
-    title: problems.map(newsHeadline).at(-1) ?? '',
-    members: problems.map((news) => news.incident),
-    points: [],
-  };
+function describeDecision(before: Incident | undefined, after: Incident, at: number) {
+  const escalation = after.escalations === before?.escalations ? undefined : after.escalations?.at(-1);
+  const mute = after.muted?.findLast((one) => !before?.muted?.includes(one));
+  if (after.heldFor) return { decision: 'hold', reason: after.heldFor, until: after.repeats?.usualUntil };
+  if (escalation?.toldBy?.length) return { decision: 'hold', reason: 'shared-card', by: escalation.toldBy };
+  if (escalation) return { decision: 'post', reason: escalation.why, afterMs: escalation.at - at };
+  if (after.state === 'resolved') return { decision: 'edit', reason: 'ended' };
+  if (!before || before.heldFor) return { decision: 'post', reason: before ? 'released' : 'opened' };
+  if (mute) return { decision: 'hold', reason: mute.reason, by: mute.by, until: mute.until };
+  return { decision: 'edit', reason: 'nothing-new' };
 }

@@ -25,9 +25,10 @@ import {
 import { failoverPicture } from './failover-picture.ts';
 import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
-import { isFlapping, newestPerMember, openMembers } from './grouping.ts';
+import { newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
 import { describeEndedOutage, lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
+import { isAboutLinks, isFlapping } from './mutes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -123,12 +124,6 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
   const node = nodeOfAlertKey(incident.key);
   if (node && copiesOfAlert(incident).length > 0) return bodyWithLostChanges(incident, node, news, scene);
   if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
-  // A flapping alert is known by its problem, also while it is OK for a moment.
-  if (news.phase === 'ends' && isFlapping(incident)) {
-    const problem = previousProblem(incident, news);
-    if (problem)
-      return { title: `Comes and goes: ${newsHeadline(problem)}`, lines: [`Just now: ${newsHeadline(news)}`] };
-  }
   return openBody(incident, news, scene);
 }
 
@@ -273,17 +268,14 @@ function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertC
 }
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {
-  const { acknowledged, snoozed, flaps, drops, state, openedAt, resolvedAt } = incident;
+  const { acknowledged, snoozed, repeats, state, openedAt, resolvedAt } = incident;
   const lines: CardText[] = [];
-  if (isFlapping(incident) && state === 'open') {
-    lines.push(`Comes and goes: opened ${flaps + 1} times. Muted until it is OK for 30 min.`);
-  }
-  if (drops && !isFlapping(incident)) {
-    let outlook = drops.usual
-      ? 'This one is longer or worse.'
-      : 'The next ones are posted if they are longer or worse.';
-    if (incident.severity === 'critical') outlook = 'Each critical one is posted.';
-    lines.push(`Comes and goes: ${drops.count} drops within a day. ${outlook}`);
+  if (repeats) {
+    let outlook = 'The next ones are posted if they are longer or worse.';
+    if (incident.severity === 'critical' && !isFlapping(incident)) outlook = 'Each critical one is posted.';
+    if (repeats.usualUntil && !incident.heldFor) outlook = 'This one is longer than those before.';
+    const unit = isAboutLinks(incident) ? 'drops' : 'times';
+    lines.push(`Comes and goes: ${repeats.count} ${unit} within a day. ${outlook}`);
   }
   if (acknowledged) {
     lines.push(cardText`Acknowledged by ${nameOf(acknowledged.by)} ${cardTimeNear(acknowledged.at, now, zone)}`);

@@ -1,6 +1,6 @@
 import { adviceOf } from '../core/advice.ts';
 import type { Card } from '../core/card.ts';
-import type { Escalation, Incident } from '../core/incident.ts';
+import { type Escalation, type Incident, withoutAges } from '../core/incident.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { type AlertCardContext, incidentCard } from './card.ts';
@@ -11,7 +11,7 @@ import { mayHaveSharedCause } from './shared-causes.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
 
-const TITLE_PREFIXES: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'CHANGED' };
+const TITLE_PREFIXES = { new: 'NEW', worse: 'WORSE', asks: 'CHANGED', stays: 'STILL OPEN' } as const;
 
 /** Whether one of the problems that the escalation reported is still open. */
 export function isEscalationCurrent(incident: Incident, { members }: Escalation): boolean {
@@ -26,7 +26,8 @@ export function escalationCard(
   alerts: readonly Incident[] = [incident],
 ): Card {
   const narrowed = narrowToEscalation(incident, escalation);
-  const { title, tone, lines = [], table, code, footer } = incidentCard(narrowed, scene);
+  const shown = escalation.why === 'stays' ? withoutAges(narrowed) : narrowed;
+  const { title, tone, lines = [], table, code, footer } = incidentCard(shown, scene);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
   if (!isEscalationCurrent(incident, escalation)) {
     const whole = alerts.every(({ state }) => state === 'resolved') ? sharedTitle(title, incident, alerts) : title;

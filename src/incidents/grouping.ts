@@ -1,23 +1,15 @@
 import { createHash } from 'node:crypto';
+import { runInOneGo, type Stepwise } from '../core/give-way.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { hasTrait } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import { severityRank } from '../core/severity.ts';
-import { eachInSlices } from '../core/slices.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { fileNoteOnCopies, isNoteOnCopies } from './alert-copies.ts';
 import { followsFromFailedBackups, haveOneCause, haveStatedCause } from './causes.ts';
 import { groupOfKind, isFailedBackup, isForDailyReport, isOneOffEvent, neverOpensIncident } from './kinds.ts';
-import {
-  isDataAtRisk,
-  isNetworkFault,
-  isSystemNews,
-  mayBeNetworkFault,
-  mayShareNetworkFault,
-  outgrowsSharedCard,
-  wouldHideCritical,
-} from './system-groups.ts';
+import { isDataAtRisk, isNetworkFault, mayBeNetworkFault, mayShareNetworkFault } from './system-groups.ts';
 
 /**
  * News become incidents here. All functions are pure, and the same news twice change nothing. Times are epoch milliseconds.
@@ -27,9 +19,6 @@ import {
 
 /** A problem that opens again within this time is the same one. */
 export const FLAP_WINDOW_MS = toMs(30 * MINUTE);
-/** From its third opening on, a problem is muted until it has been OK for {@link CALM_MS}. */
-const FLAPS_UNTIL_MUTED = 2;
-const CALM_MS = toMs(30 * MINUTE);
 /** A group takes in a problem that opens within this time of its last change. */
 export const GROUP_WINDOW_MS = toMs(15 * MINUTE);
 /** An older group takes in no more problems. */
@@ -53,110 +42,50 @@ export interface GroupedNews {
 }
 
 /** `known` must hold every open incident of the cluster, and those that were resolved within {@link FLAP_WINDOW_MS}. */
-export function groupNews(known: readonly Incident[], news: readonly News[], at: number): GroupedNews {
-  const { add, result } = startGrouping(known, at);
-  for (const item of news) add(item);
-  return result();
-}
-
-/** Does the same as {@link groupNews}, but lets other work run in between, since news may come by the hundred. */
-export async function groupNewsInSlices(
-  known: readonly Incident[],
-  news: readonly News[],
-  at: number,
-): Promise<GroupedNews> {
-  const { add, result } = startGrouping(known, at);
-  for await (const item of eachInSlices(news)) add(item);
-  return result();
-}
-
-function startGrouping(known: readonly Incident[], at: number) {
+export function* groupNewsInSteps(known: readonly Incident[], all: readonly News[], at: number): Stepwise<GroupedNews> {
   const incidents = new Map(known.map((incident) => [incident.id, incident]));
-  const changed = new Map<string, Incident>();
   const newsById = new Map<string, News[]>();
   const notes: News[] = [];
-
-  function update(incident: Incident, added: readonly News[]): void {
-    incidents.set(incident.id, incident);
-    changed.set(incident.id, incident);
-    newsById.set(incident.id, [...(newsById.get(incident.id) ?? []), ...added]);
-  }
-
-  function add(news: News): void {
+  for (const news of all) {
+    // News may come by the hundred.
+    yield;
     const current = [...incidents.values()];
-    if (isNoteOnCopies(news)) {
-      const alert = fileNoteOnCopies(current, news);
-      if (alert) update(alert, [news]);
-      return;
-    }
-    const split = splitOffMember(current, news, at);
-    if (split) update(split.oldIncident, []);
-    const outcome = split?.newIncident ?? assignNews(current, news, at);
-    if (outcome === 'duplicate') return;
-    if (outcome === 'note' || isForDailyReport(news)) notes.push(news);
-    if (outcome !== 'note') update(outcome, [news]);
+    const outcome = isNoteOnCopies(news) ? fileNoteOnCopies(current, news) : assignNews(current, news, at);
+    if (!outcome || outcome === 'duplicate') continue;
+    if (outcome === 'note' || (isForDailyReport(news) && !isNoteOnCopies(news))) notes.push(news);
+    if (outcome === 'note') continue;
+    incidents.set(outcome.id, outcome);
+    newsById.set(outcome.id, [...(newsById.get(outcome.id) ?? []), news]);
   }
-
-  return { add, result: (): GroupedNews => ({ changed: [...changed.values()], newsById, notes }) };
+  return { changed: [...newsById.keys()].flatMap((id) => incidents.get(id) ?? []), newsById, notes };
 }
 
-/** A system's problem that has become too severe for a shared card moves to another one, with all its news. */
-function splitOffMember(
-  known: readonly Incident[],
-  news: News,
-  at: number,
-): { readonly oldIncident: Incident; readonly newIncident: Incident } | undefined {
-  if (!isSystemNews(news)) return undefined;
-  const source = known.find((incident) => incident.state === 'open' && outgrowsSharedCard(incident, news, at));
-  if (!source || isRepeat(source, news)) return undefined;
-  const moving = source.news.filter((item) => item.incident === news.incident);
-  const staying = source.news.filter((item) => item.incident !== news.incident);
-  const [first] = staying;
-  if (!first || openMembers({ news: staying }).length === 0) return undefined;
-
-  const target = findByNetworkFault(known, news, at) ?? { ...openIncident(known, news, at, 0), news: [] };
-  return {
-    oldIncident: {
-      ...source,
-      ...worstKindAndSeverity(staying, first),
-      key: first.incident,
-      news: staying,
-      changedAt: at,
-    },
-    newIncident: appendNews({ ...target, news: [...target.news, ...moving] }, news, at),
-  };
-}
+export const groupNews = (known: readonly Incident[], news: readonly News[], at: number): GroupedNews =>
+  runInOneGo(groupNewsInSteps(known, news, at));
 
 /** Returns the incident that now holds the news. A `note` belongs to none, and a `duplicate` is known already. */
 function assignNews(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'duplicate' {
   const open = known.find((incident) => incident.state === 'open' && hasMember(incident, news.incident));
-  if (open) return isRepeat(open, news) ? 'duplicate' : appendNews(open, news, at);
+  const isAmong = (history: readonly News[]) => history.some((other) => isSameNews(other, news));
+  if (open) return isAmong(newsSinceLastEnd(open.news, news.incident)) ? 'duplicate' : appendNews(open, news, at);
 
-  const holdsThisNews = (incident: Incident) => incident.news.some((other) => isSameNews(other, news));
+  const holdsThisNews = (incident: Incident) => isAmong(incident.news);
   if (news.phase === 'ends' || neverOpensIncident(news)) return known.some(holdsThisNews) ? 'duplicate' : 'note';
 
   const [previous] = known
     .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
     .sort((a, b) => b.changedAt - a.changedAt);
-  let flaps = 0;
   if (previous) {
     if (holdsThisNews(previous)) return 'duplicate';
     // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
-    if (at - (previous.resolvedAt ?? previous.changedAt) <= FLAP_WINDOW_MS) flaps = previous.flaps + 1;
-    if (flaps > FLAPS_UNTIL_MUTED && (previous.severity === 'critical' || !wouldHideCritical(previous, news, at))) {
-      const { resolvedAt: _, ...reopened } = previous;
-      return appendNews({ ...reopened, state: 'open', flaps }, news, at);
-    }
   }
 
-  // What fails together a second time is one card again. The first of them brings the count of flaps.
-  const group = findByNetworkFault(known, news, at) ?? findByFailedBackup(known, news) ?? findGroup(known, news, at);
-  if (group) return appendNews(group, news, at);
-  return openIncident(known, news, at, flaps);
+  const group = findByNetworkFault(known, news) ?? findByFailedBackup(known, news) ?? findGroup(known, news, at);
+  return group ? appendNews(group, news, at) : openIncident(known, news, at);
 }
 
-function openIncident(known: readonly Incident[], news: News, at: number, flaps: number): Incident {
+function openIncident(known: readonly Incident[], news: News, at: number): Incident {
   return {
     id: newIncidentId(news, at, known),
     cluster: news.cluster,
@@ -168,11 +97,11 @@ function openIncident(known: readonly Incident[], news: News, at: number, flaps:
     changedAt: at,
     news: [news],
     reminders: 0,
-    flaps,
+    flaps: 0,
   };
 }
 
-const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
+export const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
   key === memberKey || news.some(({ incident }) => incident === memberKey);
 
 /** Returns the newest news of each member that has not ended. */
@@ -203,7 +132,7 @@ export function newestPerMember(history: readonly News[]): readonly News[] {
 function findGroup(known: readonly Incident[], news: News, at: number): Incident | undefined {
   if (isDataAtRisk(news)) return undefined;
   const withStatedCause = known.find(
-    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => haveStatedCause(member, news)),
+    (incident) => canJoin(incident) && openMembers(incident).some((member) => haveStatedCause(member, news)),
   );
   if (withStatedCause) return withStatedCause;
   const group = groupOfKind(news.kind);
@@ -211,7 +140,7 @@ function findGroup(known: readonly Incident[], news: News, at: number): Incident
 
   const recent = known
     .filter(({ changedAt, openedAt }) => at - changedAt <= GROUP_WINDOW_MS && at - openedAt <= MAX_GROUP_AGE_MS)
-    .filter((incident) => canJoin(incident, news, at));
+    .filter(canJoin);
   const withLikelyCause = recent
     .filter(({ kind }) => groupOfKind(kind) !== undefined)
     .find((incident) => openMembers(incident).some((member) => haveOneCause(member, news)));
@@ -232,18 +161,17 @@ function findGroup(known: readonly Incident[], news: News, at: number): Incident
   return newest;
 }
 
-function canJoin(incident: Incident, news: News, at: number): boolean {
-  if (incident.state !== 'open' || incident.held !== undefined) return false;
-  if (incident.news.some(isDataAtRisk) || wouldHideCritical(incident, news, at)) return false;
+function canJoin(incident: Incident): boolean {
+  if (incident.state !== 'open' || (incident.heldFor && incident.heldFor !== 'recurring')) return false;
+  if (incident.news.some(isDataAtRisk)) return false;
   // With more members than are kept, the end of one would be missed.
   return incident.news.length < MAX_MEMBERS || newestPerMember(incident.news).length < MAX_MEMBERS;
 }
 
-function findByNetworkFault(known: readonly Incident[], news: News, at: number): Incident | undefined {
+function findByNetworkFault(known: readonly Incident[], news: News): Incident | undefined {
   if (!mayBeNetworkFault(news)) return undefined;
   return known.find(
-    (incident) =>
-      canJoin(incident, news, at) && openMembers(incident).some((member) => mayShareNetworkFault(member, news)),
+    (incident) => canJoin(incident) && openMembers(incident).some((member) => mayShareNetworkFault(member, news)),
   );
 }
 
@@ -268,10 +196,6 @@ const isSameNews = (a: News, b: News): boolean =>
 
 /** An endangered copy may return to an earlier state, and that is news. */
 const observationOf = ({ at = 0, facts }: News) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]);
-
-function isRepeat(incident: Incident, news: News): boolean {
-  return newsSinceLastEnd(incident.news, news.incident).some((other) => isSameNews(other, news));
-}
 
 /** The member's last end is included, so that the same end counts once when it arrives twice. */
 function newsSinceLastEnd(history: readonly News[], memberKey: string): readonly News[] {
@@ -298,8 +222,7 @@ function appendNews(incident: Incident, news: News, at: number): Incident {
     news: trimHistory([...kept, news]),
     changedAt: at,
   };
-  if (hasOpenMembers(updated) || isFlapping(updated)) return updated;
-  return { ...updated, state: 'resolved', resolvedAt: at };
+  return resolveIfOver(updated, at);
 }
 
 /** News may name the kinds that they retract, as when an unreachable node turns out to be rebooting. */
@@ -320,18 +243,10 @@ export function worstKindAndSeverity(earlier: readonly Rated[], news: News): Pic
   return { kind: worst.kind, severity: worst.severity };
 }
 
-const hasOpenMembers = (incident: Incident): boolean => openMembers(incident).length > 0;
-
-/** Whether the incident comes and goes, and is muted for that. */
-export const isFlapping = ({ flaps }: Pick<Incident, 'flaps'>): boolean => flaps >= FLAPS_UNTIL_MUTED;
-
-/** A flapping incident ends when it has been OK for long enough, and a one-off event ends after a day. */
-export function resolveIfExpired(incident: Incident, at: number): Incident {
-  if (incident.state !== 'open') return incident;
-  const unchangedMs = at - incident.changedAt;
-  const hasStoppedFlapping = isFlapping(incident) && !hasOpenMembers(incident) && unchangedMs >= CALM_MS;
-  const hasLapsed = isOneOffEvent(incident) && unchangedMs >= ONE_OFF_OPEN_MS;
-  if (!hasStoppedFlapping && !hasLapsed) return incident;
+/** An alert ends with its last problem, and a one-off event ends after a day. */
+export function resolveIfOver(incident: Incident, at: number): Incident {
+  const hasLapsed = at - incident.changedAt >= ONE_OFF_OPEN_MS && isOneOffEvent(incident);
+  if (!hasLapsed && openMembers(incident).length > 0) return incident;
   return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
 

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ChatPlace } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
+import { runGivingWay } from '../core/give-way.ts';
 import {
   type AlertReader,
   type Escalation,
@@ -13,6 +15,7 @@ import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { readStoredNews } from '../core/stored-news.ts';
+import { DAY, toMs } from '../core/time-units.ts';
 import { incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './alert-copies.ts';
@@ -20,13 +23,13 @@ import { AlertSaver } from './alert-saver.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { CatchUp } from './catch-up.ts';
 import { DailyReport } from './daily-report.ts';
-import { findNotifiableChange, withoutPendingEscalation } from './escalation.ts';
-import { FLAP_WINDOW_MS, groupNewsInSlices, resolveIfExpired } from './grouping.ts';
+import { changeOf, judgeNews, withoutPendingMessages } from './escalation.ts';
+import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
-import { usualDropReason } from './link-drops.ts';
 import { IncidentMessages } from './messages.ts';
-import { heldAsExistingReason, isHeldAsExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
+import { isExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
+import { recurringReason, reviewMutes, withRepeats } from './mutes.ts';
 import { postNodeFullyBack } from './node-fully-back.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
@@ -35,7 +38,7 @@ import { QuietSummary } from './quiet-hours-summary.ts';
 import { isReminderDue } from './reminders.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 import { SharedAlerts } from './shared-alerts.ts';
-import { silencedReason } from './silences.ts';
+import { endSilencesOfRemovedGuests, silencedReason } from './silences.ts';
 import { postTestAlert, testIncident } from './test-alert.ts';
 
 export interface KnownGuest extends GuestRoutingFacts {
@@ -98,21 +101,20 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   async #handleNews(cluster: string, news: readonly News[], baseline: StartUpPhase, at: number): Promise<void> {
     const { store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
-    const resolved = await store.incidents({ cluster, states: ['resolved'], since: at - FLAP_WINDOW_MS, limit: 5000 });
+    const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY), limit: 5000 });
+    const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
+    const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
 
-    const silences = changed.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
+    const excuses = changed.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
     for await (const grouped of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === grouped.id);
-      const incident = before ? grouped : await this.#saver.withEarlierDrops(grouped);
-      const change = before && findNotifiableChange(before, incident, at);
-      const hasChangedSinceStart = change !== undefined && at >= baseline.until;
-      const heldAsExisting = hasChangedSinceStart ? undefined : heldAsExistingReason(incident, before, baseline, at);
+      const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
+      const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
+      const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
       const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const held = heldAsExisting ?? heldReason(incident, silences, downtimes, at);
-      await this.#saver.saveChange(before, withHeldReason(withAdvice, held), change, at);
+      const hold = findHold(incident, isOld, excuses, at);
+      await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
     }
     await this.#dailyReport.note(cluster, notes, at);
     await this.#nights.recordRuns(cluster, news, at);
@@ -129,10 +131,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
   }
 
-  #readDowntimes(cluster: string, open: readonly Incident[], silences: readonly Silence[], at: number) {
-    const unsilenced = open.filter((incident) => silencedReason(incident, silences) === undefined);
+  async #readExcuses(cluster: string, open: readonly Incident[], at: number): Promise<Excuses> {
     const mayBeBack = (node: string) => this.#catchUp.mayBeBack(cluster, node);
-    return readPlannedDowntimes(this.#parts.store, cluster, unsilenced, at, mayBeBack);
+    const downtimes = await readPlannedDowntimes(this.#parts.store, cluster, open, at, mayBeBack);
+    return { downtimes, silences: await this.silences(cluster) };
   }
 
   /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
@@ -149,8 +151,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return haveOrdersChanged ? unchanged.filter(isOpen) : [];
   }
 
-  /** Handles what depends on time: the end of silences, snoozes, quiet hours and flapping, reminders and daily reports. */
+  /** Handles what depends on time: the end of silences, snoozes, quiet hours and mutes, reminders and daily reports. */
   async tick(): Promise<void> {
+    await this.#runIsolated('the silences', () => endSilencesOfRemovedGuests(this.#parts));
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
       await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
     }
@@ -163,13 +166,12 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     this.#orders.update(cluster, open);
-    const silences = open.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
-    const overdue = overdueRebootNews(cluster, open, downtimes, at);
+    const excuses = open.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
+    const overdue = overdueRebootNews(cluster, open, excuses.downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {
       if (this.isStale(incident)) continue;
-      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, downtimes, at));
+      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, excuses, at));
     }
     if (overdue.length > 0)
       await this.#handleNews(cluster, overdue, await this.#monitoringStarted.baseline(cluster, at), at);
@@ -183,16 +185,18 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
   }
 
-  async #tickIncident(
-    before: Incident,
-    silences: readonly Silence[],
-    downtimes: readonly PlannedDowntime[],
-    at: number,
-  ): Promise<void> {
-    const held = isHeldAsExisting(before) ? before.held : heldReason(before, silences, downtimes, at);
-    let incident = withHeldReason(resolveIfExpired(before, at), held);
-    if (incident.state !== before.state || incident.held !== before.held)
-      incident = await this.#saver.saveChange(before, incident, undefined, at);
+  async #tickIncident(before: Incident, excuses: Excuses, at: number): Promise<void> {
+    const hold = findHold(before, before.heldFor === 'existing', excuses, at);
+    let incident: Incident = { ...resolveIfOver(before, at), ...hold };
+    const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
+    const change = changeOf(due, 'stays');
+    if (
+      change ||
+      incident.state !== 'open' ||
+      hold.held !== before.held ||
+      !isDeepStrictEqual(muted, before.muted ?? [])
+    )
+      incident = await this.#saver.saveChange(before, { ...incident, muted }, change, at);
     incident = await this.#remindIfDue(incident, at);
     await this.#messages.show(incident);
     await this.#messages.postInThread(incident, []);
@@ -250,7 +254,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const incident = await this.get(id);
       if (incident.state === 'resolved') refuse(action, 'it is resolved');
       const at = this.#parts.clock.now();
-      const next = change(withoutPendingEscalation(incident, at), at);
+      const next = change(withoutPendingMessages(incident, at), at);
       await this.#saver.save(next);
       await this.#messages.show(next);
       return next;
@@ -364,19 +368,18 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   }
 }
 
-function heldReason(
-  incident: Incident,
-  silences: readonly Silence[],
-  downtimes: readonly PlannedDowntime[],
-  at: number,
-) {
-  return silencedReason(incident, silences) ?? plannedReason(incident, downtimes, at) ?? usualDropReason(incident, at);
-}
+/** People have announced this trouble. */
+type Excuses = { readonly silences: readonly Silence[]; readonly downtimes: readonly PlannedDowntime[] };
+const NO_EXCUSES: Excuses = { silences: [], downtimes: [] };
 
-/** `held` says why the incident is not posted. Undefined lets it be posted. */
-function withHeldReason(incident: Incident, held: string | undefined): Incident {
-  const { held: _, ...released } = incident;
-  return held === undefined ? released : { ...released, held };
+function findHold(incident: Incident, isOld: boolean, { silences, downtimes }: Excuses, at: number) {
+  const holds = [
+    { heldFor: 'existing', held: isOld ? 'existed when monitoring started' : undefined },
+    { heldFor: 'planned', held: plannedReason(incident, downtimes, at) },
+    { heldFor: 'silenced', held: silencedReason(incident, silences) },
+    { heldFor: 'recurring', held: recurringReason(incident, at) },
+  ] as const;
+  return holds.find(({ held }) => held) ?? { heldFor: undefined, held: undefined };
 }
 
 function refuse(action: string, why: string): never {

@@ -11,7 +11,7 @@ import { withoutRefusedOffers } from '../messages/offer-checks.ts';
 import { placeKey } from '../messages/places.ts';
 import { type AlertCardContext, incidentCard, incidentOffers } from './card.ts';
 import { CardDeliveries } from './card-deliveries.ts';
-import { isAnsweredOnCard, isEscalationAnswered, tellersOf } from './escalation.ts';
+import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from './escalation-card.ts';
 import type { KeepOffOrders } from './keep-off-orders.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
@@ -315,8 +315,7 @@ export class IncidentMessages {
     const cards: { route: AlertRoute; ageMs: number; isPosted: boolean }[] = [];
     for (const route of this.routes(incident)) {
       const message = await this.#parts.store.message(alertCardKey(incident, route.place));
-      const isAnswered = isAnsweredOnCard(incident, this.shownAt(incident, route.place), 'critical', now);
-      if (message && this.mayPost(incident, route, now) && !isAnswered) {
+      if (message && this.mayPost(incident, route, now)) {
         cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
       }
     }

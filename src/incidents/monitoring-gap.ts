@@ -26,7 +26,7 @@ export async function postMonitoringGap(
 
 export function monitoringGapCard(
   clusters: readonly string[],
-  { from, until, cause }: MonitoringGap,
+  { from, until, cause, isStoreUnchecked }: MonitoringGap,
   zone: string,
 ): Card {
   const began = formatClockTime(toSeconds(from), zone, until);
@@ -38,6 +38,10 @@ export function monitoringGapCard(
     stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
   };
   const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];
+  if (isStoreUnchecked)
+    lines.push(
+      'A cluster or a channel could not be read. If Bascule started from a replica or a backup, it may have forgotten denials, revoked access or read-only mode.',
+    );
   if (cause === 'crashed') lines.push('Next: ask an admin to read the cause in the bot’s log, such as a full disk.');
   const which = clusters.length === 1 ? `cluster ${clusters.join()}` : `clusters ${listAtMost(clusters, 5)}`;
   return {

@@ -23,36 +23,15 @@ export type StartUpPhase = z.infer<typeof baselineSchema> & MonitoringStart;
 
 /** Within this time every endpoint is asked twice. */
 const START_UP_MS = toMs(150);
-/** This is stored with an incident, as the reason why it is not posted. */
-export const EXISTED_AT_START = 'existed when monitoring started';
-/** Earlier releases stored this reason instead. */
-const EXISTED_IN_EARLIER_RELEASES = 'as found at the first look';
 
-export const isHeldAsExisting = ({ held }: Pick<Incident, 'held'>): boolean =>
-  held === EXISTED_AT_START || held === EXISTED_IN_EARLIER_RELEASES;
-
-/**
- * Returns the reason to hold back an incident that existed when monitoring started. It is held until it gets worse,
- * something happens to it, or it affects another guest.
- */
-export function heldAsExistingReason(
-  incident: Incident,
-  before: Incident | undefined,
-  baseline: StartUpPhase,
-  at: number,
-): string | undefined {
-  const isStartingUp = at < baseline.until;
-  if (!before) {
-    const isOld = isStartingUp && incident.news.every((news) => predatesMonitoring(news, baseline));
-    return isOld ? EXISTED_AT_START : undefined;
-  }
-  if (!isHeldAsExisting(before) || before.severity !== incident.severity) return undefined;
+/** An alert that existed when monitoring started is held until it gets worse, changes, or affects another guest. */
+export function isExisting(incident: Incident, before: Incident | undefined, phase: StartUpPhase, at: number): boolean {
+  const isStartingUp = at < phase.until;
+  if (!before) return isStartingUp && incident.news.every((news) => predatesMonitoring(news, phase));
+  if (before.heldFor !== 'existing' || before.severity !== incident.severity) return false;
   const added = incident.news.filter((news) => !before.news.includes(news));
-  const hasChanged = added.some(
-    (news) => !predatesMonitoring(news, baseline) || (!isStartingUp && widens(before, news)),
-  );
-  if (hasChanged && incident.state === 'open') return undefined;
-  return EXISTED_AT_START;
+  const hasChanged = added.some((news) => !predatesMonitoring(news, phase) || (!isStartingUp && widens(before, news)));
+  return !hasChanged || incident.state !== 'open';
 }
 
 /** Whether the news begins anew or names another guest. A problem that many share can grow for as long as it is open. */
@@ -162,7 +141,7 @@ export class MonitoringStarted {
     return {
       cluster,
       since: (this.#baselines.get(cluster) ?? (await this.#load(cluster)))?.since,
-      existing: open.filter(isHeldAsExisting),
+      existing: open.filter(({ heldFor }) => heldFor === 'existing'),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       orders: await this.#orders.of(cluster),

@@ -1,8 +1,10 @@
 import { isOneWayChat } from '../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
-import { isAnsweredOnCard, lastDueEscalation, tellersOf } from './escalation.ts';
+import { isEscalationAnswered, tellersOf } from './escalation.ts';
+import { hasSeverityAtLeast } from './kinds.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
+import { isAtLeastNow } from './points.ts';
 
 /** This is what a service learns about an alert from one call. */
 export interface PagerCall extends Pick<PagerMessage, 'state' | 'round'> {
@@ -34,11 +36,13 @@ export interface PagerNews {
   readonly escalation: Escalation;
 }
 
+const dueEscalations = ({ escalations = [] }: Incident, least: Severity, now: number) =>
+  escalations.filter(({ at, severity }) => at <= now && hasSeverityAtLeast(severity, least));
+
 /** Returns each alert's last change, unless another of them had said as much. The newest comes last. */
 export function pagerNewsOf(alerts: readonly Incident[], least: Severity, now: number): readonly PagerNews[] {
   const news = alerts.flatMap((incident) => {
-    const escalations = incident.escalations?.filter((escalation) => tellersOf(escalation, alerts).length === 0);
-    const escalation = lastDueEscalation({ ...incident, escalations }, least, now);
+    const escalation = dueEscalations(incident, least, now).findLast((one) => tellersOf(one, alerts).length === 0);
     return escalation ? [{ incident, escalation }] : [];
   });
   return news.sort((one, other) => one.escalation.at - other.escalation.at);
@@ -56,13 +60,15 @@ export function nextPagerCall(
 ): PagerCall | undefined {
   const open = alerts.filter(({ state }) => state === 'open');
   if (open.length === 0) return stateChange(lastCall, 'ok');
-  const isAnswered = (alert: Incident) => isAnsweredOnCard(alert, alerts, least, now);
+  const isAnswered = (alert: Incident) => isEscalationAnswered(alert, dueEscalations(alert, least, now).at(-1), now);
   if (!open.some((alert) => alert.held === undefined && !isAnswered(alert))) {
     const isAcknowledged = open.some((alert) => alert.acknowledged && isAnswered(alert));
     return isAcknowledged ? stateChange(lastCall, 'acknowledged') : undefined;
   }
   const round = pagerNewsOf(alerts, least, now).reduce((sum, { escalation }) => sum + escalation.number, 0);
   if (!lastCall || round > lastCall.round) return { state: 'alerting', round, count: (lastCall?.count ?? 0) + 1 };
+  // What is left of an acknowledged alert may be too mild for this service.
+  if (lastCall.state === 'acknowledged' && !open.some((alert) => isAtLeastNow(alert, least))) return undefined;
   return stateChange(lastCall, 'alerting');
 }
 

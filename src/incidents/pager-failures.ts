@@ -1,5 +1,5 @@
 import type { Card } from '../core/card.ts';
-import type { Clock } from '../core/clock.ts';
+import { type Clock, hasElapsed } from '../core/clock.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
@@ -21,7 +21,7 @@ const FAILURES_UNTIL_NOTICE = 3;
 
 interface FailureStreak {
   readonly count: number;
-  readonly retryAt: number;
+  readonly pause: { readonly since: number; readonly ms: number };
   /** This is set once a notice about the failures was posted. */
   readonly notice?: { readonly cluster: string; readonly key: string };
 }
@@ -37,7 +37,8 @@ export class PagerFailures {
   }
 
   mustWait(name: string): boolean {
-    return (this.#streaks.get(name)?.retryAt ?? 0) > this.#parts.clock.now();
+    const pause = this.#streaks.get(name)?.pause;
+    return pause !== undefined && !hasElapsed(pause.ms, pause.since, this.#parts.clock.now());
   }
 
   async recordFailure(name: string, incident: Incident, { says, status, waitMs = 0 }: PagerResult): Promise<void> {
@@ -45,8 +46,9 @@ export class PagerFailures {
     const { cluster, severity } = incident;
     const before = this.#streaks.get(name);
     const count = (before?.count ?? 0) + 1;
-    const retryAt = clock.now() + Math.max(waitMs, Math.min(FIRST_RETRY_MS * 2 ** (count - 1), LONGEST_RETRY_MS));
-    this.#streaks.set(name, { ...before, count, retryAt });
+    const ms = Math.max(waitMs, Math.min(FIRST_RETRY_MS * 2 ** (count - 1), LONGEST_RETRY_MS));
+    const pause = { since: clock.now(), ms };
+    this.#streaks.set(name, { ...before, count, pause });
     log.warn({ pager: name, why: says }, 'the pager was not reached; it is called again');
     // People must not wait for the third failure of a service that wants to be left alone for long.
     const isWorthNotice = count >= FAILURES_UNTIL_NOTICE || waitMs > LONGEST_RETRY_MS;
@@ -55,7 +57,7 @@ export class PagerFailures {
     if (status === undefined && (await this.#parts.isUndelivered?.(incident))) return;
 
     const key = `pager/${name}/${clock.now()}`;
-    this.#streaks.set(name, { count, retryAt, notice: { cluster, key } });
+    this.#streaks.set(name, { count, pause, notice: { cluster, key } });
     const check = `check pagers.${name} in the config`;
     const lines =
       severity === 'critical'

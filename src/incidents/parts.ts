@@ -1,4 +1,5 @@
 import type { Config } from '../config/schema.ts';
+import type { ClusterMemories } from '../core/last-seen.ts';
 import type { Log } from '../core/log.ts';
 import type { ChatService } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
@@ -36,7 +37,10 @@ export interface OldestCopies {
   readonly backup?: OldestBackup;
 }
 
-export interface IncidentParts extends IncidentMessagesParts, Pick<SharedCauseParts, 'remoteStorages'> {
+export interface IncidentParts
+  extends IncidentMessagesParts,
+    Pick<SharedCauseParts, 'remoteStorages'>,
+    Partial<ClusterMemories> {
   readonly store: Store;
   readonly log: Log;
   /** Returns the guests as monitoring last saw them, without templates. */
@@ -48,6 +52,4 @@ export interface IncidentParts extends IncidentMessagesParts, Pick<SharedCausePa
   readonly nodesUp?: (cluster: string) => readonly string[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;
-  /** Whether the last poll got no answer, which takes a while to become an alert. */
-  readonly isSilent?: (cluster: string) => boolean;
 }

@@ -8,10 +8,9 @@ import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
-import { isCriticalNow } from './escalation.ts';
 import { newestPerMember } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
-import { isHeldAsExisting } from './monitoring-started.ts';
+import { isAtLeastNow } from './points.ts';
 
 /**
  * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so
@@ -47,18 +46,18 @@ const GUEST_STARTS_WITHIN = 5 * MINUTE;
 const NO_ANSWER_ALERT = 'blind';
 
 /**
- * Runs that are done are read only while an open alert is still held for a run, which is so if nothing else holds it.
+ * Runs that are done are read only while an open alert is still held for a run.
  * `mayBeBack` names the nodes about which the journal may be behind.
  */
 export async function readPlannedDowntimes(
   store: Pick<Store, 'requests' | 'steps'>,
   cluster: string,
-  unsilenced: readonly Incident[],
+  open: readonly Incident[],
   now: number,
   mayBeBack: (node: string) => boolean = () => false,
 ): Promise<readonly PlannedDowntime[]> {
   const runs = [...(await store.requests({ states: ['running'], cluster }))];
-  if (unsilenced.some((incident) => incident.held !== undefined && !isHeldAsExisting(incident)))
+  if (open.some(({ heldFor }) => heldFor === 'planned'))
     runs.push(...(await store.requests({ states: ['done'], cluster, limit: 20 })));
   const found = runs
     .filter(({ plan }) => hasStages(plan) || plan.steps.some(isReboot))
@@ -169,7 +168,7 @@ export function overdueRebootNews(
     const alert = open.find((incident) => incident.key === key);
     if (!alert) continue;
     // Silence becomes critical by itself, but only this news names the node and its reboot.
-    if (isSole ? alert.news.some((news) => news.node === node) : isCriticalNow(alert)) continue;
+    if (isSole ? alert.news.some((news) => news.node === node) : isAtLeastNow(alert, 'critical')) continue;
     // Monitoring alarms by itself about a reboot that it has recognised.
     if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
     const title = `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`;

@@ -1,6 +1,6 @@
 import type { Incident } from '../core/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
-import { isCriticalNow } from './escalation.ts';
+import { isAtLeastNow } from './points.ts';
 import { silentClusters } from './shared-card.ts';
 
 const FIRST_DELAY = 15 * MINUTE;
@@ -13,7 +13,7 @@ export const FIRST_REMINDER_MS = toMs(FIRST_DELAY);
 export function isReminderDue(incident: Incident, now: number): boolean {
   const { state, severity, acknowledged, snoozed, held, remindedAt, openedAt } = incident;
   if (state !== 'open' || severity !== 'critical' || acknowledged || held !== undefined) return false;
-  if ((snoozed && snoozed.until > now) || !isCriticalNow(incident)) return false;
+  if ((snoozed && snoozed.until > now) || !isAtLeastNow(incident, 'critical')) return false;
   const delay = REMINDER_DELAYS[remindersSent(incident)];
   if (delay === undefined) return false;
   const escalatedAt = newestCriticalEscalation(incident)?.at;

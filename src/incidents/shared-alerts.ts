@@ -1,9 +1,11 @@
-import { cardIdOf, type Incident } from '../core/incident.ts';
+import { cardIdOf, type Incident, type Mute } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { AlertChange } from './escalation.ts';
-import { openMembers } from './grouping.ts';
-import { hasSeverityAtLeast } from './kinds.ts';
+import { newestPerMember, openMembers } from './grouping.ts';
+import { hasSeverityAtLeast, isFailedBackup } from './kinds.ts';
+import { endTimeOf, isAcknowledgedOrSnoozed, RECOVERY_MS } from './mutes.ts';
+import { namesOf, pointsOf } from './points.ts';
 import { hasSharedCause, isClusterSilence, mayHaveSharedCause, type SharedCauseParts } from './shared-causes.ts';
 
 /** A pager may still have to hear of the end of a card for a day. */
@@ -84,12 +86,30 @@ export class SharedAlerts {
     return undefined;
   }
 
+  /** Once the shared cause is over for another alert, it no longer explains this one, whichever was posted first. */
+  mutesOf(incident: Incident): Mute[] {
+    const others = this.onCardOf(incident).filter(({ id }) => id !== incident.id);
+    const ends = others.flatMap((other) =>
+      newestPerMember(other.news)
+        .filter(({ phase }) => phase === 'ends')
+        .filter((end) => other.news.some((news) => news.incident === end.incident && endsWithCause(news)))
+        .map((end) => endTimeOf(end, other)),
+    );
+    if (ends.length === 0) return [];
+    const problems = openMembers(incident).filter(endsWithCause);
+    return problems.map((news) => {
+      const toldAt = incident.escalations?.findLast(({ members }) => members.includes(news.incident))?.at;
+      const until = Math.min(...ends.filter((end) => end >= (toldAt ?? incident.openedAt))) + RECOVERY_MS;
+      return { reason: 'shared-card', points: namesOf(pointsOf(news)), until };
+    });
+  }
+
   /** Adds to a change of an alert which others on its card have said as much already. */
-  withTellers(change: AlertChange, before: Incident | undefined, after: Incident): AlertChange {
+  withTellers(change: AlertChange, before: Incident | undefined, after: Incident, at: number): AlertChange {
     const changed = openMembers(after).filter(({ incident }) => change.members.includes(incident));
     const earlier = before ? openMembers(before) : [];
     const hasTold = (other: Incident) =>
-      changed.every((news) => openMembers(other).some((known) => this.#saysAsMuch(known, news, earlier)));
+      changed.every((news) => reportedBy(other, change, at).some((known) => this.#saysAsMuch(known, news, earlier)));
     const others = [...(this.#byCard.get(cardIdOf(after))?.values() ?? [])].filter(({ id }) => id !== after.id);
     const toldBy = others.filter((other) => isPosted(other) && hasTold(other)).map(({ id }) => id);
     return changed.length > 0 && toldBy.length > 0 ? { ...change, toldBy } : change;
@@ -106,3 +126,15 @@ export class SharedAlerts {
 }
 
 const isPosted = ({ state, held }: Incident): boolean => state === 'open' && held === undefined;
+
+/** A failed backup ends with the next run of its job, which each cluster has at another hour. */
+const endsWithCause = (news: News): boolean => mayHaveSharedCause(news) && !isFailedBackup(news.kind);
+
+/** Returns the problems of an alert that can stand in for this change of another. */
+function reportedBy(alert: Incident, { why }: AlertChange, now: number): readonly News[] {
+  if (isAcknowledgedOrSnoozed(alert, now)) return [];
+  if (why !== 'stays') return openMembers(alert);
+  // Of those that are left over together, the first speaks for all.
+  const justPosted = alert.escalations?.filter(({ at, toldBy }) => now - at < RECOVERY_MS && !toldBy?.length);
+  return openMembers(alert).filter(({ incident }) => justPosted?.some(({ members }) => members.includes(incident)));
+}

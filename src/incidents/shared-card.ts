@@ -16,7 +16,7 @@ const MAX_NAMES_IN_TITLE = 3;
 const isOpen = ({ state }: Incident): boolean => state === 'open';
 const clustersOf = (alerts: readonly Incident[]): string[] => [...new Set(alerts.map(({ cluster }) => cluster))].sort();
 
-/** The worst problem comes first, then what is OK for the moment, then what has ended without proof. */
+/** The worst problem comes first, then what has ended without proof. */
 function rankOf(incident: Incident): number {
   if (!isOpen(incident)) return hasEndedWithoutProof(incident) ? 1 : 0;
   return Math.max(2, ...openMembers(incident).map(({ severity }) => 3 + severityRank(severity)));
@@ -90,7 +90,7 @@ function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonl
   if (!isOpen(lead)) return lines;
   const others = '{root}alert show tells more about each alert in the table.';
   const adviceIndex = lines.findIndex(adviceOf);
-  if (silentClusters(lead, alerts).length < 2 || adviceIndex < 0) {
+  if (silentClusters(lead, alerts).length < 2 || !alerts.every(isOpen) || adviceIndex < 0) {
     const whose = `This is what cluster ${lead.cluster} sees. ${others}`;
     return lines.toSpliced(adviceIndex < 0 ? lines.length : adviceIndex + 1, 0, whose);
   }
@@ -110,7 +110,7 @@ function describeState(alert: Incident): string {
   const notes = rest.length > 0 ? [countOf(rest.length, 'more problem')] : [];
   const gap = gapOf(alert);
   if (gap !== undefined) notes.push(`not monitored for ${formatDuration(gap)}`);
-  if (isOpen(alert) && alert.held !== undefined) notes.push('silenced');
+  if (isOpen(alert) && alert.heldFor) notes.push(alert.heldFor);
   if (isOpen(alert) && alert.acknowledged) notes.push('acknowledged');
   return [first, ...notes].join('; ');
 }

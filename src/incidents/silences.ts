@@ -1,8 +1,17 @@
-import { describeSilence, type Incident, type Silence, serverAsStorage, serverOfSilence } from '../core/incident.ts';
+import {
+  describeSilence,
+  type Incident,
+  SILENCE_RECORDS,
+  type Silence,
+  serverAsStorage,
+  serverOfSilence,
+} from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { KINDS } from '../core/news-kinds.ts';
+import { toMs } from '../core/time-units.ts';
 import { openMembers } from './grouping.ts';
 import { guestsWithProblem, kindWithAliases, nodeOfAlertKey } from './kinds.ts';
+import type { IncidentParts } from './parts.ts';
 import { isSystemNews } from './system-groups.ts';
 
 /** Returns the reason not to post the incident, or undefined unless silences cover all of it. */
@@ -52,4 +61,17 @@ function storagesOf(news: News): readonly string[] {
   if (!isSystemNews(news) && KINDS[news.kind].topic !== 'storage') return [];
   const { storage, server } = news.facts ?? {};
   return [storage, server && serverAsStorage(server)].filter((name) => name !== undefined);
+}
+
+/** Proxmox gives a free vmid to the next guest, which must not inherit a silence. */
+export async function endSilencesOfRemovedGuests({ store, clock, lastSeen, marks }: IncidentParts): Promise<void> {
+  for (const { shelf, key, value, run, at: silencedAt } of await store.keptRecords(SILENCE_RECORDS)) {
+    const { cluster, vmid } = value as Pick<Silence, 'cluster' | 'vmid'>;
+    const seen = vmid && lastSeen?.(cluster);
+    if (!seen) continue;
+    const goneAt = seen.seesAllGuests && !marks?.(cluster, vmid) ? seen.at : seen.destroyedAt?.[vmid];
+    if (goneAt === undefined || toMs(goneAt) <= silencedAt) continue;
+    const [at, body] = [clock.now(), { shelf, key, value: null }];
+    await store.writeRecord({ ...body, run, at }, [{ at, id: run, kind: 'book', who: 'bot', body }]);
+  }
 }

@@ -1,4 +1,3 @@
-import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { MINUTE } from '../core/time-units.ts';
 
@@ -33,22 +32,3 @@ export const mayShareNetworkFault = (one: News, other: News): boolean =>
   !cannotCause(one, other) &&
   !cannotCause(other, one) &&
   Math.abs(startTimeOf(one) - startTimeOf(other)) <= SAME_FAULT_WITHIN;
-
-/**
- * Whether adding critical news to this incident would hide it. An edit notifies nobody, so it must not become a mere row
- * of a card that woke nobody, or that somebody has acknowledged or snoozed.
- */
-export function wouldHideCritical(incident: Incident, news: News, at: number): boolean {
-  if (news.severity !== 'critical' || !(isSystemNews(news) || incident.news.some(isSystemNews))) return false;
-  const { severity, acknowledged, snoozed, openedAt } = incident;
-  const isPosted = openedAt !== at;
-  return acknowledged !== undefined || (snoozed?.until ?? 0) > at || (isPosted && severity !== 'critical');
-}
-
-/** Whether a member has become too severe for the card that it is on. */
-export function outgrowsSharedCard(incident: Incident, news: News, at: number): boolean {
-  const previous = incident.news.findLast((item) => item.incident === news.incident);
-  if (!previous || !isSystemNews(news)) return false;
-  if (isDataAtRisk(news) && !isDataAtRisk(previous)) return true;
-  return previous.severity !== 'critical' && wouldHideCritical(incident, news, at);
-}

@@ -9,6 +9,7 @@ import { type AlertCardContext, incidentTone } from './card.ts';
 import { bodyOf } from './card-text.ts';
 import { newsHeadline } from './ending.ts';
 import { groupOfKind } from './kinds.ts';
+import { isAboutLinks } from './mutes.ts';
 import { isNetworkFault } from './system-groups.ts';
 import { currentThreadLines, showsOnlyTitle } from './thread-lines.ts';
 
@@ -20,7 +21,7 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
     incident.news.some(isNetworkFault) && incident.news.some((item) => item.incident !== incident.key);
   if (groupOfKind(incident.kind) !== undefined || isSharedNetworkCard) return [];
   // The card of a link that is known to drop says all there is to say.
-  if (incident.drops) return [];
+  if (incident.repeats && isAboutLinks(incident)) return [];
   const [first] = incident.news;
   const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
   return news.filter(

@@ -32,8 +32,8 @@ export function visibleIncident(incident: Incident, sight: GuestVisibility): Inc
   if (!first) return undefined;
 
   const { held, snoozed } = incident;
-  // Escalations and thread lines name every member, and only messages to channels need them.
-  const { escalations: _, advising: __, ...withoutEscalations } = incident;
+  // Escalations, mutes and thread lines name every member, and only messages to channels need them.
+  const { escalations: _, advising: __, muted: ___, ...withoutEscalations } = incident;
   const trimmed: Incident = {
     ...withoutEscalations,
     ...worstKindAndSeverity(news, first),

@@ -153,7 +153,7 @@ export class ClusterSetups {
     const { clock, clusters, log } = this.#parts;
     const key = `${cluster}/${fact}`;
     const last = this.#readings.get(key);
-    if (last && clock.now() < last.dueAt) return last.waited;
+    if (last && clock.now() < last.dueAt && last.dueAt - clock.now() <= READ_AGAIN_AFTER_MS) return last.waited;
     const reader = clusters.get(cluster)?.reader();
     if (!reader) return Promise.resolve();
 

@@ -127,11 +127,15 @@ export function chatWithPrefix(
     post: async (place, card, key, perhaps) => chat.post(place, await prepare(card, place), key, perhaps),
     update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
     registerMenu: async (menu, signal) => chat.registerMenu?.(menu, signal),
+    hasLeft: chat.hasLeft?.bind(chat),
     nameOf: async (userId) => chat.nameOf?.(userId),
+    history: chat.history,
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),
     connectionFailure: () => chat.connectionFailure?.(),
+    examine: async (channels) => chat.examine?.(channels),
+    findSecondCopy: async () => chat.findSecondCopy?.(),
     stop: () => chat.stop(),
   };
 }

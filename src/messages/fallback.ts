@@ -1,6 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { placeKey, placeOfSetting } from './places.ts';
+import { alertPlaces, coversAllGuests, placeKey, placeOfSetting } from './places.ts';
 
 export interface Fallback {
   readonly place: ChatPlace;
@@ -8,20 +8,46 @@ export interface Fallback {
   readonly twinKey: string;
 }
 
+export type FindFallback = (
+  key: string,
+  place: ChatPlace,
+  refuses?: (place: ChatPlace) => boolean,
+) => Fallback | undefined;
+
 /**
- * Finds where an alert is posted while its own platform is unreachable: in the cluster's first alert channel on another
- * platform. Replies in threads are not moved, since the card holds what they say.
+ * Lists the alert channels that can stand in for one, those on another platform first. A channel for commands cannot,
+ * since its readers may not be meant to see every guest.
  */
-export function createFallbackFinder(
-  config: Pick<Config, 'clusters'>,
-): (key: string, place: ChatPlace) => Fallback | undefined {
-  const alertPlacesByCluster = Object.values(config.clusters).map(({ alerts }) => alerts.map(placeOfSetting));
-  return (key, unreachable) => {
-    if (!key.startsWith('incident/') || unreachable.thread !== undefined) return undefined;
-    const clusterPlaces = alertPlacesByCluster.find((alerts) =>
-      alerts.some((place) => placeKey(place) === placeKey(unreachable)),
+export function substitutesOf(config: Pick<Config, 'clusters'>, failing: ChatPlace): readonly ChatPlace[] {
+  const isFailing = (place: ChatPlace) => placeKey(place) === placeKey(failing);
+  const clusters = Object.values(config.clusters).filter(({ alerts }) => alerts.map(placeOfSetting).some(isFailing));
+  const places = clusters[0]?.alerts.map(placeOfSetting) ?? [];
+  const seesAll = (place: ChatPlace) =>
+    clusters.every(({ alerts }) =>
+      alerts.some((rule) => placeKey(placeOfSetting(rule)) === placeKey(place) && coversAllGuests(rule)),
     );
-    const place = clusterPlaces?.find(({ platform }) => platform !== unreachable.platform);
-    return place && { place, twinKey: key.replace(placeKey(unreachable), placeKey(place)) };
+  return [
+    ...places.filter(({ platform }) => platform !== failing.platform),
+    ...places.filter((place) => place.platform === failing.platform && !isFailing(place) && seesAll(place)),
+  ];
+}
+
+/**
+ * Finds where an alert is posted while its channel refuses it, or its platform is unreachable. Replies in threads are not
+ * moved, since the card holds what they say.
+ */
+export function createFallbackFinder(config: Pick<Config, 'clusters'>): FindFallback {
+  return (key, failing, refuses = () => false) => {
+    if (!key.startsWith('incident/') || failing.thread !== undefined) return undefined;
+    const place = substitutesOf(config, failing).find(
+      (other) => !refuses(other) && (other.platform !== failing.platform || refuses(failing)),
+    );
+    return place && { place, twinKey: key.replace(placeKey(failing), placeKey(place)) };
   };
+}
+
+/** An alert or a notice waits for its channel as long as the config names it. Its reminders would only pile up. */
+export function waitsForChannel(config: Config, key: string, place: ChatPlace): boolean {
+  if (!/^(incident|notice)\//.test(key) || key.includes('/reminder/') || place.thread !== undefined) return false;
+  return Object.keys(config.clusters).some((name) => alertPlaces(config, name).map(placeKey).includes(placeKey(place)));
 }

@@ -12,6 +12,9 @@ export const mirroredCardKey = (id: string, place: ChatPlace): string => `${requ
 export const escalatedCardKey = (id: string, place: ChatPlace): string =>
   `${requestCardKey(id)}/called/${placeKey(place)}`;
 
+/** The cards of a request and the replies below them all have its id as their second part. */
+export const isKeyOfRequest = (key: string, id: string): boolean => key.split('/')[1] === id;
+
 /** The keys of all messages about an incident begin with this. */
 export const incidentKeyPrefix = (incident: string): string => `incident/${incident}`;
 export const incidentCardKey = (incident: string, place: ChatPlace): string =>

@@ -1,7 +1,7 @@
 import { checkOptions } from '../commands/parse.ts';
 import { adviceOf } from '../core/advice.ts';
 import type { CardText, CommandOffer } from '../core/card.ts';
-import type { Clock } from '../core/clock.ts';
+import { type Clock, hasElapsed } from '../core/clock.ts';
 import type { CardWithOffers, ChangeCommand, Command } from '../core/command.ts';
 import { Failed, type Failure } from '../core/failure.ts';
 import { canonicalJson } from '../core/json.ts';
@@ -69,7 +69,7 @@ export class OfferChecks {
       if (!this.#commandOf(use)) return 'stands';
       const key = `${alert} ${keyOf(use)}`;
       const last = this.#checked.get(key);
-      const isDue = !this.#underWay.has(key) && (!last || this.#parts.clock.now() >= last.at + last.pauseMs);
+      const isDue = !this.#underWay.has(key) && (!last || hasElapsed(last.pauseMs, last.at, this.#parts.clock.now()));
       const busy = [...this.#underWay.values()].filter((check) => check.cluster === cluster).length;
       if (isDue && busy < (last ? MAX_REPEATS_AT_ONCE : MAX_AT_ONCE)) {
         const done = this.#check(cluster, use, this.#parts.plan).then((verdict) => this.#remember(key, verdict));

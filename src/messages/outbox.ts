@@ -6,7 +6,8 @@ import type { Log } from '../core/log.ts';
 import type { OutboxMessage, Store } from '../core/store.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { within } from '../core/within.ts';
-import type { Fallback } from './fallback.ts';
+import { DeliveryFailures } from './delivery-failures.ts';
+import type { FindFallback } from './fallback.ts';
 
 /** These are the pauses after the first failed tries; after every later one comes the longest. */
 const FIRST_PAUSES_MS = [1, 2, 5, 15, MINUTE].map(toMs);
@@ -16,7 +17,7 @@ const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
 export interface OutboxCounts {
   readonly delivered: ReadonlyMap<string, number>;
   readonly failed: ReadonlyMap<string, number>;
-  /** Alerts that were posted on another platform because theirs was unreachable. */
+  /** Alerts that were posted in another channel because theirs did not take them. */
   readonly elsewhere: ReadonlyMap<string, number>;
 }
 
@@ -25,13 +26,12 @@ export interface OutboxParts {
   readonly chats: readonly Chat[];
   readonly clock: Clock;
   readonly log: Log;
-  /**
-   * Milliseconds after which a message that was never posted is a dead letter, and an alert is posted on another
-   * platform.
-   */
+  /** Milliseconds after which a message that was never posted is a dead letter, and an alert is posted elsewhere. */
   readonly limit?: number;
   /** Where an alert goes whose own place cannot be reached; undefined: nowhere, or it is no alert. */
-  readonly elsewhere?: (key: string, place: ChatPlace) => Fallback | undefined;
+  readonly elsewhere?: FindFallback;
+  /** Such a message is not given up while its channel takes no other either. */
+  readonly waitsForChannel?: (key: string, place: ChatPlace) => boolean;
 }
 
 const DEAD_LETTER_AFTER_MS = toMs(10 * MINUTE);
@@ -59,13 +59,11 @@ export class Outbox {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #deliveries = new Map<string, Delivery>();
-  /** Why the last try failed, by the key of the message. */
-  readonly #lastErrors = new Map<string, string>();
-  /** Why a message was given up, by its channel. The entry stays until a message arrives there. */
-  readonly #givenUp = new Map<string, string>();
+  readonly failures = new DeliveryFailures();
   readonly #stop = new AbortController();
   readonly #limitMs: number;
-  readonly #findFallback: NonNullable<OutboxParts['elsewhere']>;
+  readonly #findFallback: FindFallback;
+  readonly #waitsForChannel: OutboxParts['waitsForChannel'];
   /** For each thread, this resolves when its last queued message has been posted or has given up its turn. */
   readonly #threadQueues = new Map<string, Promise<void>>();
   /** Where each message is copied to while its own platform is unreachable. */
@@ -79,6 +77,7 @@ export class Outbox {
   constructor(parts: OutboxParts) {
     this.#limitMs = parts.limit ?? DEAD_LETTER_AFTER_MS;
     this.#findFallback = parts.elsewhere ?? (() => undefined);
+    this.#waitsForChannel = parts.waitsForChannel;
     this.#store = parts.store;
     this.#chats = new Map(parts.chats.map((chat) => [chat.platform, chat]));
     this.#clock = parts.clock;
@@ -98,18 +97,19 @@ export class Outbox {
   }
 
   /** Takes up what an earlier process left undelivered. */
-  async resume(): Promise<void> {
-    for (const { key, place } of await this.#store.undelivered()) if (!isReplacement(key)) this.#deliver(key, place);
+  async resume(isHeld?: (key: string) => boolean): Promise<void> {
+    for (const { key, place } of await this.#store.undelivered())
+      if (!isReplacement(key) && !isHeld?.(key)) this.#deliver(key, place);
   }
 
   /** What became of the first try, if that is known soon. */
   async firstTryResult(key: string): Promise<DeliveryResult> {
     const tried = this.#deliveries.get(key)?.tried.promise;
     if (tried) await within(FIRST_TRY_WITHIN_MS, tried);
+    const why = this.failures.of(key)?.why ?? 'the platform has not answered yet';
     const posted = (await this.#store.message(key))?.posted;
     if (posted?.message === NEVER_POSTED && posted.note) return { why: posted.note };
-    if (posted) return { posted };
-    return { why: this.#lastErrors.get(key) ?? 'the platform has not answered yet' };
+    return posted ? { posted } : { why };
   }
 
   /** Resolves when nothing is on its way any more. */
@@ -131,16 +131,12 @@ export class Outbox {
     const { backlog } = await this.#store.counts();
     const dead = await this.#store.deadLetters(this.#clock.now() - this.#limitMs, MAX_DEAD_LETTERS);
     const describe = ({ key, place }: OutboxMessage) =>
-      [`${place.platform} ${place.channel}`, this.#lastErrors.get(key)].filter(Boolean).join(': ');
+      [`${place.platform} ${place.channel}`, this.failures.of(key)?.why].filter(Boolean).join(': ');
     const places = [...new Set(dead.map(describe))];
     let deadLetters = `dead letters: ${dead.length}`;
     if (dead.length === MAX_DEAD_LETTERS) deadLetters += ' or more';
     if (places.length > 0) deadLetters += ` (${places.join(', ')})`;
-    return [
-      `undelivered messages: ${backlog}`,
-      deadLetters,
-      ...[...this.#givenUp].map(([place, why]) => `given up for ${place}: ${why}`),
-    ];
+    return [`undelivered messages: ${backlog}`, deadLetters, ...this.failures.describeGivenUp()];
   }
 
   #deliver(key: string, place: ChatPlace, reply?: Reply): void {
@@ -186,12 +182,12 @@ export class Outbox {
     for (let tries = 0; delivery.hasNewContent && !this.#stop.signal.aborted; ) {
       delivery.hasNewContent = false;
       try {
-        await this.#send(key, reply);
+        await this.#send(key, reply, delivery);
         reply = undefined;
         tries = 0;
         failingSince = undefined;
         this.#copyPlaces.delete(key);
-        this.#lastErrors.delete(key);
+        this.failures.forget(key);
         delivery.tried.resolve();
         endTurn();
       } catch (error) {
@@ -208,7 +204,7 @@ export class Outbox {
         // A platform that is down takes nothing else either; one that refuses just this must not hold up the rest.
         if (failure?.sent === 'refused') endTurn();
         failingSince ??= this.#clock.now();
-        this.#lastErrors.set(key, failure?.why ?? 'an error in Bascule, see its log');
+        this.failures.note(key, { place, since: failingSince, isNewPost: delivery.isNewPost === true }, failure);
         delivery.tried.resolve();
         if (await this.#giveUpIfHopeless(key, failingSince, error)) continue;
         await this.#copyToFallback(key, failingSince);
@@ -218,6 +214,7 @@ export class Outbox {
     }
     // No await may come between the last check of `hasNewContent` and this: content stored in between would never be sent.
     this.#deliveries.delete(key);
+    this.failures.forget(key);
     delivery.tried.resolve();
   }
 
@@ -225,26 +222,27 @@ export class Outbox {
   async #giveUpIfHopeless(key: string, failingSince: number, error: unknown): Promise<boolean> {
     if (!(error instanceof Failed) || error.failure.sent !== 'refused') return false;
     const message = await this.#store.message(key);
+    const mayWait = message && !isTestAlert(key) && this.#waitsForChannel?.(key, message.place);
+    if (mayWait && !this.failures.of(key)?.isOvertaken) return false;
     const { kind, why } = error.failure;
     const now = this.#clock.now();
     if (message?.posted) {
       if (now - failingSince < GIVE_UP_AFTER_MS) return false;
       this.#log.warn({ key, why }, 'a message could not be updated for a day; it stays as it is');
       await this.#store.markDelivered(key, message.posted, message.version);
-      this.#lastErrors.delete(key);
       return true;
     }
     if (!message || kind === 'unavailable') return false;
     // The age of the message counts, so a restart does not begin the day anew.
     if (now - message.at < GIVE_UP_AFTER_MS && !isTestAlert(key)) return false;
     this.#log.warn({ key, why }, 'a message was refused and is given up');
-    this.#givenUp.set(`${message.place.platform} ${message.place.channel}`, why);
+    this.failures.noteGivenUp(message.place, why);
     await this.#store.markDelivered(key, { ...message.place, message: NEVER_POSTED, note: why }, message.version);
     return true;
   }
 
   /**
-   * Copies an alert to another platform when it, or its newest state, has been undelivered for too long. The copy is
+   * Copies an alert to another channel when it, or its newest state, has been undelivered for too long. The copy is
    * kept up to date from then on.
    */
   async #copyToFallback(key: string, failingSince: number): Promise<void> {
@@ -254,7 +252,8 @@ export class Outbox {
       if (!message) return;
       const undeliveredSince = message.posted ? failingSince : message.at;
       if (this.#clock.now() - undeliveredSince < this.#limitMs) return;
-      const { place, twinKey } = this.#findFallback(key, message.place) ?? {};
+      const refuses = (other: ChatPlace) => this.failures.refusalAt(other) !== undefined;
+      const { place, twinKey } = this.#findFallback(key, message.place, refuses) ?? {};
       if (!place || !this.#chats.has(place.platform) || (twinKey && (await this.#store.message(twinKey)))) return;
       const isNew = (await this.#store.message(copyKeyOf(key))) === undefined;
       // Nobody there knew of the alert, so the news that it is resolved can wait.
@@ -263,10 +262,7 @@ export class Outbox {
       this.#copyPlaces.set(key, place);
       await this.show(copyKeyOf(key), place, message.card);
     } catch (error) {
-      this.#log.warn(
-        { key, error: String(error) },
-        'an alert could not be posted on the other platform; the bot tries again',
-      );
+      this.#log.warn({ key, error: String(error) }, 'an alert could not be posted elsewhere; the bot tries again');
     }
   }
 
@@ -315,11 +311,12 @@ export class Outbox {
     await this.#abandon(key);
   }
 
-  async #send(key: string, reply?: Reply): Promise<void> {
+  async #send(key: string, reply?: Reply, delivery?: Delivery): Promise<void> {
     const message = await this.#store.message(key);
     if (!message) return;
     const chat = this.#chats.get(message.place.platform);
     if (!chat) return;
+    if (delivery) delivery.isNewPost = !message.posted && message.place.thread === undefined;
     if (message.posted) await this.#update(chat, message, message.posted);
     else await this.#post(chat, message, reply);
   }
@@ -348,7 +345,7 @@ export class Outbox {
       await this.#dropIfThreadIsGone(message, error);
       return;
     }
-    this.#givenUp.delete(`${place.platform} ${place.channel}`);
+    if (!reply && place.thread === undefined) this.failures.notePostAt(place);
     await this.#noteDelivered(message, posted);
   }
 
@@ -371,11 +368,12 @@ const isReplacement = (key: string): boolean => key.endsWith(REPOSTED_SUFFIX) ||
 const isTestAlert = (key: string): boolean => key.startsWith('incident/test-');
 
 /** This stands in place of the id of a message that was never posted, and never will be. */
-const NEVER_POSTED = '';
+export const NEVER_POSTED = '';
 
 interface Delivery {
   /** Something is left to send: new content, or a try that failed. */
   hasNewContent: boolean;
+  isNewPost?: boolean;
   done: Promise<void>;
   /** Resolves after the first try, whatever came of it. */
   readonly tried: PromiseWithResolvers<void>;

@@ -28,6 +28,12 @@ export function noticePlaces(
   return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
 
+/** Every channel that gets some of a cluster's alerts. */
+export function alertPlaces(config: ChannelConfig, cluster: string): readonly ChatPlace[] {
+  const { alerts = [] } = config.clusters[cluster] ?? {};
+  return alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
+}
+
 /** Whether a channel gets the alerts of every guest. */
 export const coversAllGuests = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
 
@@ -108,6 +114,6 @@ export function placeOfSetting(setting: ChannelSetting): ChatPlace {
 
 export const placeKey = ({ platform, channel }: ChatPlace): string => `${platform}:${channel}`;
 
-function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
+export function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
   return { platform: platformOfChannel(channel, config), channel };
 }

@@ -5,6 +5,7 @@ import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodeTables } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { noAnswerDetector } from './detectors/no-answer.ts';
+import { wouldBeListed } from './detectors/rights/sight.ts';
 import { updatesDetector } from './detectors/updates.ts';
 import { storageGauges } from './systems/index.ts';
 
@@ -28,6 +29,8 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     name: cluster,
     at: memory.world.listedAt,
     guests,
+    seesAllGuests: wouldBeListed(world, 'pve', '/vms/any'),
+    destroyedAt: world.destroyedAt,
     nodes: Object.entries(nodes).map(([name, { online }]) => ({ name, online })),
     replicas: Object.values(world.syncs).map(({ guest, target, lastSync }) => ({ vmid: guest, target, at: lastSync })),
     // The datastores of a Backup Server have gauges too, and are no storages of the cluster.

@@ -139,13 +139,15 @@ export class Poller {
         // The pause counts from the beginning of a poll, however slowly a node answers. The jitter only shortens it, so
         // nothing is asked later than promised.
         dueAt = begunAt + pauseMs * (1 - 0.05 * Math.random());
+        // A clock that is set back during a poll must not prolong the pause.
+        const leftMs = () => dueAt - Math.max(begunAt, clock.now());
         if (!this.#stop.signal.aborted) {
           const shortestWaitMs = Math.min(MIN_INTERVAL_MS, pauseMs);
-          await clock.wait(Math.max(shortestWaitMs, dueAt - clock.now()), wakeUp.signal);
+          await clock.wait(Math.max(shortestWaitMs, leftMs()), wakeUp.signal);
         }
         if (wakeUp.signal.aborted) {
           dueAt = begunAt + MIN_INTERVAL_MS;
-          await clock.wait(Math.max(0, dueAt - clock.now()), this.#stop.signal);
+          await clock.wait(Math.max(0, leftMs()), this.#stop.signal);
           dueAt = Math.max(dueAt, clock.now());
         }
       }

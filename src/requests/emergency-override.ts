@@ -202,7 +202,10 @@ export class EmergencyOverride {
       ...routes.flatMap(({ mentions }) => mentions),
       ...(config.clusters[cluster]?.approvals.escalateTo ?? []),
     ];
-    const onThisPlatform = mentionsOnPlatform([...new Set(configured)], place.platform);
+    const onThisPlatform = people.withoutDeparted(
+      mentionsOnPlatform([...new Set(configured)], place.platform),
+      place.platform,
+    );
     if (onThisPlatform.length > 0) return onThisPlatform;
     return people.mentionsForRole('operator', place.platform, [by]);
   }

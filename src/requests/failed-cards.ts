@@ -6,7 +6,7 @@ import { splitLeftovers } from '../core/leftover-lines.ts';
 import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
 import { wasLeftAlone } from '../core/own-work.ts';
 import { titleInSentence } from '../core/plan-title.ts';
-import type { RequestRecord, StepRecord } from '../core/request.ts';
+import type { RequestRecord } from '../core/request.ts';
 import { listAtMost } from '../core/text/format.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -29,7 +29,7 @@ interface Aftermath {
 
 export function failedRunCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
   const { commands, stillThere } = splitLeftovers(request);
-  const aftermath = aftermathOf(request, scene.steps, stillThere);
+  const aftermath = aftermathOf(request, scene, stillThere);
   const stops = scene.audit?.filter(({ body }) => body['stoppedBy']) ?? [];
   const isStopped = stops.some(({ kind }) => kind === 'undo');
 
@@ -94,10 +94,16 @@ function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardCont
 /** The line names a step, and then what was seen of it. */
 const isSaidIn = (note: string, line: string): boolean => note.includes(line.replace(/^[^:]*: /, ''));
 
-function aftermathOf({ plan }: RequestRecord, steps: readonly StepRecord[], stillThere: readonly string[]): Aftermath {
+function aftermathOf(
+  { plan }: RequestRecord,
+  { audit = [], steps }: RequestCardContext,
+  stillThere: readonly string[],
+): Aftermath {
   const notUndone = steps.filter(({ state }) => state !== 'pending' && state !== 'undone').map(({ name }) => name);
   return {
-    isClosed: steps.some((step) => step.state === 'in-doubt' && !isUndoStep(step)),
+    isClosed:
+      audit.some(({ body }) => body['isUnknown']) ||
+      steps.some((step) => step.state === 'in-doubt' && !isUndoStep(step)),
     isUntouched: steps.length === 0,
     keepsIndependentSteps:
       plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)) ||

@@ -47,6 +47,9 @@ export interface RequestMessagesParts {
   readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
   readonly outbox: Outbox;
   readonly setups: Pick<ClusterSetups, 'fit' | 'nameCluster'>;
+  /** Such a card is left as it is, since the chat may know more than the store. */
+  readonly mayCardBeNewer?: (request: RequestRecord) => Promise<boolean>;
+  readonly whyHeld?: (plan: RequestRecord['plan']) => string | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -124,7 +127,7 @@ export class RequestMessages {
   }
 
   async #show(request: RequestRecord, steps: readonly StepRecord[], log?: string, reply?: Reply): Promise<void> {
-    if (await this.#isUnannounced(request)) return;
+    if ((await this.#isUnannounced(request)) || (await this.#parts.mayCardBeNewer?.(request))) return;
     const { outbox } = this.#parts;
     const scene = await this.#readScene(request, steps, log);
     await outbox.show(
@@ -218,13 +221,13 @@ export class RequestMessages {
       approvers: (role) => describeApprovers(request, role, this.#parts),
       zone: config.clusters[request.cluster]?.zone ?? 'UTC',
       now: clock.now(),
-      verdict,
+      verdict: { ...verdict, why: verdict.why || (this.#parts.whyHeld?.(request.plan) ?? '') },
       isHiddenFromApprovers: needsApproval && isOnlyInDirectMessage,
       steps,
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),
       stopping,
-      audit: request.state === 'failed' || request.state === 'withdrawn' ? await store.auditOf(request.id) : [],
+      audit: ['failed', 'withdrawn', 'expired'].includes(request.state) ? await store.auditOf(request.id) : [],
       stopNeedsSecondPerson: stopping && (await stopLacksSecondPerson(request, store)),
       rivals: await this.#rivalLines(request),
       log,

@@ -35,7 +35,7 @@ export interface RequestCardContext {
   readonly lapse?: ResultLapse | undefined;
   /** Somebody has asked the run to stop, and its current step goes on to its end. */
   readonly stopping?: boolean;
-  /** The records of a request that has failed or was cancelled, which say who or what ended it. */
+  /** The records of a request that has failed, expired or was cancelled, which say who or what ended it. */
   readonly audit?: readonly Pick<AuditEntry, 'kind' | 'who' | 'body'>[];
   /** Only the requester has asked to stop a risky script, which goes on. */
   readonly stopNeedsSecondPerson?: boolean;
@@ -73,10 +73,22 @@ export function planCard(
   return { title: preview.title, tone, lines: lines.map(fill), table: preview.table, code, details: details.map(fill) };
 }
 
+const EVERY_CLUSTER = 'every cluster';
+
+/** The audit has a record with this id. A start reads such footers back, to find decisions that the store lacks. */
+export const decisionFooter = (id: string, cluster: string | undefined, asker: string): string =>
+  `${id} · ${cluster ?? EVERY_CLUSTER} · asked by ${asker}`;
+
+export function readDecisionFooter(footer: string): { readonly id: string; readonly cluster?: string } | undefined {
+  const [, id, cluster] = /^([0-9a-z]{8}) · ([^·]+) · asked by /.exec(footer) ?? [];
+  if (id === undefined) return undefined;
+  return cluster === EVERY_CLUSTER ? { id } : { id, cluster };
+}
+
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */
 export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf'>): string {
   const { cluster, id, requester } = request;
-  const parts = [id, cluster, `asked by ${scene.nameOf(requester)}`, describeApproval(request, scene)];
+  const parts = [decisionFooter(id, cluster, scene.nameOf(requester)), describeApproval(request, scene)];
   return parts.filter(Boolean).join(' · ');
 }
 

@@ -20,6 +20,8 @@ export interface RemindersParts {
   readonly people: People;
   readonly planning: Planning;
   readonly messages: RequestMessages;
+  /** Such a request may have been decided without the store knowing. */
+  readonly isUnchecked?: (id: string) => Promise<boolean>;
   readonly clock: Clock;
 }
 
@@ -61,6 +63,7 @@ export class Reminders {
   /** Resolves false if the stage cannot be dealt with now, so that a later tick tries again. */
   async #post(request: RequestRecord, stage: Stage): Promise<boolean> {
     const { config, people, planning, messages } = this.#parts;
+    if (await this.#parts.isUnchecked?.(request.id)) return false;
     // Nobody could answer while the cluster is read-only.
     if (planning.isReadOnly(request.cluster)) return false;
     const { person, doubt } = await people.identify(request.actor);
@@ -75,7 +78,7 @@ export class Reminders {
     if (role === undefined) return true;
     const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
     await messages.escalate(request, (place) => {
-      const onThisPlatform = mentionsOnPlatform(escalateTo, place.platform);
+      const onThisPlatform = people.withoutDeparted(mentionsOnPlatform(escalateTo, place.platform), place.platform);
       return onThisPlatform.length > 0 ? onThisPlatform : mentionsIn(place);
     });
     return true;

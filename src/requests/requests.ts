@@ -27,6 +27,8 @@ export interface RequestsParts {
   readonly planning: Planning;
   readonly messages: RequestMessages;
   readonly override: EmergencyOverride;
+  /** Such a request may have ended without the store knowing, so it is neither approved nor expired. */
+  readonly isUnchecked?: (id: string) => Promise<boolean>;
   readonly clock: Clock;
 }
 
@@ -153,7 +155,7 @@ export class Requests {
   async reassess(id: string): Promise<void> {
     const { store, people, clock } = this.#parts;
     const request = await store.request(id);
-    if (request?.state !== 'waiting') return;
+    if (request?.state !== 'waiting' || (await this.#parts.isUnchecked?.(id))) return;
     await this.#parts.override.raiseAlarm(request);
     if (request.expiresAt <= clock.now()) return this.#expireOne(request, clock.now());
     // In the next three cases the request goes on waiting, and its card says for what.
@@ -252,6 +254,7 @@ export class Requests {
   }
 
   async #expireOne({ id }: RequestRecord, at: number): Promise<void> {
+    if (await this.#parts.isUnchecked?.(id)) return;
     // A request that was sent back had all its approvals once, and the audit has why they did not last.
     const sentBack = (await this.#parts.store.auditOf(id)).findLast(({ kind }) => kind === 'asks-again');
     const why = sentBack?.body['why'];
@@ -278,6 +281,7 @@ export class Requests {
    * vote ends instead, since nobody could approve it and it would keep its names reserved for nothing.
    */
   async expireApproval(request: RequestRecord): Promise<void> {
+    if (await this.#parts.isUnchecked?.(request.id)) return;
     if (request.actor.platform !== 'bot' || request.votes.length > 0) {
       const why = request.note === '' ? TOO_LATE : expiredWhileWaitingNote(request.note);
       return this.sendBack(request, request.votes, why);

@@ -24,6 +24,8 @@ export interface MonitoringGap {
   readonly from: number;
   readonly until: number;
   readonly cause: 'stopped' | 'crashed' | 'stalled';
+  /** A cluster or a channel could not be read, so the store may be an older copy. */
+  readonly isStoreUnchecked?: boolean;
 }
 
 /** Tells a restart from a long absence. The leader writes a sign of life to the store every minute and when it stops. */
@@ -71,6 +73,11 @@ export class DowntimeTracker {
     const from = Number(await this.#store.setting('alive'));
     const neverSignedOff = (await this.#store.setting('leading')) === 'yes';
     return { from, cause: neverSignedOff ? 'crashed' : 'stopped' };
+  }
+
+  /** It is undefined if no bot has ever led with this store. */
+  async lastSignOfLife(): Promise<number | undefined> {
+    return Number(await this.#store.setting('alive')) || undefined;
   }
 
   async started(): Promise<void> {

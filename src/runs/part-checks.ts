@@ -2,6 +2,7 @@ import { isGuestChange } from '../core/changes/change.ts';
 import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
 import { changesOfPlan, changesOfStep } from '../core/changes/step-changes.ts';
+import { hasElapsed } from '../core/clock.ts';
 import { type Failure, failure } from '../core/failure.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import { endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
@@ -82,7 +83,7 @@ export class PartChecks {
   async #findRefusal(n: number, part: PlanPart): Promise<Failure | undefined> {
     const { clock } = this.#context.parts;
     const passedAt = this.#passedAt.get(n);
-    if (passedAt !== undefined && clock.now() - passedAt < CHECK_HOLDS_MS) return undefined;
+    if (passedAt !== undefined && !hasElapsed(CHECK_HOLDS_MS, passedAt, clock.now())) return undefined;
     // No guest is interrupted for a node that cannot be emptied.
     if (part.kind === 'empty' && !this.#hasBegun(part))
       return this.#ask(indicesOf(part).filter((index) => !this.#journal.hasBegun(index)));

@@ -88,6 +88,14 @@ export function isUrgent(request: RequestRecord): boolean {
   return changes.some(cannotWait) && changes.every((change) => cannotWait(change) || change.kind === 'snapshot');
 }
 
+/** These go on while other changes wait for an admin. Scheduled snapshots count, with the expired ones that they replace. */
+export function keepsDataOrEndsAccess(request: WithPlan): boolean {
+  if (passesWorkInPlace(request)) return true;
+  const changes = knownChanges(request);
+  const keepsData = ({ does }: PlanChange) => does.includes('keeps-data');
+  return changes.some(keepsData) && changes.every((change) => keepsData(change) || change.kind === 'snapshot');
+}
+
 /** These can take hours, and neither move the guest nor bring back its older files. */
 const LONG_IN_PLACE: readonly ChangeKind[] = ['back-up', 'move-disk', 'run-script'];
 

@@ -48,6 +48,10 @@ export interface RunnerParts {
   readonly cluster?: string;
   /** Says whether the requests of a cluster are left to another runner. */
   readonly leaves?: (cluster: string) => boolean;
+  /** Says whether a request from before the start has yet to be compared with the cluster and the chat. */
+  readonly isUnchecked?: (id: string) => Promise<boolean>;
+  /** Says why an approved plan has to wait for an admin, if it has to. */
+  readonly whyHeld?: (plan: RequestRecord['plan']) => Promise<string | undefined>;
   /** It is called when the journal can no longer be written (another leader, disk gone). The process must then end. */
   readonly onBroken: (error: unknown) => void;
 }

@@ -60,6 +60,7 @@ export class Runner {
     const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, limit: 200 });
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id)) continue;
+      if (await this.#parts.isUnchecked?.(request.id)) continue;
       const lane = runLaneOf(request);
       const waitNote = await this.#whyItWaits(request, lane);
       if (waitNote !== undefined) {
@@ -79,6 +80,8 @@ export class Runner {
     // A run that an earlier process has begun goes on even if its lane is full.
     const isNew = request.state === 'approved';
     if (isNew) {
+      const held = await this.#parts.whyHeld?.(request.plan);
+      if (held !== undefined) return held;
       const laneIsFull = fullLaneNote(lane, [...this.#running.values()], clock.now());
       if (laneIsFull !== undefined) return laneIsFull;
     }

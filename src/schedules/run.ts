@@ -14,6 +14,7 @@ import type { Person } from '../core/person.ts';
 import { formatStamp, type Json } from '../core/plan.ts';
 import type { Notice, Schedule, ScheduleContext } from '../core/schedule.ts';
 import { LostLead } from '../core/store.ts';
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
@@ -42,7 +43,7 @@ export async function runSchedule(
     return 'postponed';
   const run = new ScheduleRun(schedule, cluster, parts);
   try {
-    await schedule.run(run.context());
+    await schedule.run({ ...run.context(), storeDoubt: await readStoreDoubt(parts.store) });
   } catch (error) {
     if (error instanceof LostLead) throw error;
     // Monitoring takes some minutes to call a cluster silent.
@@ -123,7 +124,7 @@ class ScheduleRun {
       people: () => listKnownPeople(people, kept),
       requestCommand: (command, options) => this.#ask(command, options),
       heldBack: planning.heldBack(this.#person, this.#place, cluster),
-      recall: () => this.#load('kept'),
+      recall: (schedule) => this.#load('kept', schedule),
       remember: (value) => this.#save('kept', value),
       postNotice: (notice) => this.#post(notice),
     };
@@ -164,6 +165,9 @@ class ScheduleRun {
     const values = checkOptions(parsed, '');
     const asker = { person: this.#person, place: this.#place, cluster: this.#cluster };
     const plan = await planning.plan(command, values, asker);
+    // A schedule may have done this already in the time that an older store has forgotten.
+    const why = this.#parts.changeHold.whyHeld(plan);
+    if (why !== undefined) throw new Failed(failure('conflict', { what: `Not run: ${name}`, why, next: '' }));
     let shownOptions = parsed.options;
     if (clusters.size > 1) shownOptions = { ...shownOptions, [CLUSTER_OPTION]: this.#cluster };
     const actor = { platform: 'bot', id: this.#schedule.name, name: this.#schedule.name } as const;
@@ -244,8 +248,8 @@ class ScheduleRun {
     return storedFailure.safeParse(await this.#load('failing')).data;
   }
 
-  async #load(slot: Slot): Promise<Json | undefined> {
-    const text = await this.#parts.store.setting(this.#settingKey(slot));
+  async #load(slot: Slot, schedule?: string): Promise<Json | undefined> {
+    const text = await this.#parts.store.setting(this.#settingKey(slot, schedule));
     if (text === undefined) return undefined;
     return JSON.parse(text) as Json;
   }
@@ -254,8 +258,8 @@ class ScheduleRun {
     return this.#parts.store.saveSetting(this.#settingKey(slot), JSON.stringify(value));
   }
 
-  #settingKey(slot: Slot): string {
-    return `automation/${this.#cluster}/${this.#schedule.name}/${slot}`;
+  #settingKey(slot: Slot, schedule = this.#schedule.name): string {
+    return `automation/${this.#cluster}/${schedule}/${slot}`;
   }
 
   #zone(): string {

@@ -3,6 +3,7 @@ import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
 import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -23,6 +24,8 @@ const TRUSTED_WITHIN_MS = toMs(HOUR);
 const CACHE_MS = toMs(MINUTE);
 /** A check that was postponed is due again after this time, so that a weekly one is not lost. */
 const POSTPONED_BY_MS = toMs(10 * MINUTE);
+/** This setting names the last gap after which the schedules have run. */
+const CHECKED_GAP = 'automation/checked-gap';
 
 /**
  * Runs the bot's own schedules, one at a time. Each due time is a row that is advanced by compare-and-set, so that a
@@ -60,13 +63,15 @@ export class Schedules {
 
   /** When the request of this id is done, the schedules that wait for its command run at the next tick. */
   async changed(id: string): Promise<void> {
-    const { automations: schedules, clusters, store } = this.#parts;
+    const { automations: schedules, store } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'done') return;
-    for (const { name, after } of schedules) {
-      if (!after?.includes(request.command)) continue;
-      for (const cluster of clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
-    }
+    for (const { name, after } of schedules) if (after?.includes(request.command)) this.#trigger(name);
+  }
+
+  /** The schedule runs on every cluster at the next tick. */
+  #trigger(name: string): void {
+    for (const cluster of this.#parts.clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
   }
 
   /** Resolves when no schedule is running. */
@@ -97,7 +102,11 @@ export class Schedules {
 
   /** Each schedule goes through all clusters before the next begins, so that what it finds there is posted together. */
   async #runDue(): Promise<void> {
-    const { automations: schedules, clock, clusters, config, roundups } = this.#parts;
+    const { automations: schedules, clock, clusters, config, roundups, store } = this.#parts;
+    const doubt = await readStoreDoubt(store);
+    const gap = doubt && `${doubt.until}/${doubt.isProven}`;
+    const isNewGap = gap !== undefined && gap !== (await store.setting(CHECKED_GAP));
+    if (isNewGap) for (const { name, runsAfterGap } of schedules) if (runsAfterGap) this.#trigger(name);
     const heard = [...clusters.keys()].filter((cluster) => noticePlaces(config, cluster).length > 0);
     for (const schedule of schedules) {
       const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
@@ -109,10 +118,11 @@ export class Schedules {
         const isDue = await this.#claimIfDue(schedule, cluster, now);
         if (!isDue && !isTriggered) continue;
         const outcome = await runSchedule(schedule, cluster, this.#parts);
-        if (outcome === 'postponed' && isDue) await this.#postpone(schedule, cluster, now);
+        if (outcome === 'postponed') await this.#postpone(schedule, cluster, now);
       }
       await roundups.post();
     }
+    if (isNewGap) await store.saveSetting(CHECKED_GAP, gap);
   }
 
   async #postpone(schedule: Schedule, cluster: string, now: number): Promise<void> {

@@ -8,10 +8,12 @@ import { toMs } from '../core/time-units.ts';
 import { Poller } from '../monitoring/poller.ts';
 import type { PollerParts } from '../monitoring/poller-types.ts';
 import { LOG_EDIT_MS, THREAD_LOG_LINES } from '../requests/messages.ts';
+import { readWhyHeld } from '../runs/change-hold.ts';
 import { DowntimeTracker } from '../runs/downtime.ts';
 import { Interrupted } from '../runs/interrupted.ts';
 import { Runner } from '../runs/runner.ts';
 import type { RunnerHooks, RunnerParts } from '../runs/runner-hooks.ts';
+import { isRequestUnchecked } from '../runs/unchecked.ts';
 import { Inbox } from './inbox.ts';
 import {
   addressToLeader,
@@ -49,6 +51,7 @@ export class OwnedCluster {
   readonly #stop = new AbortController();
   #published: ReturnType<typeof summarizeCluster>;
   #publishing: Promise<void> = Promise.resolve();
+  #leader: 'not asked' | 'asked' | 'heard' = 'not asked';
   #hasCompletedCheck = false;
   #released: Promise<void> | undefined;
 
@@ -71,11 +74,19 @@ export class OwnedCluster {
       stepEnded: ({ id }, step, log) =>
         this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-THREAD_LOG_LINES) }),
     };
-    this.runner = new Runner({ ...clusterParts, side, cluster });
+    this.runner = new Runner({
+      ...clusterParts,
+      side,
+      cluster,
+      isUnchecked: async (id) => !(await this.#hasHeardLeader()) || isRequestUnchecked(parts.store, id),
+      whyHeld: (plan) => readWhyHeld(parts.store, plan),
+    });
     this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#handleLetter(letter));
   }
 
-  async start(): Promise<void> {
+  /** Bots that have run long enough for one to hang are past their start, and a leader that hangs would never answer. */
+  async start(isAnyBotHung: boolean): Promise<void> {
+    if (isAnyBotHung) this.#leader = 'heard';
     const { store, clock, loadNames, polls, onBroken } = this.#parts;
     this.runner.absence = await new DowntimeTracker(store, clock).absence();
     await loadNames();
@@ -113,6 +124,23 @@ export class OwnedCluster {
       // A new leader writes no daily report until empty news tell it that a check is complete.
       await this.#sendNews([]);
     }
+  }
+
+  /**
+   * A bot owns clusters before any leader has marked what is unchecked. A leader reads letters only after that, and
+   * answers a check of no run at once.
+   */
+  async #hasHeardLeader(): Promise<boolean> {
+    if (this.#leader !== 'not asked') return this.#leader === 'heard';
+    this.#leader = 'asked';
+    const question = randomUUID();
+    this.#pendingChecks.set(question, (answer) => {
+      if (!answer) return;
+      this.#leader = 'heard';
+      void this.runner.wake();
+    });
+    await this.#send({ kind: 'check', run: '', question, steps: undefined });
+    return false;
   }
 
   /** The wait outlasts a change of the leader, since the next one finds the letter. */

@@ -191,7 +191,7 @@ export class Spread {
       return;
     }
     const owned = new OwnedCluster(cluster, ownership, this.#parts);
-    await owned.start();
+    await owned.start(this.#hung.isAnyHung);
     this.#owned.set(cluster, owned);
     this.#parts.log.info({ cluster }, 'this bot monitors and changes the cluster now');
   }

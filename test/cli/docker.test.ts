@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { hostNameFindings } from '../../src/cli/doctor/docker.ts';
 import { commandReadingBotFile, howToCall, howToPrintScript, howToStart } from '../../src/cli/how-to-call.ts';
 import { read, root } from '../docs/pages.ts';
 
@@ -64,4 +65,12 @@ test('under docker run it keeps the named volume, and asks for no terminal where
   expect(howToPrintScript('node update --script', env)).toBe(
     'docker run --rm -v bascule:/data bascule node update --script',
   );
+});
+
+test('the container gets the name of its host, and doctor warns where it has a random one', () => {
+  const env = { container: 'docker' };
+  expect(parse(read('compose.yaml')).services.bascule.uts).toBe('host');
+  expect(howToStart(env)).toContain('--uts=host');
+  expect(hostNameFindings('3f2a9c01b7de', env)).toMatchObject([{ state: 'warning' }]);
+  expect([...hostNameFindings('wiki', env), ...hostNameFindings('3f2a9c01b7de', {})]).toEqual([]);
 });

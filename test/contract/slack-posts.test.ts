@@ -40,6 +40,20 @@ describe('posts, edits and groups', () => {
     expect(driver.posts('k')).toBe(1);
   });
 
+  test.each([true, false])(
+    'a card for a person stands once after a lost answer (it had arrived: %s)',
+    async (stored) => {
+      const { chat, slack } = driver;
+      slack.user('U000ALICE');
+      const person: ChatPlace = { platform: 'slack', channel: 'U000ALICE' };
+      slack.failNext('chat.postMessage', { kind: 'reset', stored });
+      await failureOf(chat.post(person, card('once'), 'k', false));
+      expect(await chat.post(person, card('once'), 'k', true)).toMatchObject({ channel: 'DU000ALICE' });
+      const standing = slack.world.messages.filter(({ deleted }) => !deleted);
+      expect(standing.map(slack.visibleText)).toEqual([expect.stringContaining('once')]);
+    },
+  );
+
   test('without the scope for files the card stands, and its thread says what is missing and what to do', async () => {
     driver.slack.failNext('files.getUploadURLExternal', { kind: 'error', error: 'missing_scope' });
     const files = [{ name: 'plan.md', type: 'text/markdown', text: 'page' }];

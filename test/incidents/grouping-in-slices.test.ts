@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { worded } from '../../src/core/advice.ts';
+import { runGivingWay } from '../../src/core/give-way.ts';
 import type { News } from '../../src/core/news.ts';
-import { groupNews, groupNewsInSlices } from '../../src/incidents/grouping.ts';
+import { groupNews, groupNewsInSteps } from '../../src/incidents/grouping.ts';
 
 test('many news become the same incidents while other work gets its turn', async () => {
   const full = {
@@ -11,11 +12,11 @@ test('many news become the same incidents while other work gets its turn', async
     phase: 'opens',
     ...worded('full'),
   } as const;
-  const news = Array.from({ length: 50 }, (_, n): News => ({ ...full, incident: `storage/node${n}/local` }));
+  const news = Array.from({ length: 200 }, (_, n): News => ({ ...full, incident: `storage/node${n}/local` }));
   let overtaken = false;
   setImmediate(() => {
     overtaken = true;
   });
-  expect(await groupNewsInSlices([], news, 1000)).toEqual(groupNews([], news, 1000));
+  expect(await runGivingWay(groupNewsInSteps([], news, 1000))).toEqual(groupNews([], news, 1000));
   expect(overtaken).toBe(true);
 });

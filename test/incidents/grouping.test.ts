@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
-import { groupNews, openMembers, resolveIfExpired } from '../../src/incidents/grouping.ts';
+import { groupNews, openMembers } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
@@ -160,7 +160,7 @@ describe('a cause that is stated', () => {
       [10, down(101, 10), down(102, 10)],
     ]);
     const open = all.filter(({ state }) => state === 'open');
-    expect(open.map((one) => [openMembers(one).length, one.flaps])).toEqual([[2, 1]]);
+    expect(open.map((one) => openMembers(one).length)).toEqual([2]);
   });
 });
 
@@ -226,37 +226,6 @@ describe('severity', () => {
     const { all, notes } = lived([[0, moved, backup(103, { kind: 'backup-succeeded' }), node({ phase: 'note' })]]);
     expect(all).toEqual([]);
     expect(notes).toHaveLength(3);
-  });
-});
-
-describe('flapping', () => {
-  const down = (n: number) => backup(0, { kind: 'link-down', incident: 'link/1', text: `down ${n}` });
-  const up = (n: number) =>
-    backup(0, { kind: 'link-up', severity: 'info', phase: 'ends', incident: 'link/1', text: `up ${n}` });
-  const steps = [1, 2, 3, 4, 5].flatMap(
-    (n) =>
-      [
-        [4 * n, down(n)],
-        [4 * n + 2, up(n)],
-      ] as const,
-  );
-
-  test('from the third time on it is one incident that stays open until it is calm', () => {
-    const { all } = lived(steps);
-    expect(all.map(({ state }) => state)).toEqual(['resolved', 'resolved', 'open']);
-    const last = all.at(-1)!;
-    expect(resolveIfExpired(last, last.changedAt + 29 * MINUTE)).toBe(last);
-    expect(resolveIfExpired(last, last.changedAt + 30 * MINUTE)).toMatchObject({ state: 'resolved' });
-  });
-
-  test('what comes back hours later is new', () => {
-    expect(
-      lived([
-        [0, down(1)],
-        [2, up(1)],
-        [200, down(2)],
-      ]).all.map(({ flaps }) => flaps),
-    ).toEqual([0, 0]);
   });
 });
 

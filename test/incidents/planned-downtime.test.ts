@@ -5,7 +5,6 @@ import type { RequestRecord } from '../../src/core/request.ts';
 import type { Store, StoredStep } from '../../src/core/store.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { CatchUp } from '../../src/incidents/catch-up.ts';
-import { EXISTED_AT_START } from '../../src/incidents/monitoring-started.ts';
 import { readPlannedDowntimes } from '../../src/incidents/planned-downtime.ts';
 import { planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
@@ -30,11 +29,16 @@ test('a run that has just ended still excuses an alert that is held for it, what
     requests: async (filter) => (filter?.states?.includes('done') ? [{ id: 'run', plan } as RequestRecord] : []),
     steps: async () => plan.steps.map(({ name, says }, n) => ({ ...done, n, name, says })),
   };
-  const downtimesWith = (held: string | undefined) =>
-    readPlannedDowntimes(store, plan.cluster, [{ state: 'open', held } as Incident], toMs(MINUTE));
+  const downtimesWith = (heldFor: Incident['heldFor']) =>
+    readPlannedDowntimes(
+      store,
+      plan.cluster,
+      [{ state: 'open', heldFor, held: 'lorem ipsum' } as Incident],
+      toMs(MINUTE),
+    );
 
-  expect(await downtimesWith('lorem ipsum')).toMatchObject([{ node: 'ovh1' }]);
-  expect(await downtimesWith(EXISTED_AT_START)).toEqual([]);
+  expect(await downtimesWith('planned')).toMatchObject([{ node: 'ovh1' }]);
+  expect(await downtimesWith('existing')).toEqual([]);
   expect(await downtimesWith(undefined)).toEqual([]);
 });
 

@@ -8,8 +8,10 @@ import { makeLog } from '../../src/core/log.ts';
 import type { News } from '../../src/core/news.ts';
 import { Incidents } from '../../src/incidents/incidents.ts';
 import { Pagers } from '../../src/incidents/pagers.ts';
+import type { IncidentParts } from '../../src/incidents/parts.ts';
 import { withWording } from '../support/fakes/wording.ts';
 import { listen } from '../support/platforms/loopback.ts';
+import { textOf } from './alerts-without-chat.ts';
 
 /** The alerts and pagers of the clusters a, b and c, without a chat or monitoring. Tests write the news. */
 
@@ -17,6 +19,7 @@ export const ALL = 'C0000ALL';
 export const CLUSTERS = ['a', 'b', 'c'];
 
 interface Settings {
+  readonly parts?: Partial<Pick<IncidentParts, 'log' | 'lastSeen' | 'marks'>>;
   readonly alerts?: (cluster: string) => object[];
   readonly pagers?: Record<string, object>;
   /** The settings of each cluster's storage `pbs`. */
@@ -27,8 +30,14 @@ export async function openClusters(settings: Settings = {}) {
   const { alerts = () => [{ slack: ALL }], pagers: wanted = { phone: {} } } = settings;
   const { storage = () => ({ server: 'pbs.example', datastore: 'main' }) } = settings;
   const pages: string[] = [];
+  /** These are the new channel messages and the alarms, as they read when they were sent. */
+  const notified: { by: 'chat' | 'pager'; text: string }[] = [];
   const service = await listen(({ body }) => {
-    const { to, state, title } = JSON.parse(String(body)) as { to: string; state: string; title: string };
+    const { to, state, title, message } = JSON.parse(String(body)) as Record<
+      'to' | 'state' | 'title' | 'message',
+      string
+    >;
+    if (state === 'alerting') notified.push({ by: 'pager', text: `${title}\n${message}` });
     pages.push(`${to} ${state}: ${title}`);
     return { status: 200 };
   });
@@ -50,6 +59,8 @@ export async function openClusters(settings: Settings = {}) {
   const messages = new Map<string, { place: ChatPlace; card: Card }>();
   const outbox = {
     async show(key: string, place: ChatPlace, card: Card) {
+      if (key.startsWith('incident/') && !messages.has(key) && !place.thread)
+        notified.push({ by: 'chat', text: textOf(card) });
       if (key.startsWith('incident/')) messages.set(key, { place, card });
       await store.queueMessage({ key, place, card, at: now });
       const { posted = { ...place, message: key }, version } = (await store.message(key))!;
@@ -57,7 +68,7 @@ export async function openClusters(settings: Settings = {}) {
     },
     firstTryResult: async () => ({}),
   };
-  const parts = { config, store, clock, log: makeLog('error') };
+  const parts = { config, store, clock, log: makeLog('error'), ...settings.parts };
   const remoteStorages = (cluster: string) => [{ id: 'pbs', type: 'pbs', settings: storage(cluster) }];
   async function start() {
     const incidents = new Incidents({ ...parts, outbox, remoteStorages, known: () => true, nameOf: String });
@@ -70,6 +81,8 @@ export async function openClusters(settings: Settings = {}) {
     [...messages.values()].flatMap(({ place, card }) => (place.channel === channel ? [card] : []));
   return {
     pages,
+    notified,
+    store,
     /** These are the messages of a channel as they stand now, thread lines among them. */
     cards,
     titles: (channel = ALL) => cards(channel).map(({ title }) => title),
@@ -91,7 +104,8 @@ export async function openClusters(settings: Settings = {}) {
       await bot.pagers.pass();
     },
     async acknowledge() {
-      for (const { id } of await store.incidents({ states: ['open'] })) await bot.incidents.acknowledge(id, 'oscar');
+      for (const { id, acknowledged, held } of await store.incidents({ states: ['open'] }))
+        if (!acknowledged && !held) await bot.incidents.acknowledge(id, 'oscar');
       await bot.pagers.pass();
     },
     async restart() {

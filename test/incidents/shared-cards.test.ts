@@ -57,13 +57,12 @@ describe('one cause in several clusters', () => {
     expect(site.pages).toHaveLength(1);
   });
 
-  test('has three reminders in all, also when its first cluster is OK again', async () => {
+  test('has three reminders in all', async () => {
     const site = await openClusters();
     for (const cluster of CLUSTERS) {
       await site.report([cluster], full);
       await site.pass(6);
     }
-    await site.report(['a'], fine);
     for (let step = 0; step < 80; step += 1) await site.pass(5);
     expect(site.titles().filter((title) => title.startsWith('STILL OPEN'))).toHaveLength(3);
   });
@@ -104,14 +103,18 @@ describe('one cause in several clusters', () => {
     expect(site.titles()).toContain('STILL OPEN: Storage at step 1 (1 of 2 clusters)');
   });
 
-  test('calls nobody again for a cluster that joins after the acknowledgement', async () => {
+  test('calls once more for the clusters that join after the acknowledgement', async () => {
     const site = await openClusters();
     await site.report(['a'], full);
     await site.acknowledge();
-    await site.report(['b'], full);
-    await site.pass(20);
-    expect(site.titles()).toHaveLength(1);
-    expect(site.pages.map((page) => page.split(':')[0])).toEqual(['phone alerting', 'phone acknowledged']);
+    await site.report(['b', 'c'], full);
+    await site.pass(10);
+    expect(site.titles()).toEqual(['Storage FULL (3 clusters)', 'NEW: Storage FULL (3 clusters)']);
+    expect(site.pages.map((page) => page.split(':')[0])).toEqual([
+      'phone alerting',
+      'phone acknowledged',
+      'phone alerting',
+    ]);
   });
 
   test('reaches each channel and pager with its own clusters alone', async () => {

@@ -5,6 +5,7 @@ import type { News } from '../../src/core/news.ts';
 import { incidentOffers } from '../../src/incidents/card.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
+import { judgeNews } from '../../src/incidents/escalation.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
 import { drawnCard, withWording } from '../support/fakes/wording.ts';
@@ -149,15 +150,22 @@ test('data that stand still have their own card, also beside a critical one', ()
   expect(all.map(({ news }) => news.length)).toEqual([2, 1]);
 });
 
-test.each([{ nature: 'wire' }, {}])('what is critical joins no warning, and no acknowledged card: %o', (facts) => {
-  const [a, b] = ['ovh1', 'ovh2'].map((node) => trouble('san', 'path', node, facts as News['facts'])) as [News, News];
-  expect(after([a, critical(b)])).toHaveLength(2);
-  const [loud] = after([critical(a)]);
-  expect(after([critical(b)], [loud!])).toHaveLength(1);
-  expect(after([critical(b)], [{ ...loud!, acknowledged: { by: 'oscar', at: 0 } }])).toHaveLength(2);
-});
+test.each([{ nature: 'wire' }, {}])(
+  'what is critical notifies beside a warning, and on an acknowledged card: %o',
+  (facts) => {
+    const [a, b] = ['ovh1', 'ovh2'].map((node) => trouble('san', 'path', node, facts as News['facts'])) as [News, News];
+    const notifies = (card: Incident) =>
+      judgeNews(card, after([critical(b)], [card])[0]!, card.changedAt + 1000).change;
+    const asItself = { severity: 'critical', members: [b.incident] };
+    expect(notifies(after([a])[0]!)).toMatchObject(asItself);
+    const [loud] = after([critical(a)]);
+    expect(after([critical(b)], [loud!])).toHaveLength(1);
+    expect(notifies(loud!)).toBeUndefined();
+    expect(notifies({ ...loud!, acknowledged: { by: 'oscar', at: 0 } })).toMatchObject(asItself);
+  },
+);
 
-test('the same news twice change nothing, also of a member that left its card', () => {
+test('the same news twice change nothing, also of a member that has got worse', () => {
   const news = [leg('ovh1'), leg('ovh2'), worse(leg('ovh1'))];
   expect(after(news, after(news))).toEqual(after(news));
 });
@@ -187,10 +195,10 @@ describe('in the channel', () => {
     expect(cards()).toHaveLength(1);
     world.clock.passes(MINUTE);
     await take(worse(deadSwitch[0]!));
-    await world.oscar.reads('Likely the network', 'and 13 more problems');
-    await world.oscar.reads('ALL of osd on ovh1 is DOWN', 'critical');
+    await world.oscar.reads('Likely the network', 'and 14 more problems');
+    await world.oscar.reads('WORSE: ALL of osd on ovh1 is DOWN', 'critical');
     await take(...deadSwitch.map(ended));
-    await world.oscar.reads('Resolved: bond0 on ovh1, bond0 on ovh2 and 12 more');
+    await world.oscar.reads('Resolved: bond0 on ovh1, bond0 on ovh2 and 13 more');
     expect(await world.store.incidents({ states: ['open'] })).toEqual([]);
   });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../src/cli/replay.ts';
-import { findNotifiableChange } from '../../src/incidents/escalation.ts';
+import { judgeNews } from '../../src/incidents/escalation.ts';
 import { groupCard } from '../../src/incidents/group-card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from '../../src/monitoring/detectors/backup-server/index.ts';
@@ -233,7 +233,7 @@ describe('with the list of tasks alone', () => {
     const news = pbs.watch.news.filter(({ incident }) => incident.startsWith('pbs/'));
     const [before] = groupNews([], news.slice(0, -1), 0).changed;
     const [now] = groupNews(before ? [before] : [], news.slice(-1), DAY * 1000).changed;
-    return { said: said.at(-1)![0], notifies: Boolean(before && now && findNotifiableChange(before, now, DAY * 1000)) };
+    return { said: said.at(-1)![0], notifies: Boolean(before && now && judgeNews(before, now, DAY * 1000).change) };
   }
   const [FIRST, SECOND] = ['tank:vm/201/6B2A0000', 'tank:vm/202/6B2A0100'];
 

@@ -129,7 +129,7 @@ async function carryOut(runs: readonly Run[], { config, simulator }: World, took
       const answer = await writer.send(call);
       await writer.followTask(answer.upid!);
       const done = simulator.tasks.find(answer.upid!)!;
-      if (upid !== null) simulator.tasks.of(done.node).push({ ...done, upid });
+      if (upid !== null) Object.assign(done, { upid });
     }
   }
   await close();

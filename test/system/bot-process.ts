@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
@@ -16,7 +16,7 @@ import { disableWasmOptimiser } from '../../src/core/v8-flags.cjs';
  * The whole bot in a process of its own, to be killed. Argument: a JSON config file. With KILL_AT=n and
  * KILL_WHEN=before|after it kills itself, as `kill -9` would, around its n-th journal write, with KILL_FROM=request
  * counted from the newest request on: what an earlier process left is brought to its end first. KILL_OF=steps counts
- * only writes about steps.
+ * only writes about steps. With COPY_STORE it copies its store to `FILE.n` after each write, as a replication would.
  * Prints `ready` once it leads and its chat is connected, `standby` when another process leads.
  */
 // Who is killed writes nothing at its end; the next one starts in half the time.
@@ -59,6 +59,9 @@ function killing(store: Store): Store {
         if (armed && mine === killAt && !killAfter) die();
         const result = await value.apply(target, args);
         if (armed && mine === killAt && killAfter) die();
+        if (process.env.COPY_STORE && 'file' in config.store)
+          for (const end of ['', '-wal'])
+            copyFileSync(`${config.store.file}${end}`, `${config.store.file}.${mine}${end}`);
         process.stdout.write(`write ${mine} ${String(name)}\n`);
         return result;
       };

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/request.ts';
@@ -53,6 +54,7 @@ async function survive(kill: Kill): Promise<{ readonly killed: boolean; readonly
   await approvedAgainIfAsked(hostname, look);
   const request = await until(`the run of ${hostname} ends after the restart`, state);
   await second.kill();
+  expect(await look.audit('store'), 'a crash is not taken for an older store').toEqual([]);
   await look.close();
   await holdsAgainstTheWorld(request, hostname, before);
   tally[request.state as 'done'] += 1;
@@ -96,4 +98,38 @@ test('a bot killed before or after any journal write finishes what was approved,
 
 test('a bot killed at any moment of a create run loses nothing and doubles nothing', async () => {
   for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: Math.floor(Math.random() * 900) });
+});
+
+test('a bot that starts from a copy made at any journal write repeats no effect, and leaves the result on its card', async () => {
+  const file = join(stage.folder, 'copied.sqlite');
+  const first = await stage.bot({ file }, { COPY_STORE: 'yes' });
+  await stage.says('oscar', 'ct create hostname:copied node:ovh1');
+  await stage.clicks('alice', 'Approve', 'copied');
+  const findResult = () => stage.seen().find((text) => /^✅.*copied/.test(text));
+  const result = await until('the result', findResult);
+  await first.kill();
+  const { effects, requests } = stage.simulator;
+  const count = () => ({
+    effects: effects.all.length,
+    calls: requests.filter(({ method }) => method !== 'GET').length,
+  });
+  const once = count();
+
+  expect(existsSync(`${file}.10`), 'a create run has at least ten journal writes').toBe(true);
+  for (const n of killPoints('after')) {
+    const copy = { file: `${file}.${n}` };
+    if (!existsSync(copy.file)) break;
+    const bot = await stage.bot(copy);
+    const look = await lookInto(copy);
+    const { state } = await until(`the request of copy ${n} ends`, async () =>
+      (await look.requests()).find(({ endedAt }) => endedAt),
+    );
+    await bot.kill();
+    expect(count(), `copy ${n}`).toEqual(once);
+    expect(findResult(), `copy ${n}`).toBe(result);
+    // Only the last copy knows the end of the run.
+    if (existsSync(`${file}.${n + 1}`)) expect(await look.audit('store'), `copy ${n}`).toHaveLength(1);
+    else expect(state).toBe('done');
+    await look.close();
+  }
 });

@@ -77,7 +77,9 @@ const userRow = (user: User) => ({
 function listUsers(call: RouteCall): ApiRow[] {
   const seesAll =
     hasPrivilege(call, '/access/groups', 'User.Modify') || hasPrivilege(call, '/access/groups', 'Sys.Audit');
-  return [...call.state.users.values()].filter((user) => seesAll || user.userid === call.caller.user).map(userRow);
+  const users = [...call.state.users.values()].filter((user) => seesAll || user.userid === call.caller.user);
+  if (call.params.full !== '1') return users.map(userRow);
+  return users.map((user) => ({ ...userRow(user), tokens: listTokens(call, user) }));
 }
 
 function requireUser(call: RouteCall): User {
@@ -107,9 +109,9 @@ function requireToken(call: RouteCall): SimulatedToken {
   return token;
 }
 
-const listTokens = (call: RouteCall) =>
+const listTokens = (call: RouteCall, user: User) =>
   [...call.state.tokens.values()]
-    .filter((token) => token.user === requireUser(call).userid)
+    .filter((token) => token.user === user.userid)
     .map((token) => ({ tokenid: token.tokenid, ...tokenInfo(token) }));
 
 function updateToken(call: RouteCall): unknown {
@@ -183,7 +185,7 @@ export const accessRoutes: ApiRoute[] = [
     method: 'GET',
     path: '/access/users/{userid}/token',
     rules: { userid },
-    run: listTokens,
+    run: (call) => listTokens(call, requireUser(call)),
     checkRights: requireSelfOrUserModify,
   },
   {

@@ -36,6 +36,8 @@ function pathAndParents(path: string): string[] {
 
 export class PbsAccess {
   isExpired = false;
+  /** The expiry date that is listed for the token, in epoch seconds. */
+  expire: number | undefined;
   #entries: { path: string; role: string; authId: string }[] = [];
 
   /** Without an `authId`, both the user and the token get the role. */
@@ -78,6 +80,10 @@ export class PbsAccess {
   require(path: string, ...privileges: string[]): void {
     if (!this.has(path, ...privileges))
       throw new PbsRefusal(403, `permission check failed - missing ${privileges.join('|')} on ${path}`);
+  }
+
+  users(withTokens: boolean): object[] {
+    return [{ userid: PBS_USER, tokens: withTokens ? [{ tokenid: PBS_TOKEN_ID, expire: this.expire }] : undefined }];
   }
 
   /** A path without privileges is left out, so a NoAccess entry does not show. */

@@ -29,6 +29,8 @@ export function answerPbsRequest(state: PbsState, { pathname, searchParams: quer
   switch (path) {
     case '/access/permissions':
       return { data: state.access.permissions(query.get('path') ?? undefined) };
+    case '/access/users':
+      return { data: state.access.users(query.get('include_tokens') === '1') };
     case '/nodes/localhost/tasks':
       return listTasks(state, query);
     case '/status/datastore-usage':

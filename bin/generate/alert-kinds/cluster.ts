@@ -192,6 +192,7 @@ export const MONITORING = {
     ],
     ['The state of HA is no longer being updated.', 'error', 'It is updated.'],
   ],
+  'store-outdated': [['The bot has started from an older copy of its store.', 'critical', 'An admin allows changes.']],
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
     ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],
@@ -202,10 +203,19 @@ export const MONITORING = {
       'The check works.',
     ],
   ],
+  'bot-trouble': [
+    ['A channel takes no posts, or a chat refuses the bot’s token.', ['warning', 'critical'], 'Posts work.'],
+    ['No commands arrive from a chat for 5 min, although posts work.', 'error', 'They arrive.'],
+    ['An API token or its user expires within 14 days.', ['warning', 'error'], 'It has a later date.'],
+    ['Some addresses of a cluster have a certificate that is not trusted.', 'warning', 'All are trusted.'],
+    ['A second copy of the bot seems to be connected to the chat.', 'error', 'It no longer shows.'],
+    ['The disk of the bot’s store is almost full for 2 min.', ['warning', 'error'], 'It has room.'],
+  ],
   'system-mail': [['A webhook forwards a mail to root, for example from smartd.', ['notice', 'error'], AFTER_A_DAY]],
   'unparseable-notification': [['A webhook could not be understood.', 'warning', AFTER_A_DAY]],
   'cluster-seen': { reports: 'The end of `cluster-blind`.' },
   'monitored-again': { reports: 'The end of `not-monitored`.' },
+  'bot-ok': { reports: 'The end of `bot-trouble`.' },
   'updates-available': { reports: 'Package updates are available.' },
   test: { reports: 'A test notification.' },
 } satisfies KindDescriptions;

@@ -4,6 +4,7 @@ import { parseStamp } from '../../../src/core/plan.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
 import { DAY, MINUTE, toSeconds, WEEK } from '../../../src/core/time-units.ts';
 import type { AccessFinding } from './compare.ts';
+import { findPerhapsRevoked } from './forgotten.ts';
 
 /** The buttons that bring a guest back to what was granted. Those that remove access come first. */
 export async function offersToMend(
@@ -14,13 +15,15 @@ export async function offersToMend(
   const nameOf = (person: string) => people.find(({ id }) => id === person)?.name ?? person;
   const removals: CommandOffer[] = [];
   const grants: CommandOffer[] = [];
-  for (const { kind, grant, holder, place } of findings) {
+  const perhapsRevoked = new Set(await findPerhapsRevoked(findings, context));
+  for (const found of findings) {
+    const { kind, grant, holder, place } = found;
     const person = grant?.person ?? holder;
     if (person === undefined) continue;
     const options = { person, vmid: String(place) };
-    if (['unknown', 'gone', 'ended', 'wrong'].includes(kind))
+    if (['unknown', 'gone', 'ended', 'wrong'].includes(kind) || perhapsRevoked.has(found))
       removals.push({ label: `Remove ${nameOf(person)} from ${place}`, command: 'ssh revoke', options });
-    if (grant && (kind === 'lost' || kind === 'wrong'))
+    if (grant && (kind === 'lost' || kind === 'wrong') && !perhapsRevoked.has(found))
       grants.push({
         label: `Grant ${nameOf(person)} ${place} again`,
         command: 'ssh grant',

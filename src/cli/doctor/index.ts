@@ -24,9 +24,10 @@ import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/o
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
+import { examineClusterToken, examinePbsToken } from '../../health/api-access.ts';
+import { examineClocks } from '../../health/clocks.ts';
 import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
-import { examineClocks } from '../clocks.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { fetchServerCertificate } from '../init/proxmox-server.ts';
 import { print } from '../print.ts';
@@ -35,11 +36,13 @@ import { chatChecks } from './chats.ts';
 import { type DoctorCheck, failedFinding, okFinding, runDoctorChecks } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 import { containerNetworkFindings } from './container-network.ts';
+import { hostNameFindings } from './docker.ts';
 import { externalCephChecks } from './external-ceph.ts';
 import { guestAgentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { networkChecks } from './network.ts';
+import { departureFindings } from './people.ts';
 import { readingTokenFindings } from './reading-token.ts';
 import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';
@@ -84,6 +87,8 @@ export async function runDoctor(file: string, report: (line: string) => void = p
     ]),
     ...Object.entries(config.pbs).map(([name, server]) => pbsCheck(name, server, config)),
     ...chatChecks(config),
+    { about: 'people', look: () => departureFindings(config) },
+    { about: 'host name', look: async () => hostNameFindings() },
     ...webhookChecks(config),
   ];
   return runDoctorChecks(checks, report);
@@ -166,8 +171,14 @@ async function renewalFindings(
 const clusterCheck = (name: string, entry: ClusterConfig, config: Config): DoctorCheck => ({
   about: `${name}: API`,
   look: () =>
-    withReader({ ...config, clusters: { [name]: entry } }, (reader) => clusterFindings(name, entry, config, reader)),
+    withCluster({ ...config, clusters: { [name]: entry } }, async (connection) => [
+      ...(await clusterFindings(name, entry, config, connection.reader())),
+      ...ifExpiring(await examineClusterToken(connection, entry.token)),
+    ]),
 });
+
+/** Most tokens never expire, and one with few rights cannot read its date. */
+const ifExpiring = (finding: DoctorFinding): DoctorFinding[] => (finding.alert ? [finding] : []);
 
 const withReader = (
   config: Config,
@@ -298,7 +309,11 @@ const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): 
     if (!connection) throw new Error(`there is no connection to PBS ${name}`);
     try {
       const failedAnswer = (await connection.observe()).find(({ status }) => status !== 200);
-      if (!failedAnswer) return await pbsRightsFindings(connection, server.token);
+      if (!failedAnswer)
+        return [
+          ...(await pbsRightsFindings(connection, server.token)),
+          ...ifExpiring(await examinePbsToken(connection, server)),
+        ];
       const says = `${failedAnswer.endpoint}: ${failedAnswer.error ?? `HTTP ${failedAnswer.status}`}`;
       if (failedAnswer.status === 401 || failedAnswer.status === 403)
         return [failedFinding(`PBS ${name}`, says, 'give its token the role Audit on /')];

@@ -5,7 +5,7 @@ import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { fail, unlessFailed } from '../../core/failure.ts';
 import { describeUntriedPve } from '../../core/pve/versions.ts';
 import { countOf } from '../../core/text/format.ts';
-import { examineClocks } from '../clocks.ts';
+import { examineClocks } from '../../health/clocks.ts';
 import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './backup-rights.ts';
 import { endReadonly } from './changes.ts';
 import {

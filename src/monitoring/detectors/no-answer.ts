@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { worded } from '../../core/advice.ts';
+import type { CardText } from '../../core/card.ts';
 import {
   type DetectedNews,
   type Detector,
@@ -8,6 +9,7 @@ import {
   type Observation,
   PROVEN_WELL,
 } from '../../core/news.ts';
+import { describeRefusedCertificate, type RefusedCertificate } from '../../core/refused-certificate.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { agePart, quoted } from '../../core/text/parts.ts';
@@ -34,6 +36,10 @@ export interface NoAnswerMemory {
   misses?: number;
   /** This describes the last failure. */
   why?: string;
+  /** The cluster is there, but it refuses the token, or the bot refuses its certificate. */
+  obstacle?: 'token' | RefusedCertificate;
+  /** This is the sort of obstacle that the open alert names. */
+  postedObstacle?: 'token' | 'certificate';
   ha?: HaProgress;
 }
 
@@ -76,7 +82,9 @@ export const noAnswerDetector: Detector<NoAnswerMemory> = {
     const { blind, blindCritical } = world.limits;
     const isCritical = at - silentSince >= blindCritical && isCertainlySilent(memory);
     const isDue = isCritical ? !memory.isCritical : memory.since === undefined && at - silentSince >= blind;
-    if (isDue) {
+    const obstacle = typeof memory.obstacle === 'object' ? 'certificate' : memory.obstacle;
+    if (isDue || (memory.since !== undefined && obstacle !== memory.postedObstacle)) {
+      memory.postedObstacle = obstacle;
       if (isCritical) memory.isCritical = true;
       news.push(noAnswerNews(memory, silentSince, at, world));
       memory.since = silentSince;
@@ -102,19 +110,22 @@ function startOfSilence(memory: NoAnswerMemory, at: number): number {
 
 function seeAnyAnswer(
   memory: NoAnswerMemory,
-  { at, via, endpoint }: Observation,
+  { at, via, endpoint, status, certificate }: Observation,
   failure: string | undefined,
   cluster: string,
 ): DetectedNews[] {
   if (failure !== undefined) {
     memory.seenAt ??= at;
     memory.why = failure;
+    memory.obstacle = status === 401 ? 'token' : certificate;
     if (endpoint === '/cluster/status') memory.misses = (memory.misses ?? 0) + 1;
     return [];
   }
   const { since } = memory;
   delete memory.since;
   delete memory.why;
+  delete memory.obstacle;
+  delete memory.postedObstacle;
   delete memory.misses;
   delete memory.isCritical;
   memory.seenAt = at;
@@ -204,8 +215,6 @@ function detectStandstill(ha: HaProgress, { via, data }: Observation): string | 
 function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, world: DetectorWorld): DetectedNews {
   const { why: reason, isCritical, since } = memory;
   const guests = guestsLastSeen(world);
-  const lines = ['Its guests may be down, or run as before. No alert about them is posted.', ...guests.lines];
-  if (reason) lines.push(cardText`${quoted(reason)}`);
   return {
     kind: 'cluster-blind',
     severity: isCritical ? 'critical' : 'error',
@@ -213,14 +222,31 @@ function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, wor
     incident: 'blind',
     startedAt,
     at,
-    ...worded(cardText`NO ANSWER from cluster ${world.cluster}${agePart(at - startedAt, ' ')}`, lines, {
-      id: 'reach-cluster',
-      says: 'check whether the site has power, then the network between Bascule and the nodes, and its API token.',
-      needs: [],
-    }),
+    ...describeSilence(memory, world.cluster, at - startedAt, guests.lines),
     guests: guests.all,
     facts: { reason },
   };
+}
+
+function describeSilence({ obstacle, why }: NoAnswerMemory, cluster: string, age: number, guests: readonly CardText[]) {
+  const reason = why ? [cardText`${quoted(why)}`] : [];
+  const means = 'Until that is fixed, no alert about the cluster is posted, and commands for it fail.';
+  if (obstacle === 'token')
+    return worded(`API token REFUSED by cluster ${cluster}`, [...reason, means], {
+      id: 'renew-token',
+      says: 'check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions.',
+      needs: [],
+    });
+  if (obstacle) {
+    const { title, says, remedy } = describeRefusedCertificate(obstacle, `cluster ${cluster}`);
+    return worded(title, [says, means], { id: 'accept-certificate', says: remedy, needs: [] });
+  }
+  const lines = ['Its guests may be down, or run as before. No alert about them is posted.', ...guests, ...reason];
+  return worded(cardText`NO ANSWER from cluster ${cluster}${agePart(age, ' ')}`, lines, {
+    id: 'reach-cluster',
+    says: 'check whether the site has power, then the network between Bascule and the nodes.',
+    needs: [],
+  });
 }
 
 function haUnknownNews(cluster: string, startedAt: number, at: number, reason: string): DetectedNews {

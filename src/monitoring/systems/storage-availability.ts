@@ -11,6 +11,7 @@ import {
   PROVEN_WELL,
   type Severity,
 } from '../../core/news.ts';
+import { describeRefusedCertificate } from '../../core/refused-certificate.ts';
 import { capitalize, formatBytes } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
@@ -87,9 +88,9 @@ function readBackupServer(
   observation: Observation,
   world: DetectorWorld,
 ): DetectedNews[] {
-  const { status, data, at, via, error } = observation;
+  const { status, data, at, via } = observation;
   const poll = { at, world, online: {} };
-  if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, { status, error }, poll);
+  if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, observation, poll);
 
   const listed = groupRowsByStorage(datastoreRows(data, via));
   const news = [...checkBackupServer(memory, via, undefined, poll), ...checkDatastores(memory, data, via, poll)];
@@ -142,10 +143,7 @@ function endUnlisted(
   return news;
 }
 
-interface ServerFailure {
-  readonly status: number;
-  readonly error: string | undefined;
-}
+type ServerFailure = Pick<Observation, 'status' | 'error' | 'certificate'>;
 
 /** A backup server of the config is assessed as a storage is, so that one which sleeps by day is posted once. */
 function checkBackupServer(
@@ -166,6 +164,11 @@ function checkBackupServer(
 
 function describeServer(server: string, failure: ServerFailure | undefined): Wording {
   if (!failure) return worded(`Backup server ${server} answers again`);
+  if (failure.certificate) {
+    const { title, says, remedy } = describeRefusedCertificate(failure.certificate, `backup server ${server}`);
+    const lines = [says, 'Until Bascule trusts it, no alert about its jobs and datastores is posted.'];
+    return worded(title, lines, { id: 'accept-certificate', says: remedy, needs: [] });
+  }
   const isRefused = failure.status === 401 || failure.status === 403;
   const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
   const reason = failure.error ? [[quoted(failure.error.slice(0, 200))]] : [];

@@ -1,6 +1,6 @@
 import type { Incident } from '../../../src/core/incident.ts';
 import type { News } from '../../../src/core/news.ts';
-import { findNotifiableChange } from '../../../src/incidents/escalation.ts';
+import { judgeNews } from '../../../src/incidents/escalation.ts';
 import { groupNews } from '../../../src/incidents/grouping.ts';
 
 /** The titles of those news of one alert that notify, if an hour lies between them. */
@@ -9,7 +9,7 @@ export function notifying(all: readonly News[]): string[] {
   return all.flatMap((news, n) => {
     const at = n * 3_600_000;
     const now = groupNews(before ? [before] : [], [news], at).changed[0]!;
-    const notifies = !before || findNotifiableChange(before, now, at) !== undefined;
+    const notifies = !before || judgeNews(before, now, at).change !== undefined;
     before = now;
     return notifies ? [news.text.split('\n')[0]!] : [];
   });

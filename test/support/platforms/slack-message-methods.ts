@@ -156,7 +156,7 @@ const shared = (world: SlackWorld, channel: unknown) =>
   world.messages.filter((one) => one.channel === channel && !one.deleted && !one.ephemeralTo);
 
 const history: Method = (args, world) => {
-  if (!knownChannel(world, args.channel)) return refused('channel_not_found');
+  if (!knownChannel(world, args.channel) || world.users.has(String(args.channel))) return refused('channel_not_found');
   const found = shared(world, args.channel).filter((one) => !one.threadTs || one.threadTs === one.ts);
   return page(found.reverse(), args, world);
 };

@@ -1,7 +1,9 @@
+import type { Clock, ClockOffset } from '../core/clock.ts';
 import type { ClusterReader } from '../core/cluster.ts';
 import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
+import { offsetOfMajority } from './checked-clock.ts';
 
 /**
  * This file compares the clocks of the nodes with this machine's: times on cards, time limits and codes rely on
@@ -15,12 +17,6 @@ const MAX_DRIFT_MS = 5000;
  * HA (pve-ha-manager 5.2, source).
  */
 const RISKY_JUMP_MS = 40_000;
-
-export interface ClockOffset {
-  readonly node: string;
-  /** How far the node is ahead of this machine; negative when it is behind. */
-  readonly ms: number;
-}
 
 export async function examineClocks(reader: ClusterReader): Promise<readonly DoctorFinding[]> {
   const onlineNodes = (await reader.nodes()).filter(({ online }) => online);
@@ -57,6 +53,36 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
     says: `${describeOffset(ms)} this machine`,
     remedy: offsets.length === 1 ? REMEDY_FOR_TWO_CLOCKS : remedyOnNode(node, ms),
   }));
+}
+
+/** Codes of a second factor fail from about here on. A slow answer stays well below it. */
+const ALERT_FROM_MS = 60_000;
+
+/** The running bot reports its clock unless most nodes confirm it. Monitoring reports the clock of a single node. */
+export async function examineOwnClock({ check }: Clock): Promise<DoctorFinding> {
+  const about = 'clock of the bot';
+  const offsets = (await check?.compare()) ?? [];
+  if (offsets.length === 0) return { about, state: 'unknown', says: 'no node told its time' };
+  const nodesMs = offsetOfMajority(offsets, ALERT_FROM_MS);
+  if (nodesMs !== undefined && Math.abs(nodesMs) <= ALERT_FROM_MS)
+    return { about, state: 'ok', says: 'it agrees with the nodes' };
+  const differences = clockFindings(offsets).map((found) => `${found.about} is ${found.says}`);
+  const lines = check?.isInDoubt()
+    ? ['Until the clocks agree, the bot removes no ended SSH access and no old records.']
+    : [];
+  return {
+    about,
+    state: 'wrong',
+    says: `the bot has compared its machine with the nodes. The ${differences.join(', and the ')}`,
+    remedy:
+      'check date -u on the bot’s machine. If it is wrong, run timedatectl set-ntp true there, or on the host of its container. For the clock of a node, follow bascule doctor, since a jump can make HA restart that node',
+    alert: {
+      title: 'Clocks DIFFER between the bot and the nodes',
+      over: 'The clocks of the bot and the nodes agree again',
+      severity: 'warning',
+      lines,
+    },
+  };
 }
 
 function describeOffset(ms: number): string {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clockFindings } from '../../src/cli/clocks.ts';
+import { clockFindings } from '../../src/health/clocks.ts';
 
 const said = (...ms: number[]) =>
   clockFindings(ms.map((one, n) => ({ node: `pve${n + 1}`, ms: one }))).map(({ about, says, remedy }) =>

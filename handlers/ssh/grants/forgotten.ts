@@ -1,0 +1,48 @@
+import { z } from 'zod';
+import type { Grant } from '../../../src/core/kept-records.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
+import type { ScheduleContext } from '../../../src/core/schedule.ts';
+import type { AccessFinding } from './compare.ts';
+
+/** A store that was restored or failed over may still list a grant that was revoked. Only the guest shows that. */
+
+export const ACCESS_CHECK_SCHEDULE = 'access-reconcile';
+
+/** The grants that the access check has found in place after the gap that ended at `after`. */
+export const intactGrantsSchema = z.strictObject({ after: z.number(), keys: z.array(z.string()) });
+type IntactGrants = z.infer<typeof intactGrantsSchema>;
+
+const keyOf = ({ vmid, user }: Grant): string => `${vmid}/${user}`;
+
+/** Adds `found` to the grants that were seen in place since the last gap. Without a gap it resolves undefined. */
+export async function intactGrants(
+  context: ScheduleContext,
+  found: readonly Grant[] = [],
+): Promise<IntactGrants | undefined> {
+  const after = context.storeDoubt?.until;
+  if (after === undefined) return undefined;
+  const memory = z.object({ intact: intactGrantsSchema }).safeParse(await context.recall(ACCESS_CHECK_SCHEDULE)).data;
+  const earlier = memory?.intact.after === after ? memory.intact.keys : [];
+  return { after, keys: [...new Set([...earlier, ...found.map(keyOf)])] };
+}
+
+/** Picks the findings that a forgotten revocation, or a forgotten grant on other terms, would explain. */
+export async function findPerhapsRevoked(
+  findings: readonly AccessFinding[],
+  context: ScheduleContext,
+): Promise<readonly AccessFinding[]> {
+  const intact = await intactGrants(context);
+  if (!intact) return [];
+  const isInDoubt = (grant: Grant) => parseStamp(grant.from) < intact.after && !intact.keys.includes(keyOf(grant));
+  return findings.filter(({ kind, grant }) => (kind === 'lost' || kind === 'wrong') && grant && isInDoubt(grant));
+}
+
+export async function perhapsRevokedLines(
+  findings: readonly AccessFinding[],
+  context: ScheduleContext,
+): Promise<string[]> {
+  if ((await findPerhapsRevoked(findings, context)).length === 0) return [];
+  return [
+    'The bot may have lost records while it was away, so this access may have been revoked or changed on purpose.',
+  ];
+}

@@ -1,0 +1,94 @@
+import { z } from 'zod';
+import type { Config } from '../config/schema.ts';
+import type { Chat, Platform } from '../core/chat.ts';
+import type { Clock } from '../core/clock.ts';
+import type { DoctorFinding } from '../core/doctor-finding.ts';
+import { Failed, type Failure } from '../core/failure.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  type KeptRecords,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../core/kept-records.ts';
+import { parseStamp } from '../core/plan.ts';
+import { capitalize } from '../core/text/format.ts';
+import type { People } from './people.ts';
+
+interface DepartureParts {
+  readonly config: Pick<Config, 'people'>;
+  readonly people: People;
+  readonly chats: readonly Pick<Chat, 'platform' | 'hasLeft'>[];
+  readonly kept: Pick<KeptRecords, 'entries'>;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+const queuedSchema = z.object({ kind: z.string(), grant: grantSchema });
+
+/** Asks the chats about everybody who is listed or has SSH access. `people` learns whom cards should no longer ask. */
+export async function examinePeople(parts: DepartureParts): Promise<DoctorFinding[]> {
+  const { clock, kept, people } = parts;
+  const queued = await readRecords(kept, QUEUED_GRANT_RECORDS, queuedSchema);
+  const grants = [
+    ...(await readRecords(kept, GRANT_RECORDS, grantSchema)),
+    ...queued.filter(({ kind }) => kind === 'grant').map(({ grant }) => grant),
+  ].filter(({ until }) => until === undefined || parseStamp(until) > clock.now());
+  const byPerson = Map.groupBy(grants, ({ person }) => people.currentId(person));
+  const findings: DoctorFinding[] = [];
+  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id)]))
+    findings.push(await examinePerson(id, byPerson.get(id) ?? [], parts));
+  return findings;
+}
+
+async function examinePerson(id: string, grants: readonly Grant[], parts: DepartureParts): Promise<DoctorFinding> {
+  const { config, people } = parts;
+  const about = `access of ${id}`;
+  const { left, failure } = await askChats(id, parts);
+  const entry = config.people[id];
+  // Somebody who is taken out of the config keeps their grants, and no chat can be asked about them any more.
+  const isDropped = !entry && Object.keys(people.accountsOf(id)).length === 0;
+  if (left.length === 0 && failure) return { about, state: 'unknown', says: failure.why, remedy: failure.next };
+  if (left.length === 0 && !isDropped) return { about, state: 'ok', says: 'no chat says that they have left' };
+  const roles = entry?.roles.filter((role) => role !== 'viewer') ?? [];
+  const hasSsh = grants.length > 0;
+  if (!hasSsh && roles.length === 0) return { about, state: 'ok', says: 'they have left, and can change nothing' };
+
+  const name = people.nameOf(id);
+  const where = isDropped ? 'the config' : left.map(capitalize).join(' or ');
+  const evidence = isDropped ? 'the config no longer lists' : `the team has no active ${where} account for`;
+  const held = roles.map((role) => `the role ${role}`);
+  if (hasSsh) held.unshift(grants.some(({ sudo }) => sudo) ? 'SSH access with sudo' : 'SSH access');
+  const steps = entry ? [`delete people.${id} from the config and restart the bot`] : [];
+  if (hasSsh) steps.unshift(`run {root}person remove person:${id}`);
+  return {
+    about,
+    state: 'warning',
+    says: `${evidence} ${name}, who still has ${held.join(' and ')}`,
+    remedy: `if ${name} has left the team, ${steps.join(', then ')}`,
+    alert: {
+      title: `No longer in ${where}: ${name} still has ${hasSsh ? 'SSH access' : 'a role'}`,
+      over: `${name} is back, or has no access left`,
+      severity: 'warning',
+      offers: hasSsh ? [{ label: 'Remove all access', command: 'person remove', options: { person: id } }] : [],
+    },
+  };
+}
+
+async function askChats(id: string, { chats, people }: DepartureParts) {
+  const left: Platform[] = [];
+  let failure: Failure | undefined;
+  for (const chat of chats) {
+    const account = people.accountsOf(id)[chat.platform];
+    if (account === undefined || !chat.hasLeft) continue;
+    try {
+      const hasLeft = await chat.hasLeft(account);
+      people.noteMembership(chat.platform, account, hasLeft);
+      if (hasLeft) left.push(chat.platform);
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      failure = error.failure;
+    }
+  }
+  return { left, failure };
+}

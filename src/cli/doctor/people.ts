@@ -1,0 +1,37 @@
+import { existsSync } from 'node:fs';
+import { examinePeople } from '../../access/departed-people.ts';
+import { People } from '../../access/people.ts';
+import type { Config } from '../../config/schema.ts';
+import { systemClock } from '../../core/clock.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
+import { makeLog } from '../../core/log.ts';
+import { withRoot } from '../../messages/command-prefix.ts';
+import { peekAtRecords } from '../peek-at-records.ts';
+import { openChats } from '../start.ts';
+
+/** PostgreSQL answers with this code until the first start has made the tables. */
+const NO_SUCH_TABLE = '42P01';
+
+/** Lists people who have left but keep access. Before the first start nobody has any. */
+export async function departureFindings(config: Config): Promise<DoctorFinding[]> {
+  const { store } = config;
+  if ('file' in store && !existsSync(store.file)) return [];
+  const chats = await openChats(config, makeLog('silent'));
+  const about = 'people who have left';
+  try {
+    const kept = { entries: (kind: string) => peekAtRecords(store, kind) };
+    const found = await examinePeople({ config, chats, kept, people: new People(config, chats), clock: systemClock });
+    const byReason = new Map(found.filter(({ state }) => state === 'unknown').map((one) => [one.says, one]));
+    const warnings = found.filter(({ state }) => state === 'warning');
+    return [
+      ...warnings.map((one) => ({ ...one, remedy: withRoot(one.remedy ?? '', 'the chat command ') })),
+      ...byReason.values(),
+    ];
+  } catch (error) {
+    const { code = String(error) } = error as NodeJS.ErrnoException;
+    if (code === NO_SUCH_TABLE) return [];
+    return [{ about, state: 'unknown', says: `the grants were not read: ${code}`, remedy: 'fix the store first' }];
+  } finally {
+    await Promise.all(chats.map((chat) => chat.stop()));
+  }
+}

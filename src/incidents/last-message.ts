@@ -1,0 +1,78 @@
+import type { Config } from '../config/schema.ts';
+import { adviceLines, worded } from '../core/advice.ts';
+import type { Card } from '../core/card.ts';
+import type { Chat } from '../core/chat.ts';
+import type { Clock } from '../core/clock.ts';
+import type { Incident } from '../core/incident.ts';
+import type { Log } from '../core/log.ts';
+import { quoted } from '../core/text/parts.ts';
+import { HOUR, toMs } from '../core/time-units.ts';
+import { placeKey } from '../messages/places.ts';
+import { groupNews } from './grouping.ts';
+import { buildPagerMessage } from './pager-message.ts';
+import {
+  type AdminLookup,
+  clusterAlertRoutes,
+  routeQuietUntil,
+  routesForIncident,
+  whyRouteRejects,
+  withRouteMentions,
+} from './routes.ts';
+
+interface LastMessageParts {
+  readonly config: Config;
+  readonly chats: readonly Chat[];
+  readonly adminsOn: AdminLookup;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+const TITLE = 'Bascule STOPPED: it cannot write its store';
+const ADVICE = {
+  id: 'fix-store',
+  says: 'check whether the disk of the store is full or read-only, then start Bascule again.',
+  needs: [],
+};
+const noGuest = () => undefined;
+
+/** Tries once to reach the channels and pagers of a critical alert, without the store. */
+export async function postLastMessage(parts: LastMessageParts, reason: string): Promise<void> {
+  const { config, clock, log } = parts;
+  const lines = [[quoted(reason)], 'Until it runs again, no alert is posted and no command is answered.'];
+  const card: Card = { title: TITLE, tone: 'bad', lines: [...lines, ...adviceLines(ADVICE)] };
+  const news = { kind: 'bot-trouble', severity: 'critical', incident: 'bot/stopped', phase: 'opens' } as const;
+  // A supervisor may start the bot again and again. Within an hour the alert keeps its id, and is posted once.
+  const hour = clock.now() - (clock.now() % toMs(HOUR));
+  const alerts = Object.keys(config.clusters).flatMap(
+    (cluster) => groupNews([], [{ ...news, cluster, ...worded(TITLE, lines, ADVICE) }], hour).changed,
+  );
+  for (const result of await Promise.allSettled([...post(parts, alerts, card), ...page(parts, alerts, card)]))
+    if (result.status === 'rejected') log.warn({ error: String(result.reason) }, 'the last message was not delivered');
+}
+
+function post({ config, chats, adminsOn }: LastMessageParts, alerts: readonly Incident[], card: Card) {
+  const routes = alerts.flatMap((alert) =>
+    routesForIncident(clusterAlertRoutes(config, alert.cluster), alert, noGuest).map(
+      (route) => [`${alert.key}/${alert.openedAt}/${placeKey(route.place)}`, route] as const,
+    ),
+  );
+  return [...new Map(routes)].map(async ([key, route]) => {
+    const chat = chats.find(({ platform }) => platform === route.place.platform);
+    const shown = withRouteMentions(card, route, 'critical', adminsOn);
+    // Where the channel cannot be searched, twice is better than never.
+    await chat?.post(route.place, shown, key, true).catch(() => chat.post(route.place, shown, key, false));
+  });
+}
+
+function page({ config, clock }: LastMessageParts, alerts: readonly Incident[], card: Card) {
+  return Object.entries(config.pagers).map(async ([name, pager]) => {
+    const incident = alerts.find(({ cluster }) => pager.clusters.length === 0 || pager.clusters.includes(cluster));
+    if (!incident || whyRouteRejects({ ...pager, severity: 'critical' }, incident, noGuest)) return;
+    if (routeQuietUntil(pager, 'critical', config.clusters[incident.cluster]?.zone ?? 'UTC', clock.now())) return;
+    const call = { state: 'alerting', round: 0, count: 1 } as const;
+    const message = buildPagerMessage({ pager: name, incident, call, card, root: '' });
+    const { callPager } = await import('./pager-call.ts');
+    const { isTaken, says } = await callPager(pager, { ...message, at: clock.now() });
+    if (!isTaken) throw new Error(`pager ${name}: ${says}`);
+  });
+}

@@ -1,0 +1,103 @@
+import type { Config } from '../config/schema.ts';
+import type { Chat, ChatHistory, ChatPlace, ShownCard } from '../core/chat.ts';
+import { Failed } from '../core/failure.ts';
+import { platformOfChannel } from '../core/platforms.ts';
+import type { RequestRecord } from '../core/request.ts';
+import type { OutboxMessage, Store } from '../core/store.ts';
+import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
+import { approvalPlaces, escalationPlaces, placeKey, sharedPlaces } from '../messages/places.ts';
+import { buttonRef } from '../requests/plan-card.ts';
+
+/** The store is written before the chat, so a card that is ahead of the store proves that the store is an older copy. */
+
+export interface CardReadingParts {
+  readonly config: Config;
+  readonly store: Store;
+  readonly chats: readonly Chat[];
+}
+
+/**
+ * - `ended`: the card shows a result or a decision that the store lacks.
+ * - `further`: it shows a run that has got further than the journal.
+ * - `agrees`: it shows nothing that the store lacks.
+ * - `unreadable`: it was deleted, or the bot may not read it.
+ * - `no-answer`: the chat cannot be reached.
+ */
+export type CardEvidence = (typeof STRONGEST_FIRST)[number];
+const STRONGEST_FIRST = ['ended', 'further', 'agrees', 'no-answer', 'unreadable'] as const;
+
+/** Tells a chat that is away, and is worth asking again, from one that refuses. */
+export async function askChat<T>(
+  chats: readonly Chat[],
+  { platform }: ChatPlace,
+  read: (history: ChatHistory) => Promise<T | undefined>,
+): Promise<T | 'no-answer' | 'unreadable'> {
+  const history = chats.find((chat) => chat.platform === platform)?.history;
+  try {
+    return (history && (await read(history))) ?? 'unreadable';
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return error.failure.kind === 'unavailable' || error.failure.sent === 'unknown' ? 'no-answer' : 'unreadable';
+  }
+}
+
+/** The channels of the config, and those in which people have lately asked for something. */
+export async function channelsWithDecisions({ chats, config, store }: CardReadingParts): Promise<readonly ChatPlace[]> {
+  const configured = Object.entries(config.clusters).flatMap(([cluster, { channels }]) => [
+    ...channels.map((channel) => ({ platform: platformOfChannel(channel, config), channel })),
+    ...sharedPlaces(config, cluster),
+  ]);
+  const used = (await store.requests({})).map(({ place: { platform, channel } }) => ({ platform, channel }));
+  const places = new Map([...configured, ...used].map((place) => [placeKey(place), place]));
+  return [...places.values()].filter((place) => chats.some((chat) => chat.platform === place.platform && chat.history));
+}
+
+/** Reads every copy of a request's card. It is undefined if the store knows of none that was posted. */
+export async function readPostedCards(
+  request: RequestRecord,
+  parts: CardReadingParts,
+): Promise<CardEvidence | undefined> {
+  const { chats, config, store } = parts;
+  const keys = [
+    requestCardKey(request.id),
+    ...approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place)),
+    ...escalationPlaces(config, request).map((place) => escalatedCardKey(request.id, place)),
+  ];
+  const found = await Promise.all(
+    keys.map(async (key) => {
+      const message = await store.message(key);
+      const posted = message?.posted;
+      if (!posted?.message) return undefined;
+      const shown = await askChat(chats, posted, (history) => history.card(posted));
+      return typeof shown === 'string' ? shown : compareCard(shown, request.id, store, message);
+    }),
+  );
+  return STRONGEST_FIRST.find((evidence) => found.includes(evidence));
+}
+
+/** A card may also be behind the store, since a process can die before it has edited it. That proves nothing. */
+export async function compareCard(
+  { refs, isBusy, stepsDone }: ShownCard,
+  id: string,
+  store: Pick<Store, 'auditOf' | 'request' | 'steps'>,
+  message?: OutboxMessage,
+): Promise<CardEvidence> {
+  const request = await store.request(id);
+  if (!request || request.endedAt !== undefined) return 'agrees';
+  const votes = (['approve', 'confirm', 'deny', 'withdraw'] as const).map((verb) =>
+    buttonRef(id, verb, request.fingerprint),
+  );
+  if (refs.some((ref) => votes.includes(ref))) return 'agrees';
+  // Policies can leave a waiting card without any button.
+  if (message && message.card.tone !== 'busy' && !message.card.actions?.length) return 'unreadable';
+  if (isBusy === false) return 'ended';
+
+  if (stepsDone !== undefined) {
+    const ended = (await store.steps(id)).filter(({ state }) => state !== 'pending' && state !== 'intent');
+    return request.startedAt === undefined || stepsDone > ended.length ? 'further' : 'agrees';
+  }
+  const wasApproved =
+    request.state !== 'waiting' || (await store.auditOf(id)).some(({ kind }) => kind === 'asks-again');
+  if (isBusy) return wasApproved ? 'agrees' : 'further';
+  return wasApproved ? 'unreadable' : 'ended';
+}

@@ -1,0 +1,167 @@
+import { describe, expect, test } from 'vitest';
+import { type Incident, SILENCE_RECORDS } from '../../src/core/incident.ts';
+import { makeLog } from '../../src/core/log.ts';
+import type { News } from '../../src/core/news.ts';
+import { readStoredAlert } from '../../src/core/stored-news.ts';
+import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
+import { lastSeenIn } from '../../src/monitoring/last-seen.ts';
+import { CLUSTERS, openClusters } from './several-clusters.ts';
+
+type Site = Awaited<ReturnType<typeof openClusters>>;
+const NODE = { kind: 'node-lost', incident: 'node/n1', text: 'Node lost' } as const;
+const guest = (name: string) => ({ kind: 'guest-down', incident: name, cause: 'pool', text: `${name} down` }) as const;
+
+const fail = (site: Site, news: Partial<News>, clusters = ['a']) =>
+  site.report(clusters, () => ({ severity: 'critical', startedAt: site.seconds(), ...news }));
+const recover = (site: Site, news: Partial<News>, clusters = ['a']) =>
+  site.report(clusters, () => ({ ...news, severity: 'info', phase: 'ends', endedAt: site.seconds(), text: 'OK' }));
+const heard = (site: Site) => site.notified.splice(0).map(({ by, text }) => `${by}: ${text.split('\n')[0] ?? ''}`);
+const everywhere = (title: string) => [`chat: ${title}`, `pager: ${title}`];
+
+async function expectOnceAfter(site: Site, minutes: number, title: string) {
+  await site.pass(0);
+  await site.pass(minutes - 1);
+  expect(heard(site)).toEqual([]);
+  await site.restart();
+  await site.pass(1);
+  expect(heard(site)).toEqual(everywhere(title));
+  await site.pass(10);
+  expect(heard(site)).toEqual([]);
+}
+
+describe('a node that comes and goes', () => {
+  async function afterFlaps(minutes: number) {
+    const site = await openClusters();
+    for (let flap = 0; flap < 6; flap += 1) {
+      await fail(site, NODE);
+      await site.pass(minutes);
+      await site.acknowledge();
+      await recover(site, NODE);
+      await site.pass(4);
+    }
+    expect(heard(site)).toEqual(Array(3).fill(everywhere('Node lost')).flat());
+    expect(site.pages.at(-1)).toMatch(/^phone ok/);
+    return site;
+  }
+
+  test.each([
+    [1, 5],
+    [4, 8],
+    [12, 15],
+  ])('for %i min at a time is posted three times, and again when it stays for %i', async (minutes, wait) => {
+    const site = await afterFlaps(minutes);
+    await fail(site, NODE);
+    await expectOnceAfter(site, wait, 'Node lost');
+  });
+
+  test.each([
+    ['with something new', 0, { parts: ['disk'] }],
+    ['after a calm hour', 60, {}],
+  ])('is posted at once when it fails %s', async (_, calm, more) => {
+    const site = await afterFlaps(4);
+    await site.pass(calm);
+    await fail(site, { ...NODE, ...more });
+    expect(heard(site)).toEqual(everywhere('Node lost'));
+  });
+});
+
+test('a part that has come back notifies when it stays', async () => {
+  const site = await openClusters();
+  for (const parts of [[], ['disk'], [], ['disk']]) {
+    heard(site);
+    await fail(site, { ...NODE, parts });
+    await site.pass(0.25);
+  }
+  await expectOnceAfter(site, 14.75, 'STILL OPEN: Node lost');
+});
+
+test('what outlasts the posted victim of a storm notifies as itself, and the log has each decision', async () => {
+  const lines: Record<string, string>[] = [];
+  const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
+  const site = await openClusters({ parts: { log } });
+  for (const name of ['web', 'db']) await fail(site, guest(name));
+  await site.acknowledge();
+  await site.pass(60);
+  expect(heard(site)).toEqual(everywhere('web down'));
+  await recover(site, guest('web'));
+  await expectOnceAfter(site, 5, 'STILL OPEN: db down');
+  const decisions = lines
+    .filter(({ decision }) => decision)
+    .map(({ decision, reason }) => [decision, reason].join(' '));
+  expect(decisions).toEqual(['post opened', 'hold same-cause', 'edit nothing-new', 'hold same-cause', 'post stays']);
+});
+
+test.each([
+  [['a', 'b'], 'NO ANSWER (1 of 3 clusters)'],
+  [['b', 'c'], 'NO ANSWER (1 of 3 clusters)'],
+  [['a'], 'NO ANSWER from 2 clusters: b, c'],
+])('when %j answer again, the rest of an acknowledged card notifies once', async (back, title) => {
+  const site = await openClusters();
+  const blind = { kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const;
+  await fail(site, blind, CLUSTERS);
+  await site.acknowledge();
+  await site.pass(7);
+  heard(site);
+  await recover(site, blind, back);
+  await expectOnceAfter(site, 5, `STILL OPEN: ${title}`);
+});
+
+describe('an alert that an earlier release stored', () => {
+  test.each([
+    ['as found at the first look', 'existing'],
+    ['existed when monitoring started', 'existing'],
+    ['silenced: node n1, planned work', 'silenced'],
+    ['planned: n1 is being updated by run k3f9', 'planned'],
+    ['comes and goes: 3 drops within a day', 'recurring'],
+    [undefined, undefined],
+  ])('as "%s" is held as %s', (held, reason) => {
+    expect(readStoredAlert({ held, news: [] } as unknown as Incident).heldFor).toBe(reason);
+  });
+
+  test.each([
+    ['notifies once if it is down', [0, 1, 0], everywhere('STILL OPEN: Node lost'), 'open'],
+    ['ends if it is OK', [0, 1], [], 'resolved'],
+  ])('as flapping and acknowledged %s', async (_, order, expected, state) => {
+    const site = await openClusters();
+    await fail(site, NODE);
+    await site.acknowledge();
+    await recover(site, NODE);
+    const [alert] = await site.store.incidents({});
+    const news = order.map((index) => alert!.news[index]!);
+    await site.store.saveIncident({ ...alert!, state: 'open', flaps: 3, muted: undefined, news });
+    heard(site);
+    for (const minutes of [1, 5]) await site.pass(minutes);
+    expect([heard(site), (await site.store.incident(alert!.id))?.state]).toEqual([expected, state]);
+  });
+});
+
+test.each([
+  { when: 'is no longer listed', isListed: false, left: 0 },
+  { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
+  { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
+  { when: 'is still there', left: 1 },
+  { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
+  { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
+  { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
+])('a silenced guest that $when leaves $left silences', async ({ isListed = true, hasHeir, task, rights, left }) => {
+  let memory = blankDetectorMemory('a');
+  const site = await openClusters({
+    parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
+  });
+  const start = site.seconds();
+  function see(endpoint: string, data: unknown) {
+    memory = detectNews(memory, { cluster: 'a', at: start + 60, via: 'n1', endpoint, status: 200, data }).memory;
+  }
+  const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
+  const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
+  await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
+  memory.world.rights = rights;
+  for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
+  if (task)
+    see('/cluster/tasks', [
+      { node: 'n1', type: 'vzdestroy', id: '102', starttime: start + task.after, status: task.status },
+    ]);
+  if (hasHeir) see('/cluster/resources', rows);
+  await site.pass(1);
+  expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
+});

@@ -1,0 +1,165 @@
+import { rmSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { dumpStore, loadStore } from '../../adapters/store/backup.ts';
+import { readStoreDoubt } from '../../src/core/store-doubt.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { atDiscord } from '../support/fakes/discord-people.ts';
+import { startDiscord } from '../support/platforms/discord.ts';
+import type { Fault } from '../support/platforms/faults.ts';
+
+const MINUTE = 60_000;
+const ALERT = 'OLDER copy of its store';
+let world: World;
+afterEach(async () => {
+  await world.close();
+  expect(world.logged.filter((line) => line.startsWith('BROKEN'))).toEqual([]);
+});
+
+function passes(ms: number): void {
+  world.tasks.passes(ms);
+  world.clock.passes(ms);
+}
+
+/** Copies the store, and resolves a function that starts the bot from that copy. */
+async function copyStore(): Promise<(between?: () => void) => Promise<void>> {
+  await world.bot.outbox.settled();
+  const store = world.config.store as { file: string };
+  const lines: string[] = [];
+  await dumpStore(store, async (line) => void lines.push(line));
+  passes(10_000);
+  return async (between) => {
+    await world.settled();
+    await world.restart(async () => {
+      for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
+      await loadStore(store, Readable.from(lines));
+      between?.();
+    });
+  };
+}
+
+async function denyAfterCopy() {
+  world = await openWorld({ watch: true, automations: [] });
+  await world.oscar.says('ct stop 120');
+  await world.oscar.reads('Waiting for 1 approval');
+  const oldScreen = world.nina.screen('Waiting for 1 approval');
+  const startFromCopy = await copyStore();
+  await world.alice.denies('in use');
+  await world.oscar.reads('DENIED');
+  return { oldScreen, startFromCopy };
+}
+
+async function expectDenialToStand(): Promise<void> {
+  await world.becomes('expired');
+  await world.settled();
+  expect(world.oscar.sees()[0]).toContain('DENIED');
+  expect(world.oscar.sees().join()).not.toMatch(/Waiting for 1|Expired/);
+  expect(world.writes()).toEqual([]);
+}
+
+const refuseHistory = (fault: Fault) =>
+  world.slack.world.faults.next('conversations.history', ...Array.from({ length: 5000 }, () => fault));
+
+test('a denial that the store has forgotten stays on its card, even after a gap of seconds', async () => {
+  const { oldScreen, startFromCopy } = await denyAfterCopy();
+  await startFromCopy();
+  await world.alice.reads(ALERT, 'may be forgotten');
+  await world.nina.clicks('Approve', oldScreen);
+  await world.nina.reads('Not counted', 'only its card shows');
+  await expectDenialToStand();
+  expect((await world.store.auditOf('store')).map(({ kind }) => kind)).toEqual(['older-store']);
+  expect(await readStoreDoubt(world.store)).toMatchObject({ isProven: true });
+});
+
+test('while the chat does not answer, an old request neither expires nor is shown again, also after another restart', async () => {
+  const { startFromCopy } = await denyAfterCopy();
+  refuseHistory({ kind: 'http', status: 503, stored: false });
+  await startFromCopy(() => passes(3000 * MINUTE));
+  await world.restart();
+  expect((await world.request()).state).toBe('waiting');
+  world.slack.world.faults.clear();
+  await world.alice.reads(ALERT);
+  await expectDenialToStand();
+});
+
+test('a bot that may not read its cards says so after a long gap, and asks afresh in a new message', async () => {
+  const { startFromCopy } = await denyAfterCopy();
+  refuseHistory({ kind: 'error', error: 'missing_scope' });
+  await startFromCopy(() => passes(15 * MINUTE));
+  await world.oscar.reads('Closed, result unknown', 'cannot read its earlier card', '/pve ct stop');
+  await world.oscar.reads('NOT monitored', 'may have forgotten');
+  await expectDenialToStand();
+  expect(await readStoreDoubt(world.store)).toMatchObject({ isProven: false });
+});
+
+test('after a forgotten read-only mode, a snapshot runs and other changes wait for one click of an admin', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  const { alice, oscar } = world;
+  const startFromCopy = await copyStore();
+  passes(MINUTE);
+  await oscar.says('readonly on reason:work');
+  await oscar.reads('Read-only mode ON');
+  await startFromCopy();
+  await alice.reads(ALERT);
+  await world.restart();
+
+  await oscar.says('snapshot create 120 before');
+  await oscar.clicks('Run it');
+  await world.becomes('done');
+  await oscar.says('ct stop 120');
+  await oscar.reads('On hold', 'until an admin allows them');
+  await alice.clicks('Approve');
+  await oscar.reads('Approved, not started yet', '/pve readonly off');
+  await oscar.clicks('Allow changes');
+  await oscar.reads('NOT ALLOWED');
+  expect(world.guest(120)?.running).toBe(true);
+
+  await alice.clicks('Allow changes');
+  await world.becomes('done', 'ct stop');
+  await alice.reads('Resolved', 'allowed changes again');
+  await world.restart();
+  expect((await world.store.auditOf('store')).map(({ kind }) => kind)).toEqual(['older-store', 'changes-allowed']);
+});
+
+test('a task alone proves the store older, and allowing changes leaves a read-only mode on', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  const { alice } = world;
+  await alice.says('readonly on reason:work');
+  await alice.reads('Read-only mode ON');
+  const startFromCopy = await copyStore();
+  await alice.says('readonly off');
+  await alice.reads('Read-only mode OFF');
+  await alice.says('snapshot create 120 before');
+  await alice.clicks('Run it');
+  await world.becomes('done');
+  refuseHistory({ kind: 'error', error: 'missing_scope' });
+  await startFromCopy();
+  await alice.reads(ALERT, 'Proxmox has 1 task');
+  await alice.clicks('Allow changes');
+  await alice.reads('Still read-only: off', 'work');
+});
+
+test('on Discord an open card lets its request go on, and a denied or unknown one proves the store older', async () => {
+  const discord = await startDiscord();
+  onTestFinished(() => discord.stop());
+  discord.clock.freeze();
+  world = await openWorld({ watch: true, automations: [], discord });
+  const at = atDiscord(discord, world);
+  refuseHistory({ kind: 'error', error: 'missing_scope' });
+  await world.oscar.says('ct stop 120');
+  await at('alice').reads('Waiting for 1 approval');
+  await world.settled();
+  await world.restart(() => passes(6 * MINUTE));
+  expect((await world.request()).state).toBe('waiting');
+
+  const startFromCopy = await copyStore();
+  await world.alice.denies();
+  await at('alice').reads('DENIED');
+  await world.oscar.says('ct reboot 117');
+  await at('alice').reads('reboot CT 117');
+  const { id } = await world.request();
+  await startFromCopy();
+  await world.alice.reads(ALERT);
+  expect((await world.becomes('expired')).note).toContain('only its card shows');
+  await world.slack.waitFor(async () => (await world.store.auditOf(id)).some(({ kind }) => kind === 'forgotten'));
+});
