@@ -60,9 +60,10 @@ export class BackupControls {
     delete this.#backup(volid).unfinished;
   }
 
-  /** No list shows the damage until a job of the Backup Server finds it. */
-  damage(volid: string, damage: Partial<SimulatedVolume['damage']> = {}): void {
-    this.#backup(volid).damage = { chunk: 'corrupt', ...damage };
+  /** No list shows the damage until a job of the Backup Server finds it. Earlier damage stays. */
+  damage(volid: string, damage: Partial<NonNullable<SimulatedVolume['damage']>[number]> = {}): void {
+    const backup = this.#backup(volid);
+    backup.damage = [...(backup.damage ?? []), { chunk: 'corrupt', ...damage }];
   }
 
   canRestore(volid: string): boolean {

@@ -81,10 +81,11 @@ export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): voi
 
 /** Garbage collection reads no chunk. It misses a corrupt one only after a verification has set that aside. */
 export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
+  const hasLostChunk = ({ volume }: StoredBackup) => volume.damage?.some(({ chunk }) => chunk === 'lost');
   const isSetAside = ({ volume }: StoredBackup) =>
-    volume.damage?.chunk === 'corrupt' && volume.verification?.state === 'failed';
+    volume.damage?.some(({ chunk }) => chunk === 'corrupt') && volume.verification?.state === 'failed';
   const backups = datastore.backupsAtOrBelow();
-  for (const { volume, folder } of backups.filter((each) => each.volume.damage?.chunk === 'lost' || isSetAside(each))) {
+  for (const { volume, folder } of backups.filter((each) => hasLostChunk(each) || isSetAside(each))) {
     const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
     warn(`warning: unable to access non-existent chunk ${missingChunkOf(volume)}, required by "${index}"`);
   }

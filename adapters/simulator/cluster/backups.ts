@@ -21,7 +21,7 @@ export function archivesOf(backup: SimulatedVolume): string[] {
 export const missingChunkOf = ({ volid }: SimulatedVolume): string => createHash('sha256').update(volid).digest('hex');
 
 export const isFileDamaged = ({ damage }: SimulatedVolume, path: string): boolean =>
-  damage !== undefined && (damage.path ?? path) === path;
+  damage?.some((bad) => (bad.path ?? path) === path) ?? false;
 
 export const missingManifestError = ({ volid }: SimulatedVolume): string =>
   `open file "${volid.replace(/^.*:backup/, '/mnt/datastore/main')}/index.json.blob" failed - not found`;

@@ -288,8 +288,8 @@ export interface SimulatedVolume {
   config?: string;
   /** The backup is still being uploaded to a Backup Server, or the server crashed meanwhile. */
   unfinished?: boolean;
-  /** A chunk of that file is bad. Without a path, every file is affected. */
-  damage?: { chunk: 'lost' | 'corrupt'; path?: string };
+  /** The bad chunks, each with its file. Without a path, every file is affected. */
+  damage?: readonly { chunk: 'lost' | 'corrupt'; path?: string }[];
   verification?: { state: 'ok' | 'failed'; upid: string };
   /** The backup has separate archives for metadata and for data. */
   split?: boolean;

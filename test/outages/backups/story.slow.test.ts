@@ -4,8 +4,8 @@ import { ALERT_KINDS } from './failures.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playBackups } from './story.ts';
 
-/** These seeds have every kind of token, and put every rule to the test. */
-const SAMPLE = [50, 73, 7046, 7125, 7128, 7147, 7152];
+/** These seeds have every kind of token, and put every rule to the test. The last damages one backup twice. */
+const SAMPLE = [50, 73, 7046, 7125, 7128, 7147, 7152, 9116];
 
 const RULES = [
   ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
