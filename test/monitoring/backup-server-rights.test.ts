@@ -8,27 +8,35 @@ import { startBackupServer } from '../support/fakes/backup-server.ts';
 import { LivingAlone } from './detector-driver.ts';
 
 /** Monitoring polls a simulated Backup Server, whose token gains and loses rights. */
-async function monitored() {
+async function monitored({ withCluster = false } = {}) {
   let now = 1_797_000_000_000;
   const clock = { ...systemClock, now: () => now };
   const server = await startBackupServer({ clock, datastores: ['main', 'second'] });
   const { url, token, fingerprint } = server;
   const connection = connectPbs({ name: 'vault', url, token, tls: { fingerprints: [fingerprint] }, clock });
   onTestFinished(() => connection.close().then(() => server.close()));
-  const read = vi.spyOn(connection, 'read');
+  const ask = connection.read.bind(connection);
+  let spoilt: string | undefined;
+  const spoil = (endpoint: string | undefined) => (spoilt = endpoint);
+  const read = vi.spyOn(connection, 'read').mockImplementation(async (endpoint, options) => {
+    const answer = await ask(endpoint, options);
+    return endpoint === spoilt ? { ...answer, status: 0, data: undefined, error: 'no answer in time' } : answer;
+  });
   const watch = new LivingAlone();
   /** Returns the alerts that open or end. */
   async function poll(after = HOUR) {
     now += after * 1000;
     const known = watch.news.length;
+    if (withCluster) watch.sees('/cluster/status', [{ type: 'node', name: 'pve1', online: 1 }], now / 1000);
     await pollBackupServer(connection, token, {
       memory: () => watch.memory,
       see: async (answer) => void watch.sees(answer.endpoint, answer.data, answer.at, answer),
     });
+    if (withCluster) watch.waits(now / 1000);
     const changes = watch.news.slice(known).filter(({ phase }) => phase === 'opens' || phase === 'ends');
     return changes.map(({ phase, unseen, incident }) => `${unseen ? 'unseen' : phase} ${incident}`);
   }
-  return { server, watch, poll, read, doctor: () => pbsRightsFindings(connection, token) };
+  return { server, watch, poll, read, spoil, doctor: () => pbsRightsFindings(connection, token) };
 }
 
 const SYNC = 'pbs/vault/main/sync/s-1';
@@ -120,4 +128,12 @@ test('all backups are listed once a day, and as soon as lost rights are back', a
   expect(await lists()).toBe(0);
   server.access.revoke('/datastore/second');
   expect([await lists(), await lists()]).toEqual([1, 0]);
+});
+
+test('a list of all backups that fails is asked again each hour, and posted until it is answered', async () => {
+  const { poll, spoil } = await monitored({ withCluster: true });
+  spoil('/admin/datastore/main/snapshots');
+  expect([await poll(), await poll(), await poll()]).toEqual([[], [], ['opens unanswered/pbs']]);
+  spoil(undefined);
+  expect(await poll()).toEqual(['ends unanswered/pbs']);
 });

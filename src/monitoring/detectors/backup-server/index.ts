@@ -116,7 +116,7 @@ function seeAnswer(
   const [, work] = PBS_JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
   if (path.startsWith('/admin/')) noteAnswered(memory, server, endpoint, at);
-  if (datastore) noteSurveyed(memory, { server, datastore }, endpoint, at);
+  if (datastore) noteSurveyed(memory, { server, datastore }, observation);
   if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at, isVisible);
   if (!list || SETTINGS_PATH.test(path)) return [];
 

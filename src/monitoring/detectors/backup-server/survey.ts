@@ -1,5 +1,5 @@
-import type { DetectedNews, DetectorWorld } from '../../../core/news.ts';
-import { DAY } from '../../../core/time-units.ts';
+import type { DetectedNews, DetectorWorld, Observation } from '../../../core/news.ts';
+import { DAY, HOUR } from '../../../core/time-units.ts';
 import { wouldBeListed } from '../rights/sight.ts';
 import { seeListedDamage } from './alerts.ts';
 import { failedBackupsIn, snapshotList } from './damage.ts';
@@ -39,11 +39,15 @@ export function pbsSurveyToAsk(
     });
 }
 
-/** A list that failed waits for the next day too, since it may be too much for the server. */
-export function noteSurveyed({ surveyed }: FullPbsMemory, place: PbsDatastore, endpoint: string, at: number): void {
+/** A list that failed is dated back, so that it is due in an hour. More often may be too much for the server. */
+export function noteSurveyed(
+  { surveyed }: FullPbsMemory,
+  place: PbsDatastore,
+  { endpoint, status, at }: Observation,
+): void {
   const key = pbsDatastoreKey(place);
   const recent = Object.entries(surveyed[key] ?? {}).filter(([, answeredAt]) => isRecent(answeredAt, at));
-  surveyed[key] = { ...Object.fromEntries(recent), [endpoint]: at };
+  surveyed[key] = { ...Object.fromEntries(recent), [endpoint]: status === 200 ? at : at - DAY + HOUR };
 }
 
 /** A datastore that is out of sight is read again as soon as it is back. */

@@ -133,6 +133,9 @@ function questionToNodes(path: string, node: string | undefined): QuestionFields
   return { ...topic, id: node ? `${node}/${path}` : path, source: 'nodes', node };
 }
 
+/** These are the lists from which the verification state of all backups is read each day. */
+const DATASTORE_LIST = /^\/admin\/datastore\/([^/]+)\/(namespace|snapshots(?:\?ns=[^&]+)?)$/;
+
 /** A web address or a whole backup server that does not answer is posted as down. */
 function questionToOthers({ endpoint, via }: Asked): QuestionFields | undefined {
   const [system, name = ''] = via.split(':');
@@ -140,6 +143,12 @@ function questionToOthers({ endpoint, via }: Asked): QuestionFields | undefined 
     return { id: 'pbs/hosts', source: 'pbs', what: 'backups of hosts', limit: HOUR, explainedBy: /^storage\/pbs:/ };
   if (system === 'pbs' && pathWithoutQuery(endpoint).endsWith('/tasks'))
     return { id: `pbs/${name}/tasks`, source: 'pbs', name, what: `jobs of backup server ${name}` };
+  const [, datastore, list] = DATASTORE_LIST.exec(endpoint) ?? [];
+  if (system === 'pbs' && datastore && list) {
+    const id = `pbs/${name}/${datastore}/${list.replace('?ns=', '/')}`;
+    const what = `verification of backups in ${datastore} on ${name}`;
+    return { id, source: 'pbs', name, what, limit: HOUR, needsExtraRight: true };
+  }
   if (system !== 'kubernetes') return undefined;
   // A proxy may hide some paths. The pods have an alert of their own.
   const topic = { what: `Kubernetes ${name}`, explainedBy: /^kubernetes\/(unread|api)$/ };
