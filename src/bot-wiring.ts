@@ -21,7 +21,12 @@ import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Outbox } from './messages/outbox.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
-import { type LostBackup, lostBackupsIn, withKnownDamage } from './monitoring/known-backups/lost-chunks.ts';
+import {
+  incompleteBackupsIn,
+  type LostBackup,
+  lostBackupsIn,
+  withKnownDamage,
+} from './monitoring/known-backups/lost-chunks.ts';
 import { Poller } from './monitoring/poller.ts';
 import { withBackupOwners } from './monitoring/shared-backups/index.ts';
 import { LastCheck } from './requests/last-check.ts';
@@ -60,8 +65,13 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
       return owned ? lostBackupsIn(owned) : seen.lostBackups(cluster);
     });
   };
+  const incompleteBackups = async (cluster: string) => {
+    if (!spread) await poller.loadMemory(cluster);
+    const owned = spread?.memory(cluster);
+    return owned ? incompleteBackupsIn(owned) : seen.incompleteBackups(cluster);
+  };
   const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) })
-    .map((connection) => withKnownDamage(connection, { servers: given.config.pbs, lostBackups }))
+    .map((connection) => withKnownDamage(connection, { servers: given.config.pbs, lostBackups, incompleteBackups }))
     .map((connection) => ({
       ...connection,
       reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),

@@ -4,6 +4,7 @@ import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import type { StorageContentRow } from '../../src/core/pve/answers/storage.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { mayReserveMatter } from '../../src/core/pve/reserved-space.ts';
 import { CachingReader } from './caching-reader.ts';
 import { blameStorage, failOnSilentNode } from './storage-failures.ts';
 import { isSameEverywhere, storagesOfNode } from './storages.ts';
@@ -47,7 +48,12 @@ export class StorageStateReader extends CachingReader {
       Promise.all(
         storages.map(async (storage) => {
           if (!storage.active || !needed.includes(storage.id)) return storage;
-          return { ...storage, active: await this.#isWorking(name, storage.id) };
+          const active = await this.#isWorking(name, storage.id);
+          return {
+            ...storage,
+            active,
+            free: active ? await this.#availableBytes(name, storage, storages) : storage.free,
+          };
         }),
       ),
       this.#readUnreported(name, unreported, storages),
@@ -160,6 +166,17 @@ export class StorageStateReader extends CachingReader {
         return { ...storage, active, free: row?.avail, total: row?.total };
       }),
     );
+  }
+
+  /** The report of pvestatd stands where another storage may hold up the answer. */
+  async #availableBytes(node: string, storage: Storage, all: readonly Storage[]): Promise<number | undefined> {
+    const { id, type, free, total = 0 } = storage;
+    const silent = all.filter(({ active, disabled }) => !active && !disabled);
+    const content = storage.content.find((kind) => !silent.some((other) => other.content.includes(kind)));
+    if (free === undefined || content === undefined || !mayReserveMatter(type, total - free, total)) return free;
+    const read = () => this.get(apiReads.storages(node, content), schema.StoragesAnswer);
+    const rows = await unlessFailed(() => asBystander(read));
+    return rows?.find((row) => row.storage === id && row.active)?.avail ?? free;
   }
 
   /** It throws where there is no answer at all. */

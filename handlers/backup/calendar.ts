@@ -108,17 +108,17 @@ function offersFor(
 }
 
 /** A guest may be in several jobs. Where no open alert names a storage, `backup run` takes that of the guest's job. */
-function storageToRetry(vmid: number, news: readonly News[]): { storage?: string } {
+function storageToRetry(vmid: number, news: readonly News[]): { storage?: string; mode?: string } {
   const runs = news
     .filter(({ kind }) => kind.startsWith('backup-'))
     .sort((a, b) => (b.endedAt ?? b.at ?? 0) - (a.endedAt ?? a.at ?? 0))
     .flatMap(({ guests, facts }) => {
       const result = guests?.find((guest) => guest.vmid === vmid)?.result;
-      return result && facts?.storage ? { result, storage: facts.storage } : [];
+      return result && facts?.storage ? { result, storage: facts.storage, mode: facts.backupMode } : [];
     });
   const newestPerStorage = [...Map.groupBy(runs, ({ storage }) => storage).values()].map(([newest]) => newest!);
   const failed = newestPerStorage.find(({ result }) => result !== 'ok');
-  return failed ? { storage: failed.storage } : {};
+  return failed ? { storage: failed.storage, ...(failed.mode && { mode: failed.mode }) } : {};
 }
 
 const MAX_NAMED = 2;

@@ -366,6 +366,7 @@ function backupNote(backup: Backup): string {
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
   if (damage) notes.push(`DAMAGED: ${damage}`);
+  else if (backup.skipped) notes.push('INCOMPLETE: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');
   return notes.join(', ');

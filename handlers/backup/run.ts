@@ -1,5 +1,7 @@
+import type { BackupMode } from '../../src/core/backups.ts';
 import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import { BACK_UP, backupStep } from '../../src/core/operations/backups.ts';
 import type { Plan, PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
@@ -11,7 +13,9 @@ import { backupClaims, newestUsableBackup } from '../../src/core/usable-backups.
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
+import { productionTagRisks, readHaService } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
+import { backupModeOption } from '../options/backups.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
 import {
   assertBelowBackupLimit,
@@ -26,12 +30,14 @@ import { readServerPruningFacts } from './inventory/server-pruning.ts';
 interface Wanted {
   readonly vmid: string;
   readonly storage?: string;
+  readonly mode?: BackupMode;
 }
 
 type RunIntent = {
   readonly guest: string;
   readonly node: string;
   readonly storage: string;
+  readonly interrupts?: true;
   /** Disks and mounts that the backup leaves out. */
   readonly leftOut?: readonly string[];
 };
@@ -43,6 +49,7 @@ export const backupRun = defineCommand({
   options: {
     vmid: guestOption,
     storage: optional(storageOption, 'Storage to write to; default: that of its backup job'),
+    mode: optional(backupModeOption),
   },
   positional: ['vmid'],
   action: 'backup.run',
@@ -64,7 +71,9 @@ export const backupRun = defineCommand({
     previewCard(plan, ['Older backups are kept.'], {
       dangers: dangersOf('caution', leftOutLines(plan)),
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
-      details: [`${POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`],
+      details: [
+        `${plan.intent.interrupts ? 'It runs again afterwards.' : POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`,
+      ],
     }),
   result: (plan, run) =>
     resultCard(
@@ -85,6 +94,14 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const label = guestLabel(found);
   const what = `${label} was not backed up`;
   await requireGuestReachable(found, context, what);
+  // Proxmox backs up a stopped guest in the same way in every mode.
+  const mode = found.status === 'stopped' ? 'snapshot' : (wanted.mode ?? 'snapshot');
+  if (mode === 'stop' && (await readHaService(context, found)))
+    fail('conflict', {
+      what,
+      why: 'HA manages it, so Proxmox refuses a backup in stop mode',
+      next: 'ask again without mode:stop',
+    });
   const [detail, storages, canSnapshot, allJobs] = await Promise.all([
     reader.guestDetail(found),
     everything.storages(found.node),
@@ -109,11 +126,14 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const last = newestUsableBackup(stored);
   const doubtful = findNewerOfUnknownOwner(stored);
   await assertBelowBackupLimit(stored, found.node, chosen, context, what);
-  const guards = [idleGuard, ...assertRoomForBackup(chosen, last, found.node, what)];
+  // Only a storage that is named as needed is asked for the space that is really available.
+  const measured = (await everything.storages(found.node, [chosen.id])).find(({ id }) => id === chosen.id) ?? chosen;
+  const guards = [idleGuard, ...assertRoomForBackup(measured, last, found.node, what)];
   const leftOut = disksNotBackedUp(detail);
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
   if (leftOut.length > 0) intent = { ...intent, leftOut };
-  const free = chosen.free === undefined ? 'unknown' : `${formatBytes(chosen.free)} on ${chosen.id}`;
+  if (mode !== 'snapshot') intent = { ...intent, interrupts: true };
+  const free = measured.free === undefined ? 'unknown' : `${formatBytes(measured.free)} on ${chosen.id}`;
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
@@ -131,12 +151,22 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),
     ],
-    risks: suspensionRisks(detail, canSnapshot, storages),
-    steps: [backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster)],
+    risks:
+      mode === 'snapshot'
+        ? suspensionRisks(detail, canSnapshot, storages)
+        : [{ code: 'suspends', says: INTERRUPTIONS[mode] }, ...productionTagRisks(found)],
+    steps: [
+      backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster, mode),
+    ],
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `backup/${reader.name}/${found.node}`],
   };
 }
+
+const INTERRUPTIONS = {
+  stop: 'Stop mode SHUTS IT DOWN. A VM starts again at once, a container only after the backup.',
+  suspend: 'In suspend mode it does not respond during a part of the backup.',
+};
 
 function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string {
   if (!canReadJobs) return 'unknown: the bot may not read them';

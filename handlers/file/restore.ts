@@ -22,6 +22,7 @@ import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
+import { checkSkippedFiles } from './restore/incomplete.ts';
 import { guessedOwnerLines } from './restore/owner.ts';
 import {
   type FileRestoreIntent,
@@ -76,6 +77,11 @@ export const fileRestore = defineCommand({
 const HOW_TO_REPLACE = 'To put it in place instead, ask again with overwrite:yes.';
 const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
 
+const warningLines = ({ guessedOwner, incomplete }: FileRestoreIntent): readonly string[] => [
+  ...guessedOwnerLines(guessedOwner),
+  ...(incomplete ? [incomplete] : []),
+];
+
 function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
   const { intent } = plan;
   const { inPlace, node, onNode, replaces } = intent;
@@ -84,22 +90,20 @@ function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
   if (replaces) details.unshift(placement, NEEDS_RESTART);
   details.push(`Nothing is deleted. An undo is possible for 24 h, while the guest stays on ${node}.`);
   const lines = replaces ? [] : [placement];
-  lines.push(inPlace ? 'For 24 h, {root}file undo undoes it.' : HOW_TO_REPLACE);
+  if (inPlace) lines.push('For 24 h, {root}file undo undoes it.');
+  else if (!intent.incomplete) lines.push(HOW_TO_REPLACE);
   const ofNode = onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
-  const dangers = [
-    ...dangersOf('changes-node', ofNode),
-    ...dangersOf('caution', guessedOwnerLines(intent.guessedOwner)),
-  ];
+  const dangers = [...dangersOf('changes-node', ofNode), ...dangersOf('caution', warningLines(intent))];
   return previewCard(plan, lines, { dangers, details });
 }
 
 function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
   const { intent } = plan;
-  const lines = [...guessedOwnerLines(intent.guessedOwner), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
+  const lines = [...warningLines(intent), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
-  if (!intent.inPlace) lines.push(HOW_TO_REPLACE);
+  if (!intent.inPlace && !intent.incomplete) lines.push(HOW_TO_REPLACE);
   const card = resultCard(resultTitle(intent), run, lines);
-  return intent.guessedOwner === undefined ? card : { ...card, tone: 'warning' };
+  return warningLines(intent).length === 0 ? card : { ...card, tone: 'warning' };
 }
 
 function resultTitle({ path, guest, from, inPlace, replaces }: FileRestoreIntent): string {
@@ -154,6 +158,7 @@ async function plan(
       why: `${shown} has not changed since ${from}`,
       next: 'choose another version: {root}file versions',
     });
+  const incomplete = version.type === 'directory' ? checkSkippedFiles(found.backup, replaces, what) : undefined;
   const location = { cluster: reader.name, node: guest.node, type: guest.type };
   const call = restoreCall(location, found, guest.vmid, wanted.path, inPlace);
   const detail = await reader.guestDetail(guest);
@@ -173,6 +178,7 @@ async function plan(
       from,
       ...(name === wanted.from ? {} : { chosen: name }),
       ...(archive?.guessedOwner ? { guessedOwner: archive.guessedOwner } : {}),
+      ...(incomplete ? { incomplete } : {}),
       ...(archive ? {} : { guid: version.guid }),
       ...(found.bind ? { onNode: found.bind.path } : {}),
       // The guards bind the content, so a request stays approved when a release words this differently.

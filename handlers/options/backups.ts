@@ -1,4 +1,5 @@
-import { checkTimeText, defineOption, type OptionReading, patternReader, quoteTyped } from './define.ts';
+import { BACKUP_MODES } from '../../src/core/backups.ts';
+import { checkTimeText, choiceOption, defineOption, type OptionReading, patternReader, quoteTyped } from './define.ts';
 import { readTypedSchedule } from './read-schedule.ts';
 
 const VOLUME_ID = /^[a-z][\w.-]*:backup\/[\w.:+/-]{1,200}$/i;
@@ -25,6 +26,11 @@ export const backupVolumeOption = defineOption<string>({
     if (VOLUME_ID.test(text)) return { value: text };
     return { problem: `${quoteTyped(text)} is not the volume id of a backup: write it as STORAGE:backup/NAME` };
   },
+});
+
+export const backupModeOption = choiceOption(BACKUP_MODES, {
+  summary: 'Backup mode; default: snapshot',
+  example: 'mode:stop',
 });
 
 export const newBackupJobOption = defineOption<string>({

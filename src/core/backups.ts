@@ -16,6 +16,8 @@ export interface Backup {
   readonly verified?: 'ok' | 'failed';
   /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
   readonly lacksChunks?: true;
+  /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */
+  readonly skipped?: readonly string[];
   /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */
@@ -49,6 +51,9 @@ export interface BackupStorage {
 
 /** A storage on a server, which other clusters may use too. */
 export type RemoteStorage = Pick<BackupStorage, 'id' | 'type' | 'settings'> & { readonly takesBackups?: boolean };
+
+export const BACKUP_MODES = ['snapshot', 'suspend', 'stop'] as const;
+export type BackupMode = (typeof BACKUP_MODES)[number];
 
 export interface BackupJob {
   readonly id: string;

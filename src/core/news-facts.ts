@@ -80,6 +80,8 @@ type BackupFacts = FailureFacts & {
   datastore?: string;
   /** What people call a job whose id Proxmox has generated. */
   jobName?: string;
+  /** The mode that the run was asked for, unless that was `snapshot`. */
+  backupMode?: string;
   /** The storages on which backups are too old. */
   oldOn?: readonly string[];
   /** The same for each guest. Alerts of earlier releases lack it. */

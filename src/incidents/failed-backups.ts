@@ -66,7 +66,7 @@ export function failedBackupOffers(open: readonly News[]): readonly CommandOffer
       const lackedSpace = !news.blames?.includes('script') && /no space|out of space|quota/i.test(error);
       return storagesToRetry(news, vmid)
         .filter((storage) => !(lackedSpace && isFull(storage)))
-        .map((storage) => retryOffer(vmid, storage));
+        .map((storage) => retryOffer(vmid, storage, news.facts?.backupMode));
     }),
   );
   return [fullStorages.map(showSpaceOffer), retries].flatMap((offers) => distinctOffers(offers).slice(0, MAX_BUTTONS));
@@ -85,7 +85,7 @@ function showSpaceOffer({ facts, node }: News): CommandOffer {
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
-function retryOffer(vmid: number, storage: string | undefined): CommandOffer {
-  const options = { vmid: String(vmid), ...(storage && { storage }) };
+function retryOffer(vmid: number, storage: string | undefined, mode: string | undefined): CommandOffer {
+  const options = { vmid: String(vmid), ...(storage && { storage }), ...(mode && { mode }) };
   return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };
 }

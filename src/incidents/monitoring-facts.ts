@@ -1,6 +1,7 @@
 import type { ClusterMemories } from '../core/last-seen.ts';
+import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import { type LostBackup, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
+import { incompleteBackupsIn, type LostBackup, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
@@ -10,11 +11,15 @@ import type { IncidentParts } from './parts.ts';
 export type MonitoringFacts = ClusterMemories &
   Required<
     Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp' | 'remoteStorages'>
-  > & { readonly lostBackups: (cluster: string) => readonly LostBackup[] };
+  > & {
+    readonly lostBackups: (cluster: string) => readonly LostBackup[];
+    readonly incompleteBackups: (cluster: string) => IncompleteBackups;
+  };
 
 export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lastGood: (cluster, vmid) => lastBackupTime(poller.memory(cluster), vmid),
   lostBackups: (cluster) => lostBackupsIn(poller.memory(cluster)),
+  incompleteBackups: (cluster) => incompleteBackupsIn(poller.memory(cluster)),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),

@@ -21,6 +21,7 @@ interface Pulse {
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
   readonly lostBackups?: ReturnType<MonitoringFacts['lostBackups']>;
+  readonly incompleteBackups?: ReturnType<MonitoringFacts['incompleteBackups']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
   readonly isSilent?: boolean;
@@ -66,6 +67,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     nodesUp: facts.nodesUp(cluster),
     remoteStorages: facts.remoteStorages(cluster),
     lostBackups: facts.lostBackups(cluster),
+    incompleteBackups: facts.incompleteBackups(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
     lastSeen: seen && withoutGuests(seen),
@@ -103,6 +105,7 @@ export class ClusterSummaries {
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
     remoteStorages: (cluster) => this.#byCluster.get(cluster)?.pulse.remoteStorages,
     lostBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.lostBackups ?? [],
+    incompleteBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.incompleteBackups ?? {},
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,

@@ -153,3 +153,8 @@ test('two full disks of one guest each keep their button', () => {
   });
   expect(commandsOn(...disks).map(([label]) => label)).toEqual(['Add 8 GiB to 102 (rootfs)', 'Add 8 GiB to 102 (mp0)']);
 });
+
+test('Retry asks for the mode of the run that failed', () => {
+  const stopped = { ...onOvh1, facts: { storage: 'small', backupMode: 'stop' } };
+  expect(commandsOn(stopped)).toEqual([['Retry 117', { vmid: '117', storage: 'small', mode: 'stop' }]]);
+});

@@ -85,6 +85,7 @@ test.each([
   } as unknown as ClusterConnection;
   const connection = withKnownDamage(cluster, {
     servers: { vault: { url: 'https://vault.example:8007' }, offsite: { url: 'https://offsite.example:8007' } },
+    incompleteBackups: async () => ({}),
     lostBackups: async () => [{ server: 'vault', datastore: 'main', namespace: '', name: `ct/102/${HOUR}`, ...where }],
   });
   expect(newestUsableBackup((await connection.reader().backups(guest)).found)?.at).toBe(last.ctime);

@@ -42,3 +42,9 @@ test('a skipped folder is named on the result, and keeps a restore from replacin
   await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger');
   expect(world.guest(110)?.config.cores).toBe(9);
 });
+
+test.each(['stop', 'suspend'])('policies take a backup in %s mode for a reboot too', async (mode) => {
+  await world.oscar.says(`backup run vmid:110 storage:pbs mode:${mode}`);
+  await world.oscar.reads('Approval needed: back up CT 110');
+  expect(JSON.stringify(await world.store.requests({ limit: 1 }))).toContain('ct.reboot');
+});

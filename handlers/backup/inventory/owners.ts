@@ -1,6 +1,7 @@
 import type { OtherOwner } from '../../../src/core/backup-owner.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import { isIntactBackup, newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 
@@ -55,6 +56,9 @@ export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
   if (isIntactBackup(backup)) return [];
   return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
 }
+
+export const incompleteBackupRisks = ({ skipped }: Backup): readonly PlanRisk[] =>
+  skipped ? [{ code: 'damaged-backup', says: describeSkippedFiles(skipped) }] : [];
 
 export function otherOwnerRisks({ owner, vmid }: Backup): readonly PlanRisk[] {
   if (!owner) return [];

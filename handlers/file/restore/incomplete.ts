@@ -1,7 +1,8 @@
 import type { ArchiveGap } from '../../../src/core/archive-source.ts';
-import type { Guest } from '../../../src/core/cluster.ts';
+import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
+import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { visibleLine } from '../../../src/core/text/untrusted.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
@@ -31,4 +32,15 @@ export function refuseIncompleteFolder(
     why: reasons[gap.kind],
     next: cardText`restore the backup as a new container, and take the folder from that: ${commandText('ct restore', { vmid, from: volid })}`,
   });
+}
+
+/**
+ * The log of a backup does not say where the files were that it skipped, so any folder in it may lack them. Such a folder
+ * replaces nothing. Where nothing is in its way, it comes back with the warning that this returns.
+ */
+export function checkSkippedFiles(backup: Backup | undefined, replaces: boolean, what: string): string | undefined {
+  if (!backup?.skipped) return undefined;
+  const why = `${describeSkippedFiles(backup.skipped)} This folder may be affected`;
+  if (!replaces) return `${why}.`;
+  return fail('conflict', { what, why, next: 'choose another version, or save a copy beside it with overwrite:no' });
 }

@@ -47,6 +47,8 @@ export type FileRestoreIntent = {
   readonly chosen?: string;
   /** What the file gets, if its own owner and mode could not be read. */
   readonly guessedOwner?: string;
+  /** The warning that the folder may lack files which its backup skipped. */
+  readonly incomplete?: string;
   readonly guid?: string;
   /** Where the node has it, if it is in a bind mount. */
   readonly onNode?: string;

@@ -18,7 +18,7 @@ import {
   formatIsoDateTimeWithZone,
 } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { damagedBackupRisks, otherOwnerRisks } from '../../backup/inventory/owners.ts';
+import { damagedBackupRisks, incompleteBackupRisks, otherOwnerRisks } from '../../backup/inventory/owners.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
@@ -293,7 +293,7 @@ function refuseStart(
 }
 
 export function doubtfulBackupRisks(backup: Backup): readonly PlanRisk[] {
-  return [...otherOwnerRisks(backup), ...damagedBackupRisks(backup)];
+  return [...otherOwnerRisks(backup), ...damagedBackupRisks(backup), ...incompleteBackupRisks(backup)];
 }
 
 function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {

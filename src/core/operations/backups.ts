@@ -1,5 +1,7 @@
+import type { BackupMode } from '../backups.ts';
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
-import { destructive, routine } from '../changes/guest-actions.ts';
+import { stopChange } from '../changes/common-changes.ts';
+import { destructive, disruptive, routine } from '../changes/guest-actions.ts';
 import type { Backup, ProbeAnswer } from '../cluster.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
 import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plan.ts';
@@ -34,7 +36,13 @@ declare module '../probe.ts' {
  * `remove: 0` no older backup is pruned. A backup that is killed leaves the lock, which no token can clear.
  * `cluster` goes into the notes, where another cluster has a guest with the same vmid.
  */
-export function backupStep(guest: GuestRef, storage: string, compress: string, cluster?: string): PlannedStep<ApiCall> {
+export function backupStep(
+  guest: GuestRef,
+  storage: string,
+  compress: string,
+  cluster?: string,
+  mode: BackupMode = 'snapshot',
+): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const notes = `${cluster ? `${cluster} ` : ''}{{guestname}} ${RUN_MARKER}`;
   return {
@@ -43,7 +51,7 @@ export function backupStep(guest: GuestRef, storage: string, compress: string, c
     call: {
       method: 'POST',
       path: apiPath('nodes', node, 'vzdump'),
-      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': notes },
+      params: { vmid, storage, mode, compress, remove: 0, 'notes-template': notes },
     },
     probe: { kind: 'backup-made', node, type, vmid, storage },
     repeat: 'never',
@@ -77,12 +85,15 @@ export function safetyBackupStep(
 }
 
 /** Without `--storage` vzdump writes to the node's own disk, and without `--remove 0` it prunes older backups. */
-function backupByHand({ storage }: { readonly storage?: string }, facts: ByHandFacts): ByHand {
+function backupByHand(
+  { storage, mode = 'snapshot' }: { readonly storage?: string; readonly mode?: BackupMode },
+  facts: ByHandFacts,
+): ByHand {
   const { backupJobs = [], guest } = facts;
   const own = backupJobs.filter((job) => guest && backupJobIncludes(job, guest));
   const ofJob = (own.find(({ enabled }) => enabled) ?? own[0])?.storage;
   const vmid = vmidWord(facts);
-  const line = `vzdump ${vmid} --storage ${wordOr('STORAGE', storage ?? ofJob)} --mode snapshot --compress zstd --remove 0`;
+  const line = `vzdump ${vmid} --storage ${wordOr('STORAGE', storage ?? ofJob)} --mode ${mode} --compress zstd --remove 0`;
   return onItsNode(`back up ${vmid}`, facts, line);
 }
 
@@ -91,9 +102,13 @@ export const BACK_UP = {
   undo: { none: 'the backup may be needed' },
   privileges: SEE_BACKUPS_PRIVILEGES,
   byHand: backupByHand,
-  changes: ({ vmid, storage }) => [
-    { kind: 'back-up', vmid, storage, does: ['keeps-data'], countsAs: [routine('backup.run')] },
-  ],
+  /** A mode that interrupts the guest needs all that its reboot needs. */
+  changes({ vmid, storage }, { call }) {
+    const mode = call?.params['mode'];
+    const countsAs = [routine('backup.run'), ...(mode === 'suspend' ? [disruptive('{guest}.reboot')] : [])];
+    const backup = { kind: 'back-up', vmid, storage, does: ['keeps-data'], countsAs } as const;
+    return mode === 'stop' ? [backup, stopChange({ vmid, how: 'reboot' })] : [backup];
+  },
   guard: null,
   proof: 'trace',
   /** A backup that carries the mark is whole: notes are there only once the archive is (PVE 8.4). */

@@ -28,6 +28,8 @@ export interface GuestBackup {
   cause?: BackupFailureCause | undefined;
   /** These warnings were logged while it was backed up. */
   warnings?: string[];
+  /** The client could not read these files and folders. The names are in quotes. */
+  skipped?: string[];
   /** Its guest agent was asked to thaw its file systems. */
   thawed?: true;
   /** Its archive was written, but this step failed afterwards. */
@@ -327,6 +329,7 @@ function closeGuest(state: ParserState): void {
   if (state.current?.result === 'ok' && state.skipped.length > 0) {
     // Cards show only the first few warnings, and none matters more than missing data.
     const warning = describeSkippedFiles(state.skipped);
+    state.current.skipped = [...new Set(state.skipped)];
     state.warnings.unshift(warning);
     state.current.warnings = [warning, ...(state.current.warnings ?? [])];
   }

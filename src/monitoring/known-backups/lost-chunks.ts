@@ -4,6 +4,8 @@ import { unlessFailed } from '../../core/failure.ts';
 import type { Observation } from '../../core/news.ts';
 import { withLostChunks } from '../../core/usable-backups.ts';
 import { backupsWithMissingChunks, pbsDetector } from '../detectors/backup-server/index.ts';
+import type { IncompleteBackups } from '../detectors/backups/incomplete.ts';
+import { backupRunsDetector } from '../detectors/backups/index.ts';
 import { memoryOf } from '../detectors/detector-list.ts';
 import type { DetectorMemory } from '../detectors/index.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
@@ -14,18 +16,23 @@ export type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
 export const lostBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
   memory ? backupsWithMissingChunks(memoryOf(memory.parts, pbsDetector)) : [];
 
-interface LostChunkSources {
+export const incompleteBackupsIn = (memory: DetectorMemory | undefined): IncompleteBackups =>
+  (memory && memoryOf(memory.parts, backupRunsDetector).incomplete) ?? {};
+
+interface DamageSources {
   readonly servers: Readonly<Record<string, Omit<ConfiguredBackupServer, 'connection'>>>;
   readonly lostBackups: () => Promise<readonly LostBackup[]>;
+  readonly incompleteBackups: (cluster: string) => Promise<IncompleteBackups>;
 }
 
 /**
  * Only the log of a garbage collection says that a backup has lost chunks: the lists go on calling it verified. This
- * connection adds what monitoring has read there to every list, for commands and for monitoring alike.
+ * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
+ * get the files that a backup's own log names as skipped.
  */
 export function withKnownDamage(
   connection: ClusterConnection,
-  { servers, lostBackups }: LostChunkSources,
+  { servers, lostBackups, incompleteBackups }: DamageSources,
 ): ClusterConnection {
   async function findDamagedVolids(reader: ClusterReader): Promise<readonly string[]> {
     const lost = await lostBackups();
@@ -48,7 +55,13 @@ export function withKnownDamage(
   }
 
   function markingReader(reader: ClusterReader): ClusterReader {
-    const mark = async (list: readonly Backup[]) => withLostChunks(list, await findDamagedVolids(reader));
+    const mark = async (list: readonly Backup[]) => {
+      const incomplete = await incompleteBackups(connection.name);
+      return withLostChunks(list, await findDamagedVolids(reader)).map((backup) => {
+        const skipped = incomplete[backup.volid];
+        return skipped ? { ...backup, skipped } : backup;
+      });
+    };
     const backups = reader.backups.bind(reader);
     const storedBackups = reader.storedBackups.bind(reader);
     const { knownBackups } = reader;

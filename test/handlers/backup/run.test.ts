@@ -24,6 +24,12 @@ describe('backup run', () => {
     expect(storageOf(await run({ storage: 'local' }, world))).toBe('local');
   });
 
+  test.each(['stop', 'suspend'])('in %s mode says that it interrupts the guest', async (mode) => {
+    const plan = await run({ mode });
+    expect(paramsOf(plan)['mode']).toBe(mode);
+    expect(plan.risks.map(({ code }) => code)).toContain('suspends');
+  });
+
   test('keeps the storage that was approved when the job names another one since', async () => {
     const world = fourNodes();
     const previous = await run({}, world);

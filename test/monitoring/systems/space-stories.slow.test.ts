@@ -62,3 +62,14 @@ test('a pool fills beside its storage, and a root disk with local: one card each
   const ours = (await world.store.incidents({})).filter(({ kind }) => /^(disk|storage)-/.test(kind));
   expect(ours.map(({ state }) => state)).toEqual(['resolved', 'resolved']);
 });
+
+test('a storage with nothing left but the reserve of root is full, and takes no backup', async () => {
+  await opens({});
+  const storage = world.simulator.world.state.storages.get('backups')!;
+  storage.reserved = Math.round(0.12 * storage.total);
+  world.simulator.world.fill('ovh1', 'backups');
+  await minutes(3);
+  await world.oscar.reads('Storage FULL: backups');
+  await world.oscar.says('backup run vmid:102 storage:backups');
+  await world.oscar.reads('was not backed up', 'Storage backups is 100');
+});

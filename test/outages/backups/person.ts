@@ -34,6 +34,8 @@ export class Person {
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
       const { volid, ctime, unfinished } = backup;
       const isClaimed = times.includes(ctime);
+      if (backup.skipped && isClaimed)
+        this.#judge.holds('incomplete backup is marked', textOf(card).includes('INCOMPLETE'), `${volid} is not`);
       if (this.#world.seemsUsable(backup)) this.#judge.holds('sound backup is listed', isClaimed, `${volid} is not`);
       else
         this.#judge.holds(
@@ -97,8 +99,15 @@ export class Person {
       this.#judge.holds('lost owner is told', isExcused && wrong.length === 0, `${card.title}; ${wrong.join('; ')}`);
       return;
     }
+    const skipped = what === 'folder' ? (backup.skipped ?? []) : [];
+    if (skipped.length > 0 && /backup is incomplete/.test(textOf({ ...card, details: [] })) && card.tone !== 'good') {
+      const wrong = differences(overwrites && before.has(path) ? before : expected, after);
+      this.#judge.holds('incomplete folder replaces nothing', wrong.length === 0, `after ${line}, ${wrong.join('; ')}`);
+      return;
+    }
     if (card.tone === 'good') {
-      const wrong = differences(expected, after);
+      const lacking = skipped.filter((folder) => isWithin(folder, path)).map((folder) => `/${folder} was skipped`);
+      const wrong = [...differences(expected, after), ...lacking];
       this.#judge.holds(`green ${what} equals its source`, wrong.length === 0, `after ${line}, ${wrong.join('; ')}`);
       return;
     }

@@ -111,6 +111,7 @@ export const StoragesAnswer = z.array(
     storage: name,
     active: orElse(flag, false),
     avail: maybe(num),
+    used: maybe(num),
     total: maybe(num),
   }),
 );

@@ -16,6 +16,7 @@ import {
   upgradeAwaitedBackups,
 } from './awaited-backups.ts';
 import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen-guests.ts';
+import { type IncompleteBackups, noteIncompleteBackups } from './incomplete.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from './jobs.ts';
 import { endHangingBackupAlert, reportHangingBackups } from './long-running.ts';
 import { backupRunNews, classifyBackupRun, type RunNews } from './news.ts';
@@ -39,6 +40,7 @@ export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackupsMemor
   frozen?: FrozenGuests;
   /** This is when alerts were last checked for guests that are gone. */
   sweptAt?: number;
+  incomplete?: IncompleteBackups;
 }
 
 interface ReportedRun {
@@ -160,6 +162,7 @@ function diedWithNode(task: BackupTask, at: number, world: DetectorWorld): boole
 function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, world: DetectorWorld): DetectedNews[] {
   const { node, start } = task;
   const log = readVzdumpLog(Object.values(task.lines));
+  noteIncompleteBackups(memory, log);
   const verdict = classifyBackupRun(log, exit, task.whole === true);
   const neverBegan = verdict.allGuestsMissed === true;
   const jobId = findBackupJobId(memory.jobs, { ...task, exit, neverBegan, command: log.command });

@@ -169,6 +169,7 @@ export function backupRunNews(
       allGuestsMissed: verdict.allGuestsMissed,
       unfinished: verdict.unfinished && true,
       storage: storage || undefined,
+      backupMode: ['suspend', 'stop'].find((mode) => mode === log.command?.mode),
       errors: errors.length > 0 ? Object.fromEntries(errors) : undefined,
       ...run.facts,
     },
@@ -176,7 +177,7 @@ export function backupRunNews(
 }
 
 function guestResult(backup: GuestBackup, verdict: BackupRunResult, world: GuestsAndStorages): GuestResult {
-  const { fullError: _, cause: __, notThawed: ___, thawed: ____, ...rest } = backup;
+  const { fullError: _, cause: __, notThawed: ___, thawed: ____, skipped: _skipped, ...rest } = backup;
   const { after, notFrozen, warnings, result, error, ...shown } = rest;
   // A mail gives this name to a guest that was not even opened.
   const placeholder = `VM ${backup.vmid}`;

@@ -11,6 +11,7 @@ import {
   recordNodeRootDisks,
   recordPoolLevels,
   recordPoolsOfStorages,
+  recordReservedSpace,
   recordStorageLevels,
 } from './record-storages.ts';
 import { GUEST_FSINFO_PATH, recordGuestAgentAnswer, recordGuestAgentsOfNode } from './record-vms.ts';
@@ -23,13 +24,14 @@ import { spaceTroublesAndEnds } from './troubles.ts';
 export const CLUSTER_RESOURCES_PATH = '/cluster/resources';
 export const DATASTORE_USAGE_PATH = '/status/datastore-usage';
 const POOL_LIST_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/zfs$/;
+const STORAGE_LIST_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/storage$/;
 const QUESTIONS = ['volumes', 'filesystems', 'holders'];
 
 function readsEndpoint(endpoint: string): boolean {
   const path = pathWithoutQuery(endpoint);
   return (
     [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, pathWithoutQuery(ZFS_STORAGES_ENDPOINT)].includes(path) ||
-    [POOL_LIST_PATH, GUEST_FSINFO_PATH].some((pattern) => pattern.test(path)) ||
+    [POOL_LIST_PATH, STORAGE_LIST_PATH, GUEST_FSINFO_PATH].some((pattern) => pattern.test(path)) ||
     QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? '')
   );
 }
@@ -54,7 +56,9 @@ function recordList(
 ): void {
   const path = pathWithoutQuery(observation.endpoint);
   const node = POOL_LIST_PATH.exec(path)?.[1];
+  const nodeOfStorages = STORAGE_LIST_PATH.exec(path)?.[1];
   if (node) recordPoolLevels(memory, node, list, context);
+  else if (nodeOfStorages) recordReservedSpace(memory, nodeOfStorages, list);
   else if (path === DATASTORE_USAGE_PATH) recordDatastoreLevels(memory, observation, context);
   else if (path !== CLUSTER_RESOURCES_PATH) recordPoolsOfStorages(memory, list);
   else if (list.length > 0) {

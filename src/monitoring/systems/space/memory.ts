@@ -11,6 +11,10 @@ export interface StorageGauge extends SpaceGauge {
   /** As Proxmox names it: `zfspool`. */
   readonly type: string;
   readonly content: string;
+  /** The node whose figures these are. */
+  readonly reportedBy?: string;
+  /** The bytes that are neither used nor available. `total` is without them. */
+  readonly reserved?: number | undefined;
   /** The last list did not have it. */
   isMissed?: true;
   /** Proxmox lists it without figures: it is not available, or its node does not report. */

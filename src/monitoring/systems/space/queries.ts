@@ -1,4 +1,5 @@
 import type { DetectorWorld } from '../../../core/news.ts';
+import { mayReserveMatter } from '../../../core/pve/reserved-space.ts';
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
@@ -18,7 +19,7 @@ type Guest = DetectorWorld['guests'][number];
 export function queries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { pace } = context.world.limits;
   const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
-  const due = [fullPoolQueries, guestQueries, holderQueries].flatMap((list) => list(memory, context));
+  const due = [fullPoolQueries, reserveQueries, guestQueries, holderQueries].flatMap((list) => list(memory, context));
   // With one pool on each node it is clear where a storage lies.
   return hasSeveralPools ? [{ endpoint: ZFS_STORAGES_ENDPOINT, every: 4 * pace.health }, ...due] : due;
 }
@@ -32,6 +33,20 @@ function fullPoolQueries({ pools }: SpaceMemory, { at, world }: SystemContext): 
     const since = Math.max(...Object.values(all).map(({ alarm }) => alarm?.since ?? 0));
     if (since <= 0 || !world.nodes[node]?.online) return [];
     return [{ endpoint: `/nodes/${node}/disks/zfs`, every: at - since < HOUR ? pace.systems : slowPaceSeconds(pace) }];
+  });
+}
+
+/** The reserve of a file system seldom changes. A storage that is away may hang, and would hold up the answer. */
+function reserveQueries({ storages }: SpaceMemory, { world }: SystemContext): SystemQuery[] {
+  const all = Object.values(storages);
+  return all.flatMap(({ storage, type, content, used, total, reportedBy: node = '' }) => {
+    if (!mayReserveMatter(type, used, total) || !world.nodes[node]?.online) return [];
+    const away = all.filter((other) => other.isAway && (other.node ?? node) === node);
+    const kind = content
+      .split(',')
+      .sort()
+      .find((one) => !away.some((other) => other.content.includes(one)));
+    return kind ? { endpoint: `/nodes/${node}/storage?storage=${storage}&content=${kind}`, every: HOUR } : [];
   });
 }
 

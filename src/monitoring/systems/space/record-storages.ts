@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { StoragesAnswer } from '../../../core/pve/answers/for-commands.ts';
 import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
 import { readableRows, strictName } from '../../detectors/read-answers.ts';
 import {
@@ -51,8 +52,30 @@ function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, w
   // A storage that says it is available may really be empty.
   if (disk === undefined || disk < 0 || !maxdisk) return;
   const rule = storageFillRule(world, content.includes('backup'));
-  const gauge = updateGauge(memory.storages[id], { at, used: disk, total: maxdisk }, rule);
-  memory.storages[id] = Object.assign(gauge, { storage, node: shared ? undefined : node, type: plugintype, content });
+  const reserved = memory.storages[id]?.reserved;
+  // Root may write into the reserve.
+  const total = reserved && reserved < maxdisk ? Math.max(disk, maxdisk - reserved) : maxdisk;
+  const gauge = updateGauge(memory.storages[id], { at, used: disk, total }, rule);
+  memory.storages[id] = Object.assign(gauge, {
+    storage,
+    node: shared ? undefined : node,
+    type: plugintype,
+    content,
+    reserved,
+    reportedBy: node,
+  });
+}
+
+/** Takes in a node's own list of storages. The next report of the cluster is judged with what it shows. */
+export function recordReservedSpace({ storages }: SpaceMemory, node: string, data: unknown): void {
+  for (const { storage, active, total, used, avail } of readableRows(StoragesAnswer.element, data)) {
+    const id = `${node}/${storage}` in storages ? `${node}/${storage}` : storage;
+    const gauge = storages[id];
+    if (!gauge || !active || !total || !used || avail === undefined || avail < 0) continue;
+    const reserved = Math.max(0, total - used - avail);
+    // The total changes along, or the storage would seem to have shrunk.
+    storages[id] = { ...gauge, reserved, total: Math.max(gauge.used, total - reserved) };
+  }
 }
 
 /** One list without it is not enough: a node whose pvestatd restarts leaves rows out. */
