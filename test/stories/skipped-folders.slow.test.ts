@@ -21,5 +21,5 @@ test('a backup that skipped a folder is marked, and the parent of that folder re
   const restore = `file restore 103 /etc from:${volid}`;
   expect(await answerTo(world, `${restore} overwrite:yes`)).toMatch(/was not restored.*"nginx" could not be read/s);
   await world.oscar.says(restore);
-  await world.oscar.reads('Save a copy of /etc', '"nginx" could not be read');
+  await world.oscar.reads('save a copy of /etc', '"nginx" could not be read');
 });
