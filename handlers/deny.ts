@@ -16,12 +16,12 @@ export const deny = defineCommand({
   needsCluster: false,
   private: true,
   async actOnRequest({ id, reason: why }, { deny: denyRequest, records, root }) {
-    const { id: requestId, plan, state } = await records.request(id);
+    const { id: requestId, plan, left, state } = await records.request(id);
     const canBeCancelled = state === 'approved' || state === 'running';
     if (state !== 'waiting')
       fail('conflict', {
         what: `Not denied, it no longer waits: ${titleInSentence(plan)}`,
-        why: `It is ${requestStateText(state)}`,
+        why: `It is ${requestStateText({ state, left })}`,
         next: canBeCancelled ? `to stop it, ${root}run cancel id:${requestId}` : '',
       });
     await denyRequest(requestId, why);

@@ -33,6 +33,7 @@ import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
 import { ChangeHold } from './runs/change-hold.ts';
+import { readAbsence } from './runs/downtime.ts';
 import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
@@ -145,5 +146,6 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     requests,
     changeHold,
     isUnchecked,
+    absence: () => readAbsence(store),
   };
 }

@@ -187,7 +187,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     aliases: parts.aliases,
   });
   const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
-  const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, runner, onBroken });
+  const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, onBroken });
 
   return {
     parts,

@@ -50,7 +50,7 @@ function toneOf(requests: readonly RequestRecord[]): Tone {
 
 /** The title is a link to the card of the request, where the buttons are. */
 function requestLine(
-  { createdAt, expiresAt, id, plan, state }: RequestRecord,
+  { createdAt, expiresAt, id, plan, left, state }: RequestRecord,
   name: string,
   now: number,
   zone: string,
@@ -58,5 +58,5 @@ function requestLine(
   const link = { says: plan.title, to: { request: id } };
   const asked = cardText`asked by ${name} ${cardTimeNear(createdAt, now, zone)}`;
   if (state === 'waiting') return cardText`${link}: ${asked}, open until ${cardEndTime(expiresAt, now, zone)} · ${id}`;
-  return cardText`${link}: ${requestStateText(state)}, ${asked} · ${id}`;
+  return cardText`${link}: ${requestStateText({ state, left })}, ${asked} · ${id}`;
 }

@@ -1,6 +1,9 @@
 import type { Fact } from '../../src/core/card.ts';
 import {
+  CLOSED_AS_UNKNOWN,
+  isClosedAsUnknown,
   type RequestRecord,
+  type RequestStanding,
   type RequestState,
   type RunRecord,
   requesterReason,
@@ -29,8 +32,8 @@ const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   superseded: 'replaced by a newer plan',
 };
 
-export function requestStateText(state: RequestState): string {
-  return REQUEST_STATES[state];
+export function requestStateText(request: RequestStanding): string {
+  return isClosedAsUnknown(request) ? CLOSED_AS_UNKNOWN : REQUEST_STATES[request.state];
 }
 
 /** Lists who voted how. Votes on an older plan do not count, and their lines say so. */
@@ -50,7 +53,7 @@ export function voteLines(request: RequestRecord, zone: string): readonly string
 }
 
 export function requestFacts(request: RequestRecord, zone: string, now: number): readonly Fact[] {
-  let state = requestStateText(request.state);
+  let state = requestStateText(request);
   if (request.note) state += `: ${asOneLine(request.note)}`;
   const facts: Fact[] = [
     { label: 'State', value: state },

@@ -183,7 +183,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if ((request.state !== 'done' && !wasClosedByHand) || !names)
     return fail('conflict', {
       what,
-      why: `That restore is ${requestStateText(request.state)}, so there is nothing to undo`,
+      why: `That restore is ${requestStateText(request)}, so there is nothing to undo`,
       next: `see what it did: ${root}run show id:${request.id}`,
     });
   if (toSeconds(clock.now()) >= names.undoUntil)

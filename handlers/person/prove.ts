@@ -32,7 +32,7 @@ const NOT_ACCEPTED = 'The proof was NOT accepted';
 
 async function act(wanted: string, signature: string, context: ControlContext): Promise<Card> {
   const { records, github, asker, root } = context;
-  const { id, command, state, requester, plan } = await records.request(wanted);
+  const { id, command, left, state, requester, plan } = await records.request(wanted);
   if (!isLinkPlan(plan))
     fail('bad-input', {
       what: NOT_ACCEPTED,
@@ -42,7 +42,7 @@ async function act(wanted: string, signature: string, context: ControlContext): 
   if (state !== 'waiting')
     fail('conflict', {
       what: NOT_ACCEPTED,
-      why: `Request ${id} is ${requestStateText(state)}`,
+      why: `Request ${id} is ${requestStateText({ state, left })}`,
       next: cardText`ask again: ${commandText('person add')}`,
     });
   if (requester !== asker.id || plan.target.id !== asker.id) {

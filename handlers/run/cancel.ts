@@ -20,7 +20,7 @@ export const runCancel = defineCommand({
   async actOnRequest({ id }, context) {
     const found = await context.records.request(id);
     const outcome = await context.cancel(found.id);
-    return OUTCOME_CARDS[outcome](found.plan, requestStateText(found.state), context);
+    return OUTCOME_CARDS[outcome](found.plan, requestStateText(found), context);
   },
 });
 

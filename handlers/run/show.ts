@@ -2,7 +2,7 @@ import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { splitLeftovers } from '../../src/core/leftover-lines.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
-import type { RunRecord } from '../../src/core/request.ts';
+import { isClosedAsUnknown, type RunRecord } from '../../src/core/request.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { requestFacts, requestStateText, stepRows } from '../cards/requests.ts';
 import { requestIdOption } from '../options/index.ts';
@@ -24,10 +24,12 @@ export const runShow = defineCommand({
     const code = [commands, upids].filter((block) => block.length > 0).map((block) => block.join('\n'));
 
     const lines: string[] = [];
-    if (run.steps.length === 0) lines.push('No step was started.');
-    if (leftovers.length > 0) lines.push(...`Still there: ${leftovers.join('\n')}`.split('\n'));
+    const isUnknown = isClosedAsUnknown(run);
+    if (run.steps.length === 0 && !isUnknown) lines.push('No step was started.');
+    if (isUnknown) lines.push(...run.left);
+    else if (leftovers.length > 0) lines.push(...`Still there: ${leftovers.join('\n')}`.split('\n'));
     let card: Card = {
-      title: `${capitalize(requestStateText(run.state))}: ${titleInSentence(found.plan)}`,
+      title: `${capitalize(requestStateText(run))}: ${titleInSentence(found.plan)}`,
       tone: toneOf(run),
       lines,
       facts: requestFacts(found, zone, clock.now()),

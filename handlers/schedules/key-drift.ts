@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/github.ts';
 import {
   GRANT_RECORDS,
@@ -31,7 +31,8 @@ import {
   keepDecisionSchema,
   lookUpGrantedKeys,
 } from '../ssh/github/key-changes.ts';
-import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
+import { isPerhapsRevoked } from '../ssh/grants/forgotten.ts';
+import { kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const keyDrift = defineSchedule({
@@ -121,18 +122,33 @@ class KeyCheck {
       const who = this.#who(person, grants[0]!.login, notice);
       return this.#post(notice, accountTakeoverCard(who, grants, answer), person, ['revoke']);
     }
-    const changes = findKeyChanges(grants, answer.seen);
-    if (changes.length === 0)
+    const found = findKeyChanges(grants, answer.seen);
+    if (found.length === 0)
       return this.resolve(person, `${this.#whySame(person, answer.seen)}${await this.#queuedNote(person)}`);
     const entry = await kept.entry(IGNORED_KEY_CHANGE_RECORDS, person);
     if (isCoveredByKeepDecision(keepDecisionSchema.safeParse(entry?.value).data, answer.seen))
       return this.resolve(person, `the old keys are kept: ${await this.#whoDecided(entry?.run)}`);
+    const changes = await this.#withoutPerhapsRevoked(found);
+    if (changes.length === 0) return this.resolve(person, 'the granted keys are no longer in their guests');
     const notice = await this.#openNotice(person, hashGithubKeys(answer.seen));
     const post = (note?: string) => {
       const card = keysChangedCard(this.#who(person, answer.seen.login, notice), changes, note);
       return this.#post(notice, card, person, ['apply', 'keep', 'revoke']);
     };
     await post(await this.#removeDeletedKeys(person, changes, notice, post));
+  }
+
+  /** The access check reports such grants. Applying new keys to one would give the access back. */
+  async #withoutPerhapsRevoked(changes: readonly GrantKeyChange[]): Promise<readonly GrantKeyChange[]> {
+    const context = this.#context;
+    if (!context.storeDoubt) return changes;
+    const guests = await unlessFailed(() => context.reader.guests());
+    const standing: GrantKeyChange[] = [];
+    for (const change of changes) {
+      const guest = guests?.find((one) => one.status === 'running' && mayBeGrantedGuest(one, change.grant));
+      if (!guest || !(await unlessFailed(() => isPerhapsRevoked(change.grant, guest, context)))) standing.push(change);
+    }
+    return standing;
   }
 
   /** Rewrites the person's open notice, if there is one, to say how it ended. */

@@ -58,7 +58,7 @@ async function run(context: ScheduleContext): Promise<void> {
     if (lastTry && !hasElapsed(RETRY_AFTER_MS, lastTry.at, clock.now())) continue;
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
-    const mayBeRevoked = context.storeDoubt?.isProven && entry.at < context.storeDoubt.until;
+    const mayBeRevoked = entry.at < (context.storeDoubt?.provenUntil ?? 0);
     if (mayBeRevoked && queued.kind === 'grant' && state === 'runs')
       await context.postNotice(perhapsRevokedNotice(entry, queued));
     else await carryOut(entry, queued, state, context);

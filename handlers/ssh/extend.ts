@@ -20,6 +20,7 @@ import {
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
+import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
 import { containerOrVm } from './grants/granted-guest.ts';
 import { findMisledGrants, leasedJumpAddressRisk } from './grants/jump-address.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
@@ -103,6 +104,11 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
       `The jump host leads to ${misled.address}, which the ${containerOrVm(guest)} no longer has`,
       wanted,
     );
+  for (const grant of grants) {
+    if (!(await isPerhapsRevoked(grant, guest, context))) continue;
+    const revoke = commandText('ssh revoke', { person: grant.person, vmid: grant.vmid });
+    fail('conflict', { what, why: PERHAPS_REVOKED, next: cardText`to correct the records, ${revoke}` });
+  }
   const users = await readGuestAccounts(guest, nodes);
   const missing = grants.find((grant) => !users.some((user) => user.name === grant.user));
   if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted);

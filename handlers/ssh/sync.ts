@@ -1,6 +1,6 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/github.ts';
 import type { Grant } from '../../src/core/kept-records.ts';
 import {
@@ -21,6 +21,7 @@ import { whyVmIsClosed } from './accounts/guest-accounts.ts';
 import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './github/grant-holder.ts';
 import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './github/key-changes.ts';
 import { type KeySyncIntent, planQueuedKeyRemoval } from './github/plan-queued-removal.ts';
+import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
 import { containerOrVm, kindAndVmid, mayBeGrantedGuest, onceItIsBack } from './grants/granted-guest.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './grants/queue.ts';
 import { syncKeysSteps } from './grants/steps.ts';
@@ -151,7 +152,7 @@ async function planEachGrant(
   changes: readonly GrantKeyChange[],
   seen: FetchedGithubKeys,
   only: SyncOptions['only'],
-  { kept, everything, nodes, reader }: PlanContext,
+  { kept, everything, nodes, reader, root, storeDoubt }: PlanContext,
 ): Promise<{ readonly syncs: readonly GrantSync[]; readonly left: readonly string[] }> {
   const [shown, all] = await Promise.all([reader.guests(), everything.guests()]);
   const syncs: GrantSync[] = [];
@@ -170,7 +171,13 @@ async function planEachGrant(
       left.push(`${guestLabel(guest)} is another ${containerOrVm(guest)} now: its number was given again`);
       continue;
     }
-    const obstacle = await whyUnreachable(guest, nodes);
+    let obstacle = await whyUnreachable(guest, nodes);
+    const isRevoked = !obstacle && (await unlessFailed(() => isPerhapsRevoked(grant, guest, { nodes, storeDoubt })));
+    if (isRevoked) {
+      left.push(`Access to ${guestLabel(guest)} is left out. ${PERHAPS_REVOKED}: end it with ${root}ssh revoke`);
+      continue;
+    }
+    if (isRevoked === undefined) obstacle = 'cannot be read';
     const reachable = obstacle === undefined;
     const addsToPrivileged = reachable && change.added.length > 0 && guest.type === 'lxc' && !detail?.unprivileged;
     const refusal = addsToPrivileged ? await findPrivilegedRefusal(nodes, guest) : undefined;
@@ -183,7 +190,7 @@ async function planEachGrant(
     const keys = keysToWrite(change, seen, reachable && !only && !refusal);
     const queued = reachable ? undefined : await readQueuedAccess(kept, grant);
     syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
-    if (!reachable) left.push(describeUnreachable(guest, change, obstacle, queued));
+    if (obstacle !== undefined) left.push(describeUnreachable(guest, change, obstacle, queued));
   }
   if (hidden) left.push('There is more that you may not see: ask an admin to run this');
   return { syncs, left };

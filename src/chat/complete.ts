@@ -185,8 +185,8 @@ const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<
   },
   async request({ contexts, person, query }) {
     const requests = await contexts.records(person, query.place).requests({ limit: 50 });
-    return requests.map(({ id, plan, state }) => ({
-      label: `${id} ${plan.title} (${describeRequestState(state)})`,
+    return requests.map(({ id, plan, left, state }) => ({
+      label: `${id} ${plan.title} (${describeRequestState({ state, left })})`,
       value: id,
     }));
   },

@@ -84,7 +84,7 @@ function planIsOutdated({ button, request }: ClickFacts): Objection | undefined 
 function requestIsOver({ button: { verb }, request }: ClickFacts): Objection | undefined {
   const activeStates = ACTIVE_STATES[verb] ?? ['waiting'];
   if (verb === 'review' || activeStates.includes(request.state)) return undefined;
-  const what = `Not counted: the request is ${describeRequestState(request.state)}`;
+  const what = `Not counted: the request is ${describeRequestState(request)}`;
   const why = [request.plan.title, request.note.split('\n')[0]].filter(Boolean).join('\n');
   return { failure: failure('conflict', { what, why, next: '' }) };
 }

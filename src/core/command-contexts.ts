@@ -17,6 +17,7 @@ import type { AnyIntent, Intent, Plan } from './plan.ts';
 import type { PolicyVerdict, WhyHeldBack } from './policy.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
 import type { Enrolment } from './second-factors.ts';
+import type { StoreDoubt } from './store-doubt.ts';
 import type { SystemName } from './systems.ts';
 import type { ZfsCopyReport } from './zfs-copies.ts';
 
@@ -125,6 +126,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
    * hold.
    */
   readonly previous?: Plan<I>;
+  /** The latest time whose decisions the store may lack. */
+  readonly storeDoubt?: StoreDoubt | undefined;
   /** It is there only when a schedule asks. */
   readonly heldBack?: WhyHeldBack;
   readonly nodes: NodeReader;

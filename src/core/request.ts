@@ -39,8 +39,16 @@ const STATE_LABELS: Readonly<Record<RequestState, string>> = {
 /** The audit records of a run have this as `stoppedBy`, where it or one of its steps did not go on. */
 export type StoppedBy = 'person' | 'check';
 
+export type RequestStanding = Pick<RequestRecord, 'state' | 'left'>;
+
+/** The store has no state for a request that a start has closed. One that has really expired leaves nothing to check. */
+export const isClosedAsUnknown = ({ state, left }: RequestStanding): boolean => state === 'expired' && left.length > 0;
+
+export const CLOSED_AS_UNKNOWN = 'closed, result unknown';
+
 /** Describes a state in words that can follow "the request is". */
-export const describeRequestState = (state: RequestState): string => STATE_LABELS[state];
+export const describeRequestState = (request: RequestStanding): string =>
+  isClosedAsUnknown(request) ? CLOSED_AS_UNKNOWN : STATE_LABELS[request.state];
 
 /** A request to change a cluster. Its run and all its audit records have the same id. Times are epoch milliseconds. */
 export interface RequestRecord {

@@ -4,8 +4,10 @@ import type { Store } from './store.ts';
 export interface StoreDoubt {
   readonly from: number;
   readonly until: number;
-  /** Proxmox or the chat shows work that the store lacks. Otherwise the bot was only away for long. */
+  /** Proxmox or the chat shows work that the store lacks. Otherwise the bot only cannot rule it out. */
   readonly isProven: boolean;
+  /** The end of the latest gap that was proven, which may be an earlier one. */
+  readonly provenUntil?: number | undefined;
 }
 
 const SETTING = 'store-doubt';
@@ -15,5 +17,10 @@ export async function readStoreDoubt(store: Pick<Store, 'setting'>): Promise<Sto
   return stored ? (JSON.parse(stored) as StoreDoubt) : undefined;
 }
 
-export const saveStoreDoubt = (store: Pick<Store, 'saveSetting'>, doubt: StoreDoubt): Promise<void> =>
-  store.saveSetting(SETTING, JSON.stringify(doubt));
+export async function saveStoreDoubt(
+  store: Pick<Store, 'saveSetting' | 'setting'>,
+  doubt: Omit<StoreDoubt, 'provenUntil'>,
+): Promise<void> {
+  const provenUntil = doubt.isProven ? doubt.until : (await readStoreDoubt(store))?.provenUntil;
+  await store.saveSetting(SETTING, JSON.stringify({ ...doubt, provenUntil }));
+}

@@ -4,7 +4,7 @@ import { hasStages } from '../core/changes/stages.ts';
 import type { CardWithOffers } from '../core/command.ts';
 import { hasUndoSteps } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
-import type { RequestRecord, RunRecord } from '../core/request.ts';
+import { isClosedAsUnknown, type RequestRecord, type RunRecord } from '../core/request.ts';
 import {
   isScriptCall,
   isScriptUnderWay,
@@ -180,14 +180,14 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   let result: string = state;
   if (state === 'denied') result = denial ? `DENIED by ${scene.nameOf(denial.person)}` : 'DENIED by policy';
   if (state === 'withdrawn') result = endedBy ? `Cancelled by ${scene.nameOf(endedBy)}` : 'Cancelled';
-  const isUnknown = scene.audit?.some(({ body }) => body['isUnknown']);
+  const isUnknown = isClosedAsUnknown(request);
   if (state === 'expired') result = isUnknown ? 'Closed, result unknown' : 'Expired';
   if (state === 'superseded') result = 'Outdated, see the newer card';
 
   const lines = [...quotedReasonLines(denial?.reason)];
   if (note && !denial && endedBy === undefined && state !== 'superseded')
     lines.push(...note.split('\n').map(capitalizeUnlessName));
-  lines.push(isUnknown ? 'It may have run or been denied. Check that before you ask again.' : 'Nothing was changed.');
+  lines.push(...(isUnknown ? request.left : ['Nothing was changed.']));
   const command = `${scene.root}${formatCommandLine(request.command, request.options)}`;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)
     lines.push(`Next: if it is still needed, ${command}`);

@@ -174,7 +174,7 @@ export class EmergencyOverride {
     const zone = config.clusters[request.cluster]?.zone ?? 'UTC';
     const time = formatDateAndTime(at, zone);
     const subject = `emergency override by ${people.nameOf(by)}, ${titleInSentence(request.plan)}`;
-    let stateLine = `The request is ${describeRequestState(request.state)}`;
+    let stateLine = `The request is ${describeRequestState(request)}`;
     if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
     const lines = [`Reason: ${reason}`, stateLine];
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];

@@ -39,6 +39,7 @@ import type { PolicyJudge, PolicyNeed, PolicyResource, PolicyVerdict, WhyHeldBac
 import { guestLabel } from '../core/pve/guest-label.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
+import { readStoreDoubt } from '../core/store-doubt.ts';
 import type { SystemReport } from '../core/systems.ts';
 import { findZfsCopyReport } from '../core/zfs-copies.ts';
 import { isServerOf } from '../monitoring/known-backups/backup-server.ts';
@@ -274,6 +275,7 @@ export class Planning {
       bot: botHome(config),
       reserved: await store.reserved(asking.cluster, asking.except),
       underWay: () => (underWay ??= readPlansUnderWay(store, asking.cluster, asking.except)),
+      storeDoubt: await readStoreDoubt(store),
       showProgress: asking.showProgress,
       previous: asking.previous,
       heldBack: asking.person.automation ? this.heldBack(asking.person, asking.place, asking.cluster) : undefined,

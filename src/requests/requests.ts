@@ -144,7 +144,7 @@ export class Requests {
     if (request.state !== 'waiting')
       return refuse(
         'conflict',
-        `request ${id} is ${describeRequestState(request.state)}`,
+        `request ${id} is ${describeRequestState(request)}`,
         'ask for it again if it is still needed',
       );
     const failed = await this.vote(request, { person, actor, place, kind: 'proof' });
@@ -337,7 +337,7 @@ function voteEntry({ id }: RequestRecord, vote: Vote, policies: readonly string[
 }
 
 function noLongerWaiting(request: RequestRecord | undefined): Failure {
-  const state = request ? describeRequestState(request.state) : 'gone';
+  const state = request ? describeRequestState(request) : 'gone';
   return failure('conflict', {
     what: `Not counted: the request is ${state}`,
     why: request?.plan.title ?? '',

@@ -32,7 +32,7 @@ export async function closeAsUnknown(
 
   const mayBeHalfDone = card === 'further' || (card !== 'ended' && request.startedAt !== undefined);
   const state = mayBeHalfDone ? 'in-doubt' : 'expired';
-  const left: string[] = [];
+  const left = mayBeHalfDone ? [] : ['It may have run or been denied. Check that before you ask again.'];
   if (mayBeHalfDone) {
     left.push(...describeWhatStepsMade(plan.steps, await store.steps(id)));
     left.push(...plan.steps.filter(({ temporary }) => temporary).flatMap((step) => manualCleanupLines(step, id)));

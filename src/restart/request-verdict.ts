@@ -6,7 +6,7 @@ export interface RequestEvidence {
   readonly isGapLong: boolean;
   /** It was approved, so it would change the cluster without another click. */
   readonly wouldRun: boolean;
-  /** What may have become of it leaves no task, like a denial or a script. */
+  /** The store may have missed something of it that leaves no task, like a denial or a script. */
   readonly needsCard: boolean;
   readonly card: CardEvidence;
   readonly tasks: 'read' | 'awaited' | 'given-up';
@@ -26,8 +26,7 @@ export function judgeOpenRequest({
   // an outage of the chat does not hold up a run.
   if (card === 'no-answer' && (isProvenOlder || isGapLong || !wouldRun)) return 'waits';
   if (isProvenOlder) return { closedBecause: 'Bascule started from an older copy of its store' };
-  if (card === 'unreadable' && isGapLong && needsCard)
-    return { closedBecause: 'Bascule was away and cannot read its earlier card' };
+  if (card === 'unreadable' && needsCard) return { closedBecause: 'Bascule was away and cannot read its earlier card' };
   if (!wouldRun) return 'goes-on';
   if (tasks === 'given-up') return { closedBecause: 'Bascule was restarted and cannot read the tasks of the cluster' };
   return tasks === 'read' ? 'goes-on' : 'waits';

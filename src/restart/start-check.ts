@@ -20,7 +20,6 @@ import { readDecisionFooter } from '../requests/plan-card.ts';
 import type { ChangeHold, OlderStore } from '../runs/change-hold.ts';
 import type { DowntimeTracker, MonitoringGap } from '../runs/downtime.ts';
 import { knownChanges } from '../runs/queue.ts';
-import type { Runner } from '../runs/runner.ts';
 import { readUnchecked, saveUnchecked, type Unchecked } from '../runs/unchecked.ts';
 import { type ClosingParts, closeAsUnknown } from './close-request.ts';
 import { showOlderStoreAlert } from './older-store-alert.ts';
@@ -41,7 +40,6 @@ export interface StartCheckParts extends CardReadingParts, ClosingParts {
   readonly anchors: AuditAnchors;
   readonly changeHold: ChangeHold;
   readonly incidents: Incidents;
-  readonly runner: Runner;
   readonly log: Log;
   readonly onBroken: (error: unknown) => void;
 }
@@ -84,8 +82,7 @@ export class StartCheck {
 
   /** Call it once this process leads, before it writes anything else. */
   async begin(): Promise<void> {
-    const { anchors, changeHold, clock, downtime, runner, store } = this.#parts;
-    runner.absence = await downtime.absence();
+    const { anchors, changeHold, clock, downtime, store } = this.#parts;
     this.#gap = await downtime.gapBeforeStart();
     this.#unchecked = await this.#listUnchecked();
     this.#openAtStart = this.#unchecked.requests;
@@ -154,6 +151,7 @@ export class StartCheck {
       from: unfinished?.from ?? from,
       until,
       isLong: this.#gap !== undefined || unfinished?.isLong === true,
+      hasCrashed: (await downtime.hasCrashed()) || unfinished?.hasCrashed === true,
       isProvenOlder: unfinished?.isProvenOlder === true,
       clusters: [...clusters.keys()].map(
         (name) => unasked?.clusters.find((one) => one.name === name) ?? { name, ...window },
@@ -218,6 +216,7 @@ export class StartCheck {
       log.warn({ channel: placeKey(place) }, 'a channel cannot be read, so the store was not compared with it');
     }
     await this.#write(async () => {
+      if (cards === 'unreadable' && this.#unchecked.hasCrashed) await this.#recordDoubt();
       for (const card of cards === 'unreadable' ? [] : cards) {
         const { id, cluster } = readDecisionFooter(card.footer) ?? {};
         if (id === undefined || (cluster !== undefined && !clusters.has(cluster))) continue;
@@ -298,7 +297,7 @@ export class StartCheck {
   }
 
   #evidence(request: RequestRecord, card: CardEvidence): RequestEvidence {
-    const { clusters, isLong, isProvenOlder, until } = this.#unchecked;
+    const { clusters, hasCrashed = false, isLong, isProvenOlder, until } = this.#unchecked;
     let tasks: RequestEvidence['tasks'] = 'read';
     // The end of access leaves no task, and must work while the cluster does not answer.
     const endsAccess = onlyEndsAccess(knownChanges(request));
@@ -307,7 +306,7 @@ export class StartCheck {
     const wouldRun = request.state !== 'waiting';
     // An update must outlast the reboot of the bot's own node.
     const worksOverSsh = request.plan.steps.some(({ call }) => isNodeCall(call)) && !isNodeMaintenance(request.plan);
-    const needsCard = !wouldRun || (worksOverSsh && !endsAccess);
+    const needsCard = wouldRun ? isLong && worksOverSsh && !endsAccess : isLong || hasCrashed;
     return { isProvenOlder, isGapLong: isLong, wouldRun, needsCard, card, tasks };
   }
 

@@ -16,6 +16,12 @@ export interface BotAbsence {
   readonly ms: number;
 }
 
+/** The last long gap stays stored for later starts, since an outage often ends in several. */
+export async function readAbsence(store: Pick<Store, 'setting'>): Promise<BotAbsence | undefined> {
+  const stored = await store.setting('absence');
+  return stored ? (JSON.parse(stored) as BotAbsence) : undefined;
+}
+
 /**
  * A time in which nothing was monitored, in epoch milliseconds. Nobody could be notified then, since every message goes
  * through the store.
@@ -41,20 +47,6 @@ export class DowntimeTracker {
   }
 
   /**
-   * Resolves the last long absence. It stays stored for later starts, since an outage often ends in several. Ask once,
-   * before the first sign of life is written.
-   */
-  async absence(): Promise<BotAbsence | undefined> {
-    const until = this.#clock.now();
-    const aliveAt = Number(await this.#store.setting('alive'));
-    if (aliveAt > 0 && until - aliveAt > LONG_ABSENCE_MS)
-      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - aliveAt } satisfies BotAbsence));
-    const stored = await this.#store.setting('absence');
-    if (stored === undefined) return undefined;
-    return JSON.parse(stored) as BotAbsence;
-  }
-
-  /**
    * Resolves the time since a bot last monitored, if that is long. A start that fails does not end the gap, so it stays
    * stored until {@link started}. Ask once, before the first sign of life is written.
    */
@@ -62,9 +54,16 @@ export class DowntimeTracker {
     const until = this.#clock.now();
     const { from, cause } = await this.#gapBeginning();
     if (from > 0) await this.#store.saveSetting('gap', JSON.stringify({ from, cause }));
+    if (from > 0 && until - from > LONG_ABSENCE_MS)
+      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - from } satisfies BotAbsence));
     await this.#store.saveSetting('leading', 'yes');
     if (from > 0 && until - from > REPORTED_GAP_MS) return { from, until, cause };
     return undefined;
+  }
+
+  /** A store that was copied from a running bot looks the same as one whose bot has crashed. */
+  async hasCrashed(): Promise<boolean> {
+    return (await this.#gapBeginning()).cause === 'crashed';
   }
 
   async #gapBeginning(): Promise<Omit<MonitoringGap, 'until'>> {

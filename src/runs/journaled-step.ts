@@ -23,6 +23,8 @@ export interface StepWork {
   readonly observes?: Probe;
   /** The call is for a guest that this run has made. */
   readonly own?: true;
+  /** An earlier process has worked on this run, perhaps further than this copy of the store knows. */
+  readonly isResumed?: boolean;
   /** The call undoes an earlier step. */
   readonly undoes?: true;
   /** The call ends what an earlier step has changed for a while, as when it sets a protection again. */

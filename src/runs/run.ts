@@ -172,6 +172,7 @@ export class PlanRun {
     const row = await this.#journal.perform(n, planned.name, planned.says, {
       ...planned,
       repeat: danger ? 'never' : planned.repeat,
+      isResumed: this.#unattendedSeconds !== undefined,
       endsTemporary: endsTemporaryStep(this.#request.plan, planned),
       againstRepeat: () => this.#objectionToRepeat(n),
       lost: this.#turns.lostNodes?.signalFor(planned),

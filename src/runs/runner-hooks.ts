@@ -6,6 +6,7 @@ import type { SshConnection } from '../core/nodes.ts';
 import type { OffNode } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store, StoredStep } from '../core/store.ts';
+import type { BotAbsence } from './downtime.ts';
 
 export type LastCheckResult =
   | { readonly go: true }
@@ -50,6 +51,8 @@ export interface RunnerParts {
   readonly leaves?: (cluster: string) => boolean;
   /** Says whether a request from before the start has yet to be compared with the cluster and the chat. */
   readonly isUnchecked?: (id: string) => Promise<boolean>;
+  /** The last long gap that a leader has found at its start. Runs from before it begin no further step. */
+  readonly absence?: () => Promise<BotAbsence | undefined>;
   /** Says why an approved plan has to wait for an admin, if it has to. */
   readonly whyHeld?: (plan: RequestRecord['plan']) => Promise<string | undefined>;
   /** It is called when the journal can no longer be written (another leader, disk gone). The process must then end. */

@@ -3,7 +3,6 @@ import type { RequestRecord } from '../core/request.ts';
 import { LostLead, type NewAuditEntry } from '../core/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
-import type { BotAbsence } from './downtime.ts';
 import { Interrupted } from './interrupted.ts';
 import { RunLocks } from './locks.ts';
 import {
@@ -28,8 +27,6 @@ export class Runner {
   readonly #parts: RunnerParts;
   readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
   readonly #stop = new AbortController();
-  /** The bot's last long absence. Runs that began before it begin no further step. It is set before the first `wake`. */
-  absence: BotAbsence | undefined;
   #waking: Promise<void> = Promise.resolve();
 
   constructor(parts: RunnerParts) {
@@ -132,7 +129,7 @@ export class Runner {
       const begun = (await this.#parts.store.request(request.id)) ?? request;
       if (planFingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
       const parts = { ...this.#parts, onLocksFreed: () => void this.wake() };
-      await new PlanRun(parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
+      await new PlanRun(parts, begun, this.#stop.signal, await this.#whyCutOff(begun)).finish();
     } catch (error) {
       if (error instanceof Interrupted) return;
       if (!(error instanceof LostLead))
@@ -147,9 +144,10 @@ export class Runner {
     }
   }
 
-  #whyCutOff({ startedAt }: RequestRecord): string | undefined {
-    if (!this.absence || startedAt === undefined || startedAt >= this.absence.until) return undefined;
-    return `the bot was away for ${formatDuration(toSeconds(this.absence.ms))} in the middle of this run`;
+  async #whyCutOff({ startedAt }: RequestRecord): Promise<string | undefined> {
+    const absence = await this.#parts.absence?.();
+    if (!absence || startedAt === undefined || startedAt >= absence.until) return undefined;
+    return `the bot was away for ${formatDuration(toSeconds(absence.ms))} in the middle of this run`;
   }
 
   /**

@@ -42,10 +42,19 @@ class StepPerformer implements NormalCourse {
 
   async perform(): Promise<StoredStep> {
     const { row } = this.#step;
-    if (row.state === 'pending') return this.send();
+    if (row.state === 'pending') return this.#sendUnlessDone();
     if (row.state !== 'intent') return row;
     if (row.upid) return this.followTask(row.upid);
     return this.#lostAnswer.recover('the bot was restarted while this call was under way');
+  }
+
+  async #sendUnlessDone(): Promise<StoredStep> {
+    const step = this.#step;
+    if (!step.work.isResumed || !operationOf(step.work.probe).mayLeaveNoTask) return this.send();
+    const seen = await step.probe();
+    if (seen.state !== 'done') return this.send();
+    await step.writeIntent();
+    return this.settle(`was so already: ${seen.evidence}`);
   }
 
   async send(): Promise<StoredStep> {

@@ -20,6 +20,8 @@ export interface Unchecked {
   readonly until: number;
   /** It was longer than a restart takes. */
   readonly isLong: boolean;
+  /** The last bot did not sign off, which is also how a replica looks. */
+  readonly hasCrashed?: boolean;
   isProvenOlder: boolean;
   clusters: readonly (TaskWindow & { readonly name: string })[];
   channels: readonly (ChatPlace & { readonly after: ChatPosition })[];

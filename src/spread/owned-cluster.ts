@@ -9,7 +9,7 @@ import { Poller } from '../monitoring/poller.ts';
 import type { PollerParts } from '../monitoring/poller-types.ts';
 import { LOG_EDIT_MS, THREAD_LOG_LINES } from '../requests/messages.ts';
 import { readWhyHeld } from '../runs/change-hold.ts';
-import { DowntimeTracker } from '../runs/downtime.ts';
+import { readAbsence } from '../runs/downtime.ts';
 import { Interrupted } from '../runs/interrupted.ts';
 import { Runner } from '../runs/runner.ts';
 import type { RunnerHooks, RunnerParts } from '../runs/runner-hooks.ts';
@@ -79,6 +79,7 @@ export class OwnedCluster {
       side,
       cluster,
       isUnchecked: async (id) => !(await this.#hasHeardLeader()) || isRequestUnchecked(parts.store, id),
+      absence: () => readAbsence(parts.store),
       whyHeld: (plan) => readWhyHeld(parts.store, plan),
     });
     this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#handleLetter(letter));
@@ -87,8 +88,7 @@ export class OwnedCluster {
   /** Bots that have run long enough for one to hang are past their start, and a leader that hangs would never answer. */
   async start(isAnyBotHung: boolean): Promise<void> {
     if (isAnyBotHung) this.#leader = 'heard';
-    const { store, clock, loadNames, polls, onBroken } = this.#parts;
-    this.runner.absence = await new DowntimeTracker(store, clock).absence();
+    const { loadNames, polls, onBroken } = this.#parts;
     await loadNames();
     await this.#send({ kind: 'new-owner' });
     if (polls !== 'by hand') this.poller.start();

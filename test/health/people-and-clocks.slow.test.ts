@@ -81,6 +81,8 @@ test('a grant that waited for its guest is not applied from a store that is prov
   world.guest(110)!.running = false;
   await granted(110, 'stopped:wait');
   await saveStoreDoubt(world.store, { from: 0, until: world.clock.now(), isProven: true });
+  // A later gap that proves nothing does not clear the doubt.
+  await saveStoreDoubt(world.store, { from: 0, until: world.clock.now(), isProven: false });
   world.guest(110)!.running = true;
   await world.runs('queued-grants');
   await world.oscar.reads('Waiting SSH access NOT applied');

@@ -77,7 +77,7 @@ test.each([
   [{ card: 'no-answer', isProvenOlder: true }, 'waits'],
   [{ card: 'unreadable', isGapLong: true }, 'goes-on'],
   [{ card: 'unreadable', isGapLong: true, needsCard: true }, 'closed'],
-  [{ card: 'unreadable', needsCard: true }, 'goes-on'],
+  [{ card: 'unreadable', needsCard: true }, 'closed'],
 ] as const)('with %o an open request %s', (evidence, expected) => {
   const verdict = judgeOpenRequest({ isProvenOlder: false, isGapLong: false, wouldRun: true, needsCard: false, card: 'agrees', tasks: 'read', ...evidence });
   expect(typeof verdict === 'string' ? verdict : 'closed').toBe(expected);

@@ -1,12 +1,14 @@
 import { rmSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { startSimulator } from '../../adapters/simulator/index.ts';
 import { dumpStore, loadStore } from '../../adapters/store/backup.ts';
 import { readStoreDoubt } from '../../src/core/store-doubt.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 import type { Fault } from '../support/platforms/faults.ts';
+import { ed25519 } from '../support/platforms/github-keys.ts';
 
 const MINUTE = 60_000;
 const ALERT = 'OLDER copy of its store';
@@ -162,4 +164,85 @@ test('on Discord an open card lets its request go on, and a denied or unknown on
   await world.alice.reads(ALERT);
   expect((await world.becomes('expired')).note).toContain('only its card shows');
   await world.slack.waitFor(async () => (await world.store.auditOf(id)).some(({ kind }) => kind === 'forgotten'));
+});
+
+test('without its card, a waiting request outlasts a short stop, but not what may be a replica', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  await world.oscar.says('ct stop 120');
+  await world.oscar.reads('Waiting for 1 approval');
+  await world.settled();
+  refuseHistory({ kind: 'error', error: 'missing_scope' });
+  await world.restart();
+  const startFromCopy = await copyStore();
+  await world.alice.denies('in use');
+  await world.oscar.reads('DENIED');
+  await startFromCopy();
+  await expectDenialToStand();
+  await world.oscar.says('approval list state:all');
+  await world.oscar.reads('1 request', 'closed, result unknown');
+  await world.oscar.says(`run show ${(await world.request()).id}`);
+  expect(await world.oscar.reads('may have run', 'audit show')).not.toContain('No step was started');
+});
+
+test.each(['reads', 'cannot read'])(
+  'a bot that %s the chat gives back no access whose revocation it has forgotten',
+  async (reads) => {
+    world = await openWorld({ ssh: true });
+    const { alice, oscar } = world;
+    await oscar.says('ssh grant person:@oscar vmid:103 expires:8h');
+    await alice.clicks('Approve');
+    await world.becomes('done');
+    await world.settled();
+    const startFromCopy = await copyStore();
+    await oscar.says('ssh revoke person:@oscar vmid:103');
+    await oscar.clicks('Run it');
+    await world.becomes('done', 'ssh revoke');
+    if (reads !== 'reads') refuseHistory({ kind: 'error', error: 'missing_scope' });
+    await startFromCopy();
+    await alice.reads('may have been revoked');
+
+    world.github.change('oscar-hub', ed25519('new'));
+    await world.runs('key-drift');
+    await alice.says('ssh sync person:@oscar');
+    await alice.reads('No key was changed', 'record of their removal');
+    await alice.says('ssh extend person:@oscar vmid:103 expires:20h');
+    await alice.reads('not extended', 'record of their removal');
+    expect(alice.sees().join()).not.toMatch(/\[Apply|\[Grant|ssh grant/);
+  },
+);
+
+test('a forgotten change that left no task holds changes on the other cluster too', async () => {
+  const lab = await startSimulator({ pve: '8.4' });
+  onTestFinished(() => lab.close());
+  const others = { lab: { urls: lab.urls, token: lab.token('bascule@pve!operate'), fingerprints: [lab.fingerprint] } };
+  world = await openWorld({ watch: true, automations: [], others });
+  await world.oscar.says('ct resize 120 memory:512 cluster:off');
+  await world.oscar.reads('Run it');
+  const startFromCopy = await copyStore();
+  await world.oscar.clicks('Run it');
+  await world.becomes('done');
+  await startFromCopy();
+  await world.alice.reads(ALERT);
+  await world.oscar.says('ct stop 120 cluster:lab');
+  await world.oscar.reads('On hold');
+  expect(world.writes()).toHaveLength(1);
+});
+
+test('a step that shows in neither a task nor a card is not sent twice', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  world.tasks.hold(() => world.writes().some((call) => call.endsWith('/start')));
+  await world.oscar.says('ct create hostname:copied node:ovh1');
+  await world.alice.clicks('Approve');
+  const { id } = await world.becomes('running');
+  await expect.poll(async () => (await world.store.steps(id)).find(({ name }) => name === 'start')?.upid).toBeDefined();
+  const startFromCopy = await copyStore();
+  expect(world.writes()).not.toContain('POST /cluster/replication');
+  world.tasks.release();
+  await world.becomes('done');
+  const once = world.writes();
+  expect(once).toContain('POST /cluster/replication');
+  refuseHistory({ kind: 'error', error: 'missing_scope' });
+  await startFromCopy();
+  await world.becomes('done');
+  expect(world.writes()).toEqual(once);
 });

@@ -3,6 +3,7 @@ import { startStep } from '../../src/core/operations/guest/power.ts';
 import { type PlannedStep, planFingerprint } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { LostLead, type NewAuditEntry, type StoredStep } from '../../src/core/store.ts';
+import type { BotAbsence } from '../../src/runs/downtime.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import { CT, failed, goldenRequest, JumpingClock, requestOf, row, START } from './scripted.ts';
 
@@ -22,7 +23,7 @@ interface Scene {
   readonly holder?: string;
   readonly isCancelled?: boolean;
   readonly isLeftToAnotherBot?: boolean;
-  readonly absence?: Runner['absence'];
+  readonly absence?: BotAbsence;
 }
 
 async function admit({ rows = [], check = { go: true }, holder, isCancelled = false, ...scene }: Scene) {
@@ -59,10 +60,10 @@ async function admit({ rows = [], check = { go: true }, holder, isCancelled = fa
     ...{ store, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() },
     side: { lastCheck, nameOf: String, async changed() {}, stepEnded() {} },
     log: { error: () => events.push('logged') },
+    absence: async () => scene.absence,
     leaves: () => scene.isLeftToAnotherBot,
     onBroken: () => events.push('broken'),
   } as never);
-  runner.absence = scene.absence;
   await runner.wake();
   await runner.settled();
   if (holder) await runner.wake();

@@ -8,7 +8,7 @@ import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plan.ts';
 import { MAX_UNITS_PER_CONTAINER } from '../../src/core/systemd-units.ts';
 import { compareUnitsWithOriginal } from '../../src/runs/copy-units.ts';
-import { DowntimeTracker } from '../../src/runs/downtime.ts';
+import { DowntimeTracker, readAbsence } from '../../src/runs/downtime.ts';
 import { waitUntilListed } from '../../src/runs/listed-guests.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from '../../src/runs/pauses.ts';
 import { isRevertOfStep } from '../../src/runs/pending-settings.ts';
@@ -48,6 +48,7 @@ test.each([
 
 describe('a bot starts', () => {
   const MINUTE = 60_000;
+  const absenceIn = (settings: Map<string, string>) => readAbsence({ setting: async (key) => settings.get(key) });
   function botOn(settings: Map<string, string>, elapsedMs: number) {
     const clock = Object.assign(new JumpingClock(), { elapsedMs });
     const saveSetting = async (key: string, value: string) => void settings.set(key, value);
@@ -70,23 +71,23 @@ describe('a bot starts', () => {
       if (end === 'stopped') await tracker.signOff();
     }
     const { tracker } = botOn(settings, ms);
-    expect(await tracker.absence()).toEqual(isAbsence ? { until: START + ms, ms } : undefined);
     expect(await tracker.gapBeforeStart()).toEqual(cause && { from: START, until: START + ms, cause });
+    expect(await absenceIn(settings)).toEqual(isAbsence ? { until: START + ms, ms } : undefined);
   });
 
   test('and fails, which ends neither the gap nor the absence; a good start ends the gap', async () => {
     const settings = new Map([['alive', String(START)]]);
     const start = async (minutes: number) => {
       const { tracker } = botOn(settings, minutes * MINUTE);
-      const [absence, gap] = [await tracker.absence(), await tracker.gapBeforeStart()];
+      const [gap, absence] = [await tracker.gapBeforeStart(), await absenceIn(settings)];
       await tracker.writeSignOfLife();
       return { tracker, seen: [absence?.ms, gap?.from, gap?.cause] };
     };
     await start(90);
     const second = await start(91);
-    expect(second.seen).toEqual([90 * MINUTE, START, 'stopped']);
+    expect(second.seen).toEqual([91 * MINUTE, START, 'stopped']);
     await second.tracker.started();
-    expect((await start(92)).seen).toEqual([90 * MINUTE, undefined, undefined]);
+    expect((await start(92)).seen).toEqual([91 * MINUTE, undefined, undefined]);
   });
 
   test.each([

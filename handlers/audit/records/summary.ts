@@ -43,7 +43,8 @@ function typedCommand({ body }: AuditEntry): string {
 function requestResult(outcome: AuditEntry | undefined): string {
   if (!outcome) return 'not ended yet';
   const state = stringOrEmpty(outcome.body['state']) as RequestState;
-  return [requestStateText(state) ?? state, stringOrEmpty(outcome.body['note'])].filter(Boolean).join(': ');
+  const left = Array.isArray(outcome.body['left']) ? outcome.body['left'].map(String) : [];
+  return [requestStateText({ state, left }) ?? state, stringOrEmpty(outcome.body['note'])].filter(Boolean).join(': ');
 }
 
 /** This is the result of a command that never became a request. */

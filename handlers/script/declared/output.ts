@@ -19,7 +19,7 @@ export const scriptOutput = defineCommand({
   judgesItsTarget: true,
   private: true,
   async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
-    const { id, plan, cluster, state } = await records.request(wanted);
+    const { id, plan, cluster, left, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
     if (!runsScript(plan)) fail('bad-input', { what, why: 'It ran no script', next: `${root}run show id:${id}` });
     // The policies are asked about the cluster of this command, so it must be that of the run.
@@ -30,7 +30,7 @@ export const scriptOutput = defineCommand({
     if (!result)
       return fail('not-found', {
         what,
-        why: `The bot has none: the request is ${describeRequestState(state)}`,
+        why: `The bot has none: the request is ${describeRequestState({ state, left })}`,
         next: `${root}run show id:${id}`,
       });
     const { page, hasEarlier } = pageFromEnd(result.output, back);

@@ -1,8 +1,12 @@
 import { z } from 'zod';
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import { parseStamp } from '../../../src/core/plan.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
+import { readGuestAccounts } from '../accounts/guest-accounts.ts';
 import type { AccessFinding } from './compare.ts';
+import { grantMarker } from './steps.ts';
 
 /** A store that was restored or failed over may still list a grant that was revoked. Only the guest shows that. */
 
@@ -45,4 +49,19 @@ export async function perhapsRevokedLines(
   return [
     'The bot may have lost records while it was away, so this access may have been revoked or changed on purpose.',
   ];
+}
+
+export const PERHAPS_REVOKED = 'Its keys are missing, and the bot may have lost the record of their removal';
+
+/** Whether the grant is from before a gap, and the guest has none of its keys. Throws Failed if that cannot be read. */
+export async function isPerhapsRevoked(
+  grant: Grant,
+  guest: Guest,
+  { nodes, storeDoubt }: Pick<PlanContext, 'nodes' | 'storeDoubt'>,
+): Promise<boolean> {
+  if (!storeDoubt || parseStamp(grant.from) >= storeDoubt.until || grant.fingerprints.length === 0) return false;
+  const user = (await readGuestAccounts(guest, nodes)).find(({ name }) => name === grant.user);
+  // After a trouble, lines may have gone unread, and old keys among them must still be removed.
+  if (user?.troubles.length) return false;
+  return !user?.keys.some(({ marker }) => marker === grantMarker(grant));
 }

@@ -86,6 +86,7 @@ export const CREATE_BACKUP_JOB = {
     vmids.map((vmid) => joinBackupJobChange({ vmid, job, newJob: { schedule, storage, keep } })),
   guard: null,
   proof: 'trace',
+  mayLeaveNoTask: true,
   async probe(cluster, { job: id }, trace) {
     const job = await findJob(cluster, id);
     if (!job) return probeAnswer('absent', `there is no backup job ${id}`);
@@ -111,6 +112,7 @@ export const REMOVE_BACKUP_JOB = {
   changes: ({ job }) => [{ kind: 'remove-backup-job', job, does: ['ends-backups'] }],
   guard: null,
   proof: 'trace',
+  mayLeaveNoTask: true,
   async probe(cluster, { job: id, marker }) {
     const job = await findJob(cluster, id);
     if (!job) return probeAnswer('done', `there is no backup job ${id}`);

@@ -40,6 +40,8 @@ export type Operation<K extends keyof Probes> = Probing<K> & {
   readonly proof: 'state' | 'absence' | 'trace';
   /** The probe knows more than a failed task: a move can end with "migration problems" although the guest has moved. */
   readonly probesFailedTask?: true;
+  /** No task would show that an older store lacks this call, so a run that was resumed probes before it sends it. */
+  readonly mayLeaveNoTask?: true;
 };
 
 /** A state that a step waits for, before or after its call. It cannot be the probe of the call itself. */

@@ -126,6 +126,7 @@ export const ADD_REPLICATION = {
   changes: ({ id, target }) => [replicationChange({ job: id, how: 'add', target })],
   guard: null,
   proof: 'trace',
+  mayLeaveNoTask: true,
   async probe(cluster, wanted, trace) {
     const job = await findJob(cluster, wanted.id);
     if (!job) return probeAnswer('absent', `there is no replication job ${wanted.id}`);

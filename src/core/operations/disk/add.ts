@@ -94,6 +94,7 @@ export const ADD_DISK = {
   },
   guard: ({ key }, { settings }) => whyNotFree(key, settings),
   proof: 'trace',
+  mayLeaveNoTask: true,
   /** `result` is `pending` where the disk exists, and a running VM gets it only at its next start. */
   async probe(cluster, wanted, trace) {
     const read = await readChangedSettings(cluster, wanted, trace);

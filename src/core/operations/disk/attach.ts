@@ -96,6 +96,7 @@ export const ATTACH_DISK = {
     return notUnused ?? whyAnotherVolume(key, replaces, settings);
   },
   proof: 'trace',
+  mayLeaveNoTask: true,
   /** `result` is `pending` where a running VM gets the disk only at its next start. */
   async probe(cluster, wanted, trace) {
     const read = await readChangedSettings(cluster, wanted, trace);

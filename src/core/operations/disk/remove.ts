@@ -41,6 +41,7 @@ export const REMOVE_DISK = {
   ],
   guard: ({ key, volid }, { settings }) => whyAnotherVolume(key, volid, settings),
   proof: 'trace',
+  mayLeaveNoTask: true,
   async probe(cluster, wanted, trace) {
     const read = await readChangedSettings(cluster, wanted, trace);
     if (read.answer) return read.answer;

@@ -117,6 +117,7 @@ export const CHANGE_SETTINGS = {
   changes: ({ vmid, values }) => [configureChange({ vmid, values })],
   guard: null,
   proof: 'state',
+  mayLeaveNoTask: true,
   /** Who changed the settings is not recorded. `result` names those that wait for the next start, which is no failure. */
   async probe(cluster, wanted) {
     const found = await readWhereGuestIs(cluster, wanted, fetchGuestSettings);
