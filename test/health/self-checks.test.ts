@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { statfsSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, test } from 'vitest';
 import { diskFaultOf, judgeFreeSpace } from '../../adapters/store/disk.ts';
@@ -63,4 +65,9 @@ test('a channel for some guests or for commands does not stand in for an alert c
   const alerts = [[], ['tenant'], []].map((pools, index) => ({ slack: `C${index}`, pools, tags: [] }));
   const config = { clusters: { off: { alerts, channels: ['C9'] } } } as never;
   expect(substitutesOf(config, { platform: 'slack', channel: 'C0' })).toEqual([{ platform: 'slack', channel: 'C2' }]);
+});
+
+test('neither a test nor a Node that it starts sees how full the machine is', () => {
+  const ofChild = execFileSync(process.execPath, ['-p', 'String(fs.statfsSync(".").bavail)'], { encoding: 'utf8' });
+  expect([statfsSync('.').bavail, Number(ofChild)]).toEqual([2 ** 24, 2 ** 24]);
 });

@@ -1,4 +1,5 @@
 import { DateTime } from 'luxon';
+import { ROOMY_DISK } from './roomy-disk.ts';
 import { setDate } from './shifted-date.js';
 
 /**
@@ -8,7 +9,7 @@ import { setDate } from './shifted-date.js';
 const QUIET_MOMENT = '2027-01-13T10:10:01';
 
 const FOR_CHILDREN = `--import=${new URL('./shifted-date.js', import.meta.url).href}`;
-const ownOptions = process.env['NODE_OPTIONS'] ?? '';
+const ownOptions = `${process.env['NODE_OPTIONS'] ?? ''} --import=${ROOMY_DISK}`;
 
 /** Where the tests of this file begin. */
 let beginning: number | 'real' = 'real';
