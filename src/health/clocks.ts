@@ -68,7 +68,7 @@ export async function examineOwnClock({ check }: Clock): Promise<DoctorFinding> 
     return { about, state: 'ok', says: 'it agrees with the nodes' };
   const differences = clockFindings(offsets).map((found) => `${found.about} is ${found.says}`);
   const lines = check?.isInDoubt()
-    ? ['Until the clocks agree, the bot removes no ended SSH access and no old records.']
+    ? ['Until the clocks agree, the bot does not remove ended SSH access, old records or Ceph’s noout flag.']
     : [];
   return {
     about,

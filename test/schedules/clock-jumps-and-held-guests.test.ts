@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
+import { findSnapshotWork } from '../../handlers/snapshot/schedule/due-work.ts';
 import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/snapshot/schedule/retention.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
@@ -212,4 +213,17 @@ describe('scheduled snapshots', () => {
     fake.ahead = 30_000;
     expect((await keep(fake)).steps).toHaveLength(12);
   });
+
+  test.each([
+    [true, 0],
+    [false, 3],
+  ])(
+    'on a node that tells no time, with doubt about the own clock %s, are due on %i guests',
+    async (isInDoubt, count) => {
+      const reader = fakeView({ ...three(), ahead: undefined });
+      const clock = { now: () => NOW, check: { isInDoubt: () => isInDoubt } };
+      const context = { reader, everything: reader, defaults: everyone, clock, zone: 'UTC', reserved: new Set() };
+      expect((await findSnapshotWork(await reader.guests(), context as never)).guests).toHaveLength(count);
+    },
+  );
 });

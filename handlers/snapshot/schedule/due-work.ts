@@ -125,8 +125,8 @@ async function workOf(guest: Guest, keep: SnapshotRetention, context: SnapshotWo
     await attempt(async () => describeMissingDisks(await reader.guestDetail(guest), context)),
   );
   if (missingDisks !== undefined) return skip(missingDisks);
-  if (await doClocksDiffer(guest, context))
-    return skip(`the clocks of ${guest.node} and of the bot differ by more than 10 min`, { lasting: true });
+  const clockProblem = await findClockProblem(guest, context);
+  if (clockProblem) return skip(clockProblem, { lasting: true });
   const toCreate = await snapshotsToCreate(guest, make, list.value.all, now, context, skipped);
   const toDelete = await snapshotsToDelete(guest, remove, context, skipped);
   if (toCreate.length + toDelete.length === 0) return { left: skipped };
@@ -138,11 +138,13 @@ const MAX_CLOCK_DIFFERENCE_MS = toMs(10 * MINUTE);
 
 /**
  * The node dates a snapshot, and the bot's clock says when it has expired: a bot whose clock jumps would delete all but
- * the newest. Where the token may not read the node's clock, no difference is known.
+ * the newest. Where this node's clock cannot be read, the bot's last comparison with other nodes decides.
  */
-async function doClocksDiffer(guest: Guest, { everything }: SnapshotWorkContext): Promise<boolean> {
+async function findClockProblem(guest: Guest, { everything, clock }: SnapshotWorkContext): Promise<string | undefined> {
   const ahead = await attempt(() => everything.clockAheadMs(guest.node));
-  return 'value' in ahead && Math.abs(ahead.value) > MAX_CLOCK_DIFFERENCE_MS;
+  if ('failed' in ahead) return clock.check?.isInDoubt() ? 'the clock of the bot may be wrong' : undefined;
+  if (Math.abs(ahead.value) <= MAX_CLOCK_DIFFERENCE_MS) return undefined;
+  return `the clocks of ${guest.node} and of the bot differ by more than 10 min`;
 }
 
 async function snapshotsToCreate(
