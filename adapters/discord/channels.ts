@@ -36,6 +36,10 @@ const NO_THREADS: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.AnnouncementThread, 'is a thread'],
 ]);
 
+/** Without another permission, threads or history are missing, but alerts still arrive. */
+const NEEDED_TO_POST =
+  PermissionFlagsBits.ViewChannel | PermissionFlagsBits.SendMessages | PermissionFlagsBits.EmbedLinks;
+
 interface BotMember {
   readonly id: string;
   readonly roles: readonly string[];
@@ -125,7 +129,7 @@ function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omi
   return {
     state: needed.length > 0 ? 'wrong' : 'warning',
     says: lacks,
-    blocksPosts: needed.length > 0,
+    blocksPosts: (granted & NEEDED_TO_POST) !== NEEDED_TO_POST,
     remedy: 'Edit Channel, Permissions: allow it to the bot',
   };
 }

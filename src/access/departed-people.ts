@@ -82,13 +82,13 @@ async function askChats(id: string, { chats, people }: DepartureParts) {
     const account = people.accountsOf(id)[chat.platform];
     if (account === undefined || !chat.hasLeft) continue;
     try {
-      const hasLeft = await chat.hasLeft(account);
-      people.noteMembership(chat.platform, account, hasLeft);
-      if (hasLeft) left.push(chat.platform);
+      people.noteMembership(chat.platform, account, await chat.hasLeft(account));
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       failure = error.failure;
     }
+    // While a chat cannot be asked, its last answer holds.
+    if (people.withoutDeparted([account], chat.platform).length === 0) left.push(chat.platform);
   }
   return { left, failure };
 }

@@ -53,6 +53,10 @@ test('somebody who has left is reported with their access, and is awaited only w
   expect(await departureFindings(world.config)).toMatchObject([
     { about: 'access of alice', says: expect.stringContaining('Slack or Discord') },
   ]);
+  discord.failNext('get-member', { kind: 'http', status: 403, stored: false });
+  await world.bot.selfMonitor.pass();
+  const [alert] = await world.store.incidents({ states: ['open'] });
+  expect(alert?.news.at(-1)?.text).toContain('No longer in Slack or Discord');
   account.deleted = false;
   discord.world.members.set(id, member);
   await world.bot.selfMonitor.pass();

@@ -174,7 +174,11 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   const reason = failure.error ? [[quoted(failure.error.slice(0, 200))]] : [];
   const lines = [...reason, 'Until it answers, no alert about its jobs and datastores is posted.'];
   const advice = isRefused
-    ? { id: 'renew-token', says: `check pbs.${server}.token in the config, and its role Audit on /.`, needs: [] }
+    ? {
+        id: 'renew-token',
+        says: `check under Access Control on that server that the token has not expired and has the role Audit on /. Then check pbs.${server}.token in the config.`,
+        needs: [],
+      }
     : { id: 'check-power', says: `check power and network of ${server}.`, needs: [server] };
   return worded(`Backup server ${problem}: ${server}`, lines, advice);
 }
