@@ -4,7 +4,7 @@ import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot
 import { ChatReceiver } from './chat/receiver.ts';
 import { PLATFORMS } from './core/platforms.ts';
 import { shortMenuSpelling } from './core/short-menu.ts';
-import type { StoredOffer } from './core/store.ts';
+import type { StoredOffer, StoreFault } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
 import { ChatHealth } from './health/chat-health.ts';
@@ -215,8 +215,8 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     pagers,
     heartbeat,
     selfMonitor,
-    postLastMessage: (reason: string) =>
-      postLastMessage({ ...parts, adminsOn: (platform) => people.mentionsForRole('admin', platform, []) }, reason),
+    postLastMessage: (fault: StoreFault) =>
+      postLastMessage({ ...parts, adminsOn: (platform) => people.mentionsForRole('admin', platform, []) }, fault),
     selftests,
     schedules,
   };

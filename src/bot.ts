@@ -7,6 +7,7 @@ import type { Platform } from './core/chat.ts';
 import { hasElapsed } from './core/clock.ts';
 import { Failed } from './core/failure.ts';
 import type { Observation } from './core/news.ts';
+import type { StoreFault } from './core/store.ts';
 import { DAY, HOUR, toMs } from './core/time-units.ts';
 import { metricsText } from './health/metrics.ts';
 import type { SelfMonitor } from './health/self-monitor.ts';
@@ -233,13 +234,20 @@ export class Bot {
     }
   }
 
-  /** Halts all changes, and says without the store that it cannot be written. The process must end afterwards. */
-  async postLastMessage(reason: string): Promise<void> {
+  /** Ends all work without waiting for it, since it may hang or fail on the store. The process must end afterwards. */
+  halt(): void {
+    const { spread, heartbeat, startCheck } = this.#wired;
     this.#stopping.abort();
+    this.#leading = false;
     this.outbox.stop();
-    // These may hang or fail on the store, and the message must not wait for them.
-    void Promise.allSettled([this.runner.stop(), this.#wired.spread?.stop(), this.#wired.heartbeat?.stop()]);
-    await this.#wired.postLastMessage(reason);
+    const workers = [this.runner, this.schedules, this.selftests, this.poller, this.pagers, this.selfMonitor];
+    void Promise.allSettled([...workers, heartbeat, startCheck].map((worker) => worker?.stop()));
+    spread?.halt();
+  }
+
+  /** Says without the store that it cannot be written. */
+  postLastMessage(fault: StoreFault): Promise<void> {
+    return this.#wired.postLastMessage(fault);
   }
 
   /** Takes no new requests. Runs stop between two polls of the cluster, and resume at the next start. */

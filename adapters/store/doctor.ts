@@ -2,10 +2,11 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
+import type { StoreFault } from '../../src/core/store.ts';
 import { examineStoreDisk } from './disk.ts';
 import type { StoreLocation } from './location.ts';
 import { examinePostgres } from './postgres-checks.ts';
-import { explainPostgresError, type PostgresProblem } from './postgres-problems.ts';
+import { explainPostgresError } from './postgres-problems.ts';
 import { assertSqliteVersion, isDamagedStoreError } from './sqlite.ts';
 
 const about = 'store';
@@ -66,7 +67,7 @@ function checkIntegrity(file: string): DoctorFinding {
 }
 
 async function postgresFindings(url: string): Promise<DoctorFinding[]> {
-  const asFinding = ({ why, next }: PostgresProblem): DoctorFinding => ({
+  const asFinding = ({ why, next }: StoreFault): DoctorFinding => ({
     about,
     state: 'wrong',
     says: why,

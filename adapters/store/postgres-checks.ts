@@ -1,12 +1,12 @@
 import type pg from 'pg';
+import type { StoreFault } from '../../src/core/store.ts';
 import { connectPostgresClient } from './postgres.ts';
-import type { PostgresProblem } from './postgres-problems.ts';
 
 /** Finds what would let the bot start on a database and fail later. It changes nothing. */
 
 export interface PostgresExamination {
   readonly version: string;
-  readonly problems: readonly PostgresProblem[];
+  readonly problems: readonly StoreFault[];
 }
 
 /** The names are quoted as SQL needs them. */
@@ -40,7 +40,7 @@ const FACTS = `select current_setting('server_version') as version,
 /** SQL_ASCII stores the bytes as they come, so it keeps every text too. */
 const USABLE_ENCODINGS = ['UTF8', 'SQL_ASCII'];
 
-const TRANSACTION_POOLER: PostgresProblem = {
+const TRANSACTION_POOLER: StoreFault = {
   why: 'a pooler in transaction mode stands before PostgreSQL. It loses the lock that says which bot leads',
   next: 'give this database pool_mode = session in the pooler, or write the port of PostgreSQL itself into store.url',
 };
@@ -59,7 +59,7 @@ export async function examinePostgres(url: string): Promise<PostgresExamination>
   }
 }
 
-function encodingProblem({ encoding, database, role }: DatabaseFacts): PostgresProblem | undefined {
+function encodingProblem({ encoding, database, role }: DatabaseFacts): StoreFault | undefined {
   if (USABLE_ENCODINGS.includes(encoding)) return undefined;
   return {
     why: `the database ${database} has the encoding ${encoding}, which cannot hold the texts of cards`,
@@ -67,7 +67,7 @@ function encodingProblem({ encoding, database, role }: DatabaseFacts): PostgresP
   };
 }
 
-function writeProblem(facts: DatabaseFacts): PostgresProblem | undefined {
+function writeProblem(facts: DatabaseFacts): StoreFault | undefined {
   const { role, database, otherOwner } = facts;
   const schema = facts.schema ?? 'public';
   if (facts.isReplica)

@@ -1,14 +1,10 @@
 import { Failed } from '../../src/core/failure.ts';
+import type { StoreFault } from '../../src/core/store.ts';
 import { explainTlsError, isUnknownCaCode } from '../../src/core/text/tls-problem.ts';
 
 /** Words what keeps the bot from using a PostgreSQL. No text holds the URL, since that holds the password. */
 
-export interface PostgresProblem {
-  readonly why: string;
-  readonly next: string;
-}
-
-export const storeNotOpenedError = (problem: PostgresProblem): Failed =>
+export const storeNotOpenedError = (problem: StoreFault): Failed =>
   new Failed({ kind: 'unavailable', what: 'The store was not opened', ...problem });
 
 /**
@@ -36,7 +32,7 @@ const CONNECTION_LOST =
   /^(Connection terminated|timeout expired|timeout exceeded|Query read timeout|Client .* is not queryable)/;
 
 /** The result is undefined for an error that does not come from the database or the way to it. */
-export function explainPostgresError(error: unknown): PostgresProblem | undefined {
+export function explainPostgresError(error: unknown): StoreFault | undefined {
   if (error instanceof Failed || !(error instanceof Error)) return undefined;
   const { message, code, syscall } = error as NodeJS.ErrnoException;
   if (message === 'The server does not support SSL connections')
@@ -61,5 +57,5 @@ export function explainPostgresError(error: unknown): PostgresProblem | undefine
   const tls = explainTlsError(code);
   if (tls) return { why: `PostgreSQL was not asked: ${tls.why}`, next: tls.next };
   if ('severity' in error) return { why: `PostgreSQL: ${message}`, next: ADVICE_BY_CODE[code] ?? CHECK_ADDRESS };
-  return { why: `PostgreSQL does not answer (${code})`, next: CHECK_ADDRESS };
+  return { why: `PostgreSQL does not answer (${code})`, next: `start PostgreSQL if it is down; otherwise ${CHECK_ADDRESS}` };
 }

@@ -2,10 +2,11 @@
 
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
-import { diskFaultOf, examineStoreDisk } from '../../adapters/store/disk.ts';
+import { examineStoreDisk } from '../../adapters/store/disk.ts';
 import { openStore } from '../../adapters/store/index.ts';
+import { findLastingFault } from '../../adapters/store/lasting-fault.ts';
 import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
-import { STANDBY_LINE } from '../bot.ts';
+import { type Bot, STANDBY_LINE } from '../bot.ts';
 import { readConfigWithRemarks } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
@@ -149,7 +150,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     log,
     monitorsItself: true,
     examineDisk: () => examineStoreDisk(config.store),
-    onBroken: exitAfterLastMessage(log, (reason): Promise<void> => bot.postLastMessage(reason)),
+    onBroken: exitAfterLastMessage(config, log, (): Bot => bot),
   });
 
   const healthServers = await Promise.all(
@@ -181,16 +182,20 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   greeted.resolve();
 }
 
-/** Only a fault of the disk gets a last message. After any other, a standby may already be taking over. */
-function exitAfterLastMessage(log: Log, post: (reason: string) => Promise<void>): (error: unknown) => void {
+/** The bot halts before it looks for the cause, since a standby may already be taking over. */
+function exitAfterLastMessage(config: Config, log: Log, bot: () => Bot): (error: unknown) => void {
   let isEnding = false;
+  async function haltAndReport(error: unknown): Promise<void> {
+    bot().halt();
+    log.warn({ error: String(error) }, 'bascule has halted, and checks its store before it exits');
+    const fault = await findLastingFault(config.store, error);
+    if (fault) await within(LAST_MESSAGE_WITHIN_MS, bot().postLastMessage(fault));
+  }
   return (error) => {
     if (isEnding) return;
     isEnding = true;
     const exit = () => exitOnBrokenStore(log, error);
-    const fault = diskFaultOf(error);
-    if (fault === undefined) exit();
-    else within(LAST_MESSAGE_WITHIN_MS, post(fault)).then(exit, exit);
+    haltAndReport(error).then(exit, exit);
   };
 }
 

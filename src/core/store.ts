@@ -261,3 +261,9 @@ export interface StoredOffer {
   readonly options: Readonly<Record<string, string>>;
   readonly at: number;
 }
+
+/** Why the store cannot be used, and what to do about it. */
+export interface StoreFault {
+  readonly why: string;
+  readonly next: string;
+}

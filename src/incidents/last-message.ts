@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import type { Config } from '../config/schema.ts';
 import { adviceLines, worded } from '../core/advice.ts';
 import type { Card } from '../core/card.ts';
@@ -5,6 +6,7 @@ import type { Chat } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
+import type { StoreFault } from '../core/store.ts';
 import { quoted } from '../core/text/parts.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
 import { placeKey } from '../messages/places.ts';
@@ -28,23 +30,23 @@ interface LastMessageParts {
 }
 
 const TITLE = 'Bascule STOPPED: it cannot write its store';
-const ADVICE = {
-  id: 'fix-store',
-  says: 'check whether the disk of the store is full or read-only, then start Bascule again.',
-  needs: [],
-};
 const noGuest = () => undefined;
 
 /** Tries once to reach the channels and pagers of a critical alert, without the store. */
-export async function postLastMessage(parts: LastMessageParts, reason: string): Promise<void> {
+export async function postLastMessage(parts: LastMessageParts, { why, next }: StoreFault): Promise<void> {
   const { config, clock, log } = parts;
-  const lines = [[quoted(reason)], 'Until it runs again, no alert is posted and no command is answered.'];
-  const card: Card = { title: TITLE, tone: 'bad', lines: [...lines, ...adviceLines(ADVICE)] };
+  const orStandby = 'url' in config.store ? ' or another takes over' : '';
+  const lines = [
+    [quoted(why)],
+    `Until the bot on ${hostname()} is started again${orStandby}, no alert is posted and no command is answered.`,
+  ];
+  const advice = { id: 'fix-store', says: `${next}.`, needs: [] };
+  const card: Card = { title: TITLE, tone: 'bad', lines: [...lines, ...adviceLines(advice)] };
   const news = { kind: 'bot-trouble', severity: 'critical', incident: 'bot/stopped', phase: 'opens' } as const;
   // A supervisor may start the bot again and again. Within an hour the alert keeps its id, and is posted once.
   const hour = clock.now() - (clock.now() % toMs(HOUR));
   const alerts = Object.keys(config.clusters).flatMap(
-    (cluster) => groupNews([], [{ ...news, cluster, ...worded(TITLE, lines, ADVICE) }], hour).changed,
+    (cluster) => groupNews([], [{ ...news, cluster, ...worded(TITLE, lines, advice) }], hour).changed,
   );
   for (const result of await Promise.allSettled([...post(parts, alerts, card), ...page(parts, alerts, card)]))
     if (result.status === 'rejected') log.warn({ error: String(result.reason) }, 'the last message was not delivered');

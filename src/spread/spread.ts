@@ -139,6 +139,11 @@ export class Spread {
     await Promise.all([...released, this.#leaderInbox?.stop()]);
   }
 
+  /** Unlike `stop`, it ends the runs without waiting for the store first. */
+  halt(): void {
+    void Promise.allSettled([this.stop(), ...[...this.#owned.values()].map(({ runner }) => runner.stop())]);
+  }
+
   get #membership(): BotMembership<Store> {
     if (!this.#joined) throw new Error('this bot has not joined the others yet');
     return this.#joined;

@@ -108,10 +108,11 @@ test('a revoked chat token pages once and names the token, while an outage is no
   expect(await checks()).toEqual([]);
 });
 
-test('in Discord, a lost permission is reported', async () => {
+test('in Discord, a lost permission is reported if it stops posts', async () => {
   const discord = await startDiscord();
   onTestFinished(() => discord.stop());
   const { checks } = await openSite({ discord });
+  discord.deny('ops', 'CreatePublicThreads', 'ReadMessageHistory');
   expect(await checks()).toEqual([]);
   discord.deny('ops', 'SendMessages');
   expect(await checks(15 * MINUTE)).toEqual([containing('warning: Bascule CANNOT POST in Discord channel')]);
@@ -162,10 +163,12 @@ test('a changed certificate is named in the title, with its whole fingerprint', 
 
 test('the last message reaches chat and pager, and is not posted again after a restart', async () => {
   const { world, outside, textsIn } = await openSite();
+  const fault = { why: 'database or disk is full', next: 'free some space' };
   world.clock.stands();
-  await world.bot.postLastMessage('database or disk is full');
+  world.bot.halt();
+  await world.bot.postLastMessage(fault);
   expect(outside.pages).toEqual([containing('disk is full')]);
   await world.restart();
-  await world.bot.postLastMessage('database or disk is full');
+  await world.bot.postLastMessage(fault);
   expect(textsIn(OPS)).toEqual([containing('Bascule STOPPED: it cannot write its store')]);
 });
