@@ -37,6 +37,7 @@ function overrideOf({ request: more, cluster, needs = [approvals(), { kind: 'rea
       },
     },
     people: {
+      withoutDeparted: (accounts: string[]) => accounts.filter((account) => account !== 'U0000LEFT'),
       identify: () => ({}),
       nameOf: (id: string) => id,
       areDifferentHumans: (a: string, b: string) => a !== b,

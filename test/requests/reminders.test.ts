@@ -30,6 +30,7 @@ test.each<[string, Scene, number[], string[]]>([
   ['the reminder would come later', { rules: { remind: 500 } }, [200, 500], ['escalated oscar']],
   ['the config says whom to mention', { rules: { escalateTo: ['U000NINA'] } }, [200], ['escalated U000NINA']],
   ['it names only people on Discord', { rules: { escalateTo: ['1'.repeat(18)] } }, [200], ['escalated oscar']],
+  ['it names only somebody who has left', { rules: { escalateTo: ['U0000LEFT'] } }, [200], ['escalated oscar']],
   ['the card stands in a direct message', { request: { place: { ...PLACE, channel: 'D1' } } }, [100], ['reminder Still waiting ']],
   ['the cluster has left the config', { request: { cluster: 'gone' } }, [200], []],
   ['the cluster is read-only', { isReadOnly: [true] }, [100], []],
@@ -49,6 +50,7 @@ test.each<[string, Scene, number[], string[]]>([
     store: { requests: async () => [sample(scene.request)] },
     planning: { isReadOnly: () => readOnly.shift(), judge: () => ({ needs: scene.needs ?? [{ kind: 'reason' }, approvals()] }) },
     people: {
+      withoutDeparted: (accounts: string[]) => accounts.filter((account) => account !== 'U0000LEFT'),
       ...{ identify: async () => ({ doubt: await doubts() }), nameOf: (id: string) => id, possibleClickers: [] },
       ...{ mentionsForRole: () => ['oscar'], namesWithRole: () => ['Oscar'] },
     },
