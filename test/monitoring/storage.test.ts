@@ -97,7 +97,12 @@ describe('a storage', () => {
 
   test.each([
     [0, 'connect ETIMEDOUT', 'does NOT ANSWER: vault', 'check power and network of vault'],
-    [401, 'permission check failed', 'REFUSES the token of Bascule: vault', 'check pbs.vault.token in the config'],
+    [
+      401,
+      'permission check failed',
+      'REFUSES the token of Bascule: vault',
+      'check under Access Control on that server that the token has not expired',
+    ],
   ])(
     'of a backup server that answers %i is told after some minutes, and when it answers again',
     (status, error, title, next) => {
