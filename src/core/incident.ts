@@ -48,6 +48,9 @@ export interface Incident {
   readonly sharesCardOf?: string;
   /** It comes and goes. `count` includes this time, and until `usualUntil` it is like the times before. */
   readonly repeats?: { readonly count: number; readonly usualUntil?: number };
+  /** An episode that is held back shows on the card of `repeatOf`. While it lasts, that alert has its key in `returned`. */
+  readonly repeatOf?: string;
+  readonly returned?: readonly string[];
   /** The most recent times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
   /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */

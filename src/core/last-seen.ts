@@ -8,8 +8,8 @@ export interface LastSeenCluster {
   readonly guests: readonly LastSeenGuest[];
   /** Whether the token’s rights prove that a guest which is not listed does not exist. */
   readonly seesAllGuests?: boolean;
-  /** When a guest with this vmid was last destroyed, in epoch seconds. */
-  readonly destroyedAt?: Readonly<Record<number, number>>;
+  /** When each vmid last became free, in epoch seconds: once by the list of guests, and once by the tasks. */
+  readonly destroyedAt?: readonly Readonly<Record<number, number>>[];
   readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
   /** The last successful run of each replication job, in epoch seconds. */
   readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];

@@ -38,12 +38,24 @@ export class AlertSaver {
       // To a card that is posted, an alert that joins it is a change like any other.
       const toTell = sharesCardOf === undefined ? change : changeOf(currentPoints(next), 'new');
       if (toTell) next = await this.#escalate(before, next, toTell, at);
+      await this.#showOnEarlierCard(next);
       await this.save(next);
       const { id: alert, cluster, kind } = next;
       this.#parts.log.debug({ alert, cluster, kind, ...describeDecision(before, next, at) }, 'alert judged');
       return next;
     };
     return mayShareCard(after) ? this.#queue.run('all', save) : save();
+  }
+
+  /** The last card that people got must not be green while its problem is back. */
+  async #showOnEarlierCard({ repeatOf, key, state, repeats }: Incident): Promise<void> {
+    const earlier = repeatOf && (await this.#parts.store.incident(repeatOf));
+    if (!earlier) return;
+    const others = earlier.returned?.filter((other) => other !== key) ?? [];
+    const returned = state === 'open' ? [...others, key] : others;
+    const next = { ...earlier, returned, repeats: repeats && { count: repeats.count } };
+    await this.save(next);
+    await this.#messages.show(next);
   }
 
   /** Only an alert that is about to be posted for the first time can join the card of another. */

@@ -28,7 +28,7 @@ import { groupCard } from './group-card.ts';
 import { newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
 import { describeEndedOutage, lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
-import { isAboutLinks, isFlapping } from './mutes.ts';
+import { isAboutLinks, isFlapping, returnedProblem } from './mutes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -69,6 +69,11 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     incident.state === 'resolved' &&
     nodeOfAlertKey(incident.key) !== undefined &&
     workLeftOfAlert(incident) !== undefined;
+  const back = returnedProblem(incident);
+  if (back && !hasWorkLeft) {
+    const lines = ['It comes and goes, and is posted again if it lasts or gets worse. {root}alert list shows it.'];
+    return { title: `AGAIN: ${titleOf(withoutAge(back))}`, tone: TONES[incident.severity], lines };
+  }
   const { lines = [], details = [], ...body } = cardBody(incident, scene);
   const nextStepIndex = lines.findIndex(adviceOf);
   const meaningEnd = nextStepIndex < 0 ? lines.length : nextStepIndex;

@@ -40,6 +40,7 @@ import type { GuestRoutingFacts } from './routes.ts';
 import { SharedAlerts } from './shared-alerts.ts';
 import { endSilencesOfRemovedGuests, silencedReason } from './silences.ts';
 import { postTestAlert, testIncident } from './test-alert.ts';
+import { withThreadAdvice } from './thread-cards.ts';
 
 export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
@@ -112,7 +113,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
       const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
-      const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
+      const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
       const hold = findHold(incident, isOld, excuses, at);
       await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
     }
@@ -360,7 +361,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   #mayHaveWaited(incident: Incident): boolean {
     return this.#messages
       .routes(incident)
-      .some((route) => !this.#messages.mayPost(incident, route, incident.changedAt));
+      .some((route) => this.#messages.reasonToHold(incident, route, incident.changedAt));
   }
 
   settled(): Promise<void> {

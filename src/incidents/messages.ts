@@ -1,4 +1,3 @@
-import { worded } from '../core/advice.ts';
 import type { Card, CardButton } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { cardIdOf, type Escalation, type Incident } from '../core/incident.ts';
@@ -31,7 +30,6 @@ import type { SharedAlerts } from './shared-alerts.ts';
 import { leadOf, withAllAlerts, withClusterLabels } from './shared-card.ts';
 import { offersFromConfig } from './site-offers.ts';
 import { newsForThread, threadLineCard, threadLineHash } from './thread-cards.ts';
-import { withAdvisingLines } from './thread-lines.ts';
 
 /** This is what the card of an alert shows at one place. Mostly that is the alert alone. */
 interface CardView {
@@ -49,11 +47,14 @@ interface CardWithOffers {
   readonly offers: readonly StoredOffer[];
 }
 
+/** A message that does not exist yet is posted at `place`, unless there is a reason to hold it. */
+type Post = { readonly incident: Incident; readonly place: ChatPlace; readonly hold?: string };
+
 /** Keeps the messages of incidents up to date: at each place one card that is edited, its thread, escalations and reminders. */
 export class IncidentMessages {
   readonly #parts: IncidentMessagesParts;
   readonly #orders: KeepOffOrders;
-  /** This holds each message's last card as JSON, so that a tick need not ask the store about what has not changed. */
+  /** This holds each message's last card as JSON, and its last decision, so that a tick can skip what has not changed. */
   readonly #shownCards = new Map<string, string>();
   /** The cards of these incidents still ask somebody to do something. */
   readonly #resolvedWithWorkLeft = new Set<string>();
@@ -103,9 +104,9 @@ export class IncidentMessages {
       const { alerts, lead } = view;
       const card = this.#withMentions(withAllAlerts(incidentCard(lead, view.scene), lead, alerts), view);
       const route = this.#routeTo(incident, place);
-      const postAt = route && this.mayPost(incident, route, scene.now) ? place : undefined;
+      const post = { incident, place, hold: route ? this.reasonToHold(incident, route, scene.now) : 'not-routed' };
       const key = alertCardKey(incident, place);
-      if (await this.#showIfChanged(key, await this.#withOffers(view, card), postAt)) await this.#editReminders(view);
+      if (await this.#showIfChanged(key, await this.#withOffers(view, card), post)) await this.#editReminders(view);
       // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
       for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
     }
@@ -146,20 +147,26 @@ export class IncidentMessages {
     return lead.state === 'resolved' ? card : withRouteMentions(card, route, severity, this.#parts.adminsOn);
   }
 
-  /**
-   * Edits the message of this key, unless it shows that card already. Where there is none, it is posted at `postAt`, if
-   * that is given. Says whether the card was handed to the outbox.
-   */
-  async #showIfChanged(key: string, { card, offers }: CardWithOffers, postAt?: ChatPlace): Promise<boolean> {
+  /** Edits or posts the message of this key, unless it shows that card already. Says whether the outbox got the card. */
+  async #showIfChanged(key: string, { card, offers }: CardWithOffers, post?: Post): Promise<boolean> {
     const { outbox, store } = this.#parts;
     const json = JSON.stringify(card);
     if (this.#shownCards.get(key) === json) return false;
-    const place = (await store.message(key))?.place ?? postAt;
+    const place = (await store.message(key))?.place ?? (post && this.#decide(key, post));
     if (!place) return false;
     await store.saveOffers(offers);
     await outbox.show(key, place, card);
     this.#shownCards.set(key, json);
     return true;
+  }
+
+  /** Returns where to post the message now. Each tick decides anew, so only a change is logged. */
+  #decide(message: string, { incident: { id: alert, cluster }, place, hold }: Post): ChatPlace | undefined {
+    const [key, decision, reason] = [`${incidentKeyPrefix(alert)}/${message}`, hold ? 'hold' : 'post', hold ?? 'due'];
+    if (this.#shownCards.get(key) !== reason)
+      this.#parts.log.debug({ alert, cluster, message, decision, reason }, 'message judged');
+    this.#shownCards.set(key, reason);
+    return hold ? undefined : place;
   }
 
   /** Returns the places whose platform has the incident's card, so that a change of it is only an edit there. */
@@ -219,10 +226,11 @@ export class IncidentMessages {
       return;
     }
     const card = this.#withMentions(escalationCard(incident, escalation, scene, alerts), view, escalation.severity);
-    const isQuiet = routeQuietUntil(route, escalation.severity, scene.zone, scene.now) !== undefined;
-    const isWanted = incident.held === undefined && !isQuiet && !isEscalationAnswered(incident, escalation, scene.now);
-    const mayPost = isWanted && !(await this.#deliveries.isLate(alertCardKey(incident, route.place)));
-    await this.#showIfChanged(key, await this.#withOffers(view, card), mayPost ? route.place : undefined);
+    const asChanged = { ...incident, severity: escalation.severity, snoozed: undefined };
+    let hold: Post['hold'] = this.reasonToHold(asChanged, route, scene.now);
+    if (isEscalationAnswered(incident, escalation, scene.now)) hold = 'answered';
+    if (!hold && (await this.#deliveries.isLate(alertCardKey(incident, route.place)))) hold = 'card-late';
+    await this.#showIfChanged(key, await this.#withOffers(view, card), { incident, place: route.place, hold });
   }
 
   /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
@@ -254,10 +262,10 @@ export class IncidentMessages {
     );
   }
 
-  mayPost(incident: Incident, route: AlertRoute, now: number): boolean {
-    const { state, held, snoozed, severity, cluster } = incident;
-    if (state === 'resolved' || held !== undefined || (snoozed && snoozed.until > now)) return false;
-    return routeQuietUntil(route, severity, this.zone(cluster), now) === undefined;
+  reasonToHold({ state, heldFor, snoozed, severity, cluster }: Incident, route: AlertRoute, now: number) {
+    if (state === 'resolved' || heldFor) return heldFor ?? 'ended';
+    if (snoozed && snoozed.until > now) return 'snoozed';
+    return routeQuietUntil(route, severity, this.zone(cluster), now) === undefined ? undefined : 'quiet-hours';
   }
 
   /** The lines that had to wait for their card go first. */
@@ -287,15 +295,6 @@ export class IncidentMessages {
     if (isCardPending) this.#delayedLines.set(incident.id, lines);
   }
 
-  /** Returns the incident with the advice that its thread is about to give, so that this can be corrected later. */
-  withThreadAdvice(incident: Incident, news: readonly News[]): Incident {
-    const lines = newsForThread(incident, news).map((line) => {
-      const { title, advice, severity, phase, unseen } = line;
-      return { print: threadLineHash(line), ...worded(title, line.lines, advice), severity, phase, unseen };
-    });
-    return withAdvisingLines(incident, lines);
-  }
-
   /** Edits the thread lines whose advice is no longer right, or is right again. */
   async #correctThread(incident: Incident, scene: AlertCardContext): Promise<void> {
     for (const line of incident.advising ?? []) {
@@ -312,12 +311,14 @@ export class IncidentMessages {
    */
   async remind(incident: Incident): Promise<'sent' | 'later' | 'undelivered'> {
     const now = this.#parts.clock.now();
+    const { reminders, remindedAt } = incident;
+    const keyAt = ({ place }: AlertRoute) => reminderKey(incident, place, reminders);
     const cards: { route: AlertRoute; ageMs: number; isPosted: boolean }[] = [];
     for (const route of this.routes(incident)) {
       const message = await this.#parts.store.message(alertCardKey(incident, route.place));
-      if (message && this.mayPost(incident, route, now)) {
-        cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
-      }
+      const hold = message ? this.reasonToHold(incident, route, now) : 'no-card';
+      if (hold) this.#decide(keyAt(route), { incident, place: route.place, hold });
+      else if (message) cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
     }
     if (!cards.some(({ ageMs }) => ageMs >= FIRST_REMINDER_MS)) return 'later';
     // A place that got the card a little later, since it was not critical at first, is reminded with the others.
@@ -326,10 +327,9 @@ export class IncidentMessages {
     const scene = await this.scene(incident);
     for (const { route } of toRemind) {
       const view = await this.#viewAt(incident, route, scene);
-      if (remindersLeft(incident, view.alerts) < 0) continue;
       // The reminders of a shared card are numbered together, so the first alert that is due posts each.
-      if (await this.#parts.store.message(reminderKey(incident, route.place, incident.reminders))) continue;
-      const { reminders, remindedAt } = incident;
+      const isTold = remindersLeft(incident, view.alerts) < 0 || (await this.#parts.store.message(keyAt(route)));
+      if (!this.#decide(keyAt(route), { incident, place: route.place, hold: isTold && 'shared-card' })) continue;
       await this.#showReminder({ ...view, lead: { ...view.lead, reminders, remindedAt } }, reminders);
     }
     return 'sent';

@@ -143,8 +143,12 @@ export function withRepeats(incident: Incident, resolved: readonly Incident[]): 
     !news.some(({ kind }) => hasTrait(kind, 'failover'));
   const lengths = posted.slice(0, POSTED_FLAPS).map((other) => endOf(other) - other.openedAt);
   const usualUntil = isUsual ? outlastedAt(openedAt, lengths, severity) : undefined;
-  return { ...incident, flaps, repeats: { count: earlier.length + 1, usualUntil } };
+  const repeatOf = incident.repeatOf ?? (isUsual ? posted[0]?.id : undefined);
+  return { ...incident, flaps, repeatOf, repeats: { count: earlier.length + 1, usualUntil } };
 }
+
+export const returnedProblem = ({ news, returned }: Incident): News | undefined =>
+  returned && news.find(({ incident }) => returned.includes(incident));
 
 /** Returns the reason not to post an episode. One that has ended unposted keeps its reason. */
 export function recurringReason({ repeats, state, heldFor }: Incident, now: number): string | undefined {

@@ -43,7 +43,7 @@ export async function postNodeFullyBack(
     const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
     if (!asWarning) throw new Error('a warning about a node became no incident');
     for (const route of messages.routes(asWarning)) {
-      if (messages.mayPost(asWarning, route, now)) await post(route.place);
+      if (!messages.reasonToHold(asWarning, route, now)) await post(route.place);
     }
     return;
   }

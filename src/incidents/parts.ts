@@ -18,6 +18,7 @@ export interface IncidentMessagesParts {
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents' | 'incident'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };
+  readonly log: Log;
   /** Whether the bot has a command of this name. */
   readonly known: (command: string) => boolean;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
@@ -42,7 +43,6 @@ export interface IncidentParts
     Pick<SharedCauseParts, 'remoteStorages'>,
     Partial<ClusterMemories> {
   readonly store: Store;
-  readonly log: Log;
   /** Returns the guests as monitoring last saw them, without templates. */
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
   /** Returns the oldest copies of a cluster, as monitoring knows them. */

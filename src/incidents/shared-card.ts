@@ -6,6 +6,7 @@ import { countOf, formatDuration, listAtMost } from '../core/text/format.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from './ending.ts';
 import { newestPerMember, openMembers } from './grouping.ts';
+import { returnedProblem } from './mutes.ts';
 import { isClusterSilence } from './shared-causes.ts';
 
 /** A card that several alerts share is the card of one of them, its lead, with a row for each. */
@@ -16,16 +17,17 @@ const MAX_NAMES_IN_TITLE = 3;
 const isOpen = ({ state }: Incident): boolean => state === 'open';
 const clustersOf = (alerts: readonly Incident[]): string[] => [...new Set(alerts.map(({ cluster }) => cluster))].sort();
 
-/** The worst problem comes first, then what has ended without proof. */
+/** The worst problem comes first, then what is back, then what has ended without proof. */
 function rankOf(incident: Incident): number {
-  if (!isOpen(incident)) return hasEndedWithoutProof(incident) ? 1 : 0;
-  return Math.max(2, ...openMembers(incident).map(({ severity }) => 3 + severityRank(severity)));
+  if (!isOpen(incident)) return returnedProblem(incident) ? 2 : Number(hasEndedWithoutProof(incident));
+  return Math.max(3, ...openMembers(incident).map(({ severity }) => 4 + severityRank(severity)));
 }
 
 /** Returns for how many seconds a cluster that answers again was not monitored, and undefined for any other alert. */
 function gapOf(alert: Incident): number | undefined {
   const { kind, startedAt, endedAt } = alert.news.at(-1) ?? {};
-  if (isOpen(alert) || kind !== 'cluster-seen' || startedAt === undefined || endedAt === undefined) return undefined;
+  if (rankOf(alert) > 1 || kind !== 'cluster-seen' || startedAt === undefined || endedAt === undefined)
+    return undefined;
   return Math.max(0, endedAt - startedAt);
 }
 
@@ -73,6 +75,7 @@ export function silentClusters(lead: Incident, alerts: readonly Incident[]): str
 
 export function sharedTitle(title: string, lead: Incident, alerts: readonly Incident[], prefix = ''): string {
   const silent = silentClusters(lead, alerts);
+  if (returnedProblem(lead)) return title;
   if (silent.length > 1 && !isOpen(lead)) return `Resolved: ${silent.length} clusters answer again`;
   if (silent.length > 1)
     return `${prefix}NO ANSWER from ${silent.length} clusters: ${listAtMost(silent, MAX_NAMES_IN_TITLE)}`;
@@ -104,6 +107,7 @@ function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonl
 }
 
 function describeState(alert: Incident): string {
+  if (returnedProblem(alert)) return 'open again';
   const open = openMembers(alert);
   const shown = open.length > 0 ? open : newestPerMember(alert.news).slice(0, 1);
   const [first = '', ...rest] = new Set(shown.map((news) => newsHeadline(withoutAge(news))));

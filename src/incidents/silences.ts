@@ -69,8 +69,8 @@ export async function endSilencesOfRemovedGuests({ store, clock, lastSeen, marks
     const { cluster, vmid } = value as Pick<Silence, 'cluster' | 'vmid'>;
     const seen = vmid && lastSeen?.(cluster);
     if (!seen) continue;
-    const goneAt = seen.seesAllGuests && !marks?.(cluster, vmid) ? seen.at : seen.destroyedAt?.[vmid];
-    if (goneAt === undefined || toMs(goneAt) <= silencedAt) continue;
+    const isGone = seen.seesAllGuests && !marks?.(cluster, vmid) && toMs(seen.at) > silencedAt;
+    if (!isGone && !seen.destroyedAt?.some((times) => toMs(times[vmid] ?? 0) > silencedAt)) continue;
     const [at, body] = [clock.now(), { shelf, key, value: null }];
     await store.writeRecord({ ...body, run, at }, [{ at, id: run, kind: 'book', who: 'bot', body }]);
   }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { worded } from '../core/advice.ts';
 import type { Card } from '../core/card.ts';
 import { type AdviceLine, type Incident, withoutAge } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
@@ -11,7 +12,7 @@ import { newsHeadline } from './ending.ts';
 import { groupOfKind } from './kinds.ts';
 import { isAboutLinks } from './mutes.ts';
 import { isNetworkFault } from './system-groups.ts';
-import { currentThreadLines, showsOnlyTitle } from './thread-lines.ts';
+import { currentThreadLines, showsOnlyTitle, withAdvisingLines } from './thread-lines.ts';
 
 /** This file says which news go into the thread of an alert, and how they look there. */
 
@@ -69,3 +70,12 @@ export function threadLineHash({ title, lines: _lines, advice: _advice, ...news 
 /** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */
 const isRedundantFencingMail = ({ news }: Incident, { kind }: News): boolean =>
   isKind(kind, 'node-fencing-started', 'node-fenced') && news.some((item) => item.kind === 'node-lost');
+
+/** Returns the incident with the advice that its thread is about to give, so that this can be corrected later. */
+export function withThreadAdvice(incident: Incident, news: readonly News[]): Incident {
+  const lines = newsForThread(incident, news).map((line) => {
+    const { title, advice, severity, phase, unseen } = line;
+    return { print: threadLineHash(line), ...worded(title, line.lines, advice), severity, phase, unseen };
+  });
+  return withAdvisingLines(incident, lines);
+}

@@ -39,6 +39,7 @@ export function visibleIncident(incident: Incident, sight: GuestVisibility): Inc
     ...worstKindAndSeverity(news, first),
     ...redactHiddenGuestsInJson({ held, snoozed }, sight),
     key: first.incident,
+    returned: incident.returned?.filter((key) => news.some((item) => item.incident === key)),
     news,
   };
   const isOpenOnlyForOthers = openMembers({ news }).length === 0 && openMembers(incident).length > 0;

@@ -1,5 +1,6 @@
 import type { Guest } from '../core/cluster.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../core/last-seen.ts';
+import { backupRunsDetector } from './detectors/backups/index.ts';
 import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups.ts';
 import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodeTables } from './detectors/ha/index.ts';
@@ -30,7 +31,7 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     at: memory.world.listedAt,
     guests,
     seesAllGuests: wouldBeListed(world, 'pve', '/vms/any'),
-    destroyedAt: world.destroyedAt,
+    destroyedAt: [world.destroyedAt ?? {}, memoryOf(parts, backupRunsDetector).destroyed ?? {}],
     nodes: Object.entries(nodes).map(([name, { online }]) => ({ name, online })),
     replicas: Object.values(world.syncs).map(({ guest, target, lastSync }) => ({ vmid: guest, target, at: lastSync })),
     // The datastores of a Backup Server have gauges too, and are no storages of the cluster.

@@ -3,9 +3,10 @@ import { type Incident, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { News } from '../../src/core/news.ts';
 import { readStoredAlert } from '../../src/core/stored-news.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lastSeenIn } from '../../src/monitoring/last-seen.ts';
-import { CLUSTERS, openClusters } from './several-clusters.ts';
+import { ALL, CLUSTERS, openClusters } from './several-clusters.ts';
 
 type Site = Awaited<ReturnType<typeof openClusters>>;
 const NODE = { kind: 'node-lost', incident: 'node/n1', text: 'Node lost' } as const;
@@ -17,6 +18,11 @@ const recover = (site: Site, news: Partial<News>, clusters = ['a']) =>
   site.report(clusters, () => ({ ...news, severity: 'info', phase: 'ends', endedAt: site.seconds(), text: 'OK' }));
 const heard = (site: Site) => site.notified.splice(0).map(({ by, text }) => `${by}: ${text.split('\n')[0] ?? ''}`);
 const everywhere = (title: string) => [`chat: ${title}`, `pager: ${title}`];
+
+function taskRow(type: string, starttime: number, status = 'OK') {
+  const upid = `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:102:root@pam:`;
+  return { upid, node: 'n1', type, starttime, status };
+}
 
 async function expectOnceAfter(site: Site, minutes: number, title: string) {
   await site.pass(0);
@@ -65,6 +71,45 @@ describe('a node that comes and goes', () => {
   });
 });
 
+test.each([
+  [NODE, ['a']],
+  [{ kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const, CLUSTERS],
+])('the last card of $text is green only between the episodes that are held back', async (news, clusters) => {
+  const site = await openClusters();
+  const notGreen = () => site.cards().flatMap(({ tone, title }) => (tone === 'good' ? [] : title));
+  for (let flap = 0; flap < 5; flap += 1) {
+    await fail(site, news, clusters);
+    await site.pass(1);
+    await recover(site, news, clusters.slice(0, -1));
+    if (flap >= 3) expect([notGreen(), heard(site)]).toEqual([[`AGAIN: ${news.text}`], []]);
+    if (flap === 4) await site.restart();
+    await recover(site, news, clusters.slice(-1));
+    await site.pass(1);
+    expect(notGreen()).toEqual([]);
+    heard(site);
+  }
+});
+
+test('the log says once why a card or a reminder waits, and when it is posted', async () => {
+  const lines: Record<string, string>[] = [];
+  const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
+  const alerts = () => [{ slack: ALL, quiet: { from: '09:20', to: '09:10' } }];
+  const site = await openClusters({ parts: { log }, alerts });
+  await fail(site, NODE);
+  for (const minutes of [1, 10, 15, 1, 24 * 60 - 15]) await site.pass(minutes);
+  const decisions = lines
+    .filter(({ msg }) => msg === 'message judged')
+    .map(({ message, decision, reason }) =>
+      [message?.includes('reminder') ? 'reminder' : 'card', decision, reason].join(' '),
+    );
+  expect(decisions).toEqual([
+    'card hold quiet-hours',
+    'card post due',
+    'reminder hold quiet-hours',
+    'reminder post due',
+  ]);
+});
+
 test('a part that has come back notifies when it stays', async () => {
   const site = await openClusters();
   for (const parts of [[], ['disk'], [], ['disk']]) {
@@ -86,7 +131,7 @@ test('what outlasts the posted victim of a storm notifies as itself, and the log
   await recover(site, guest('web'));
   await expectOnceAfter(site, 5, 'STILL OPEN: db down');
   const decisions = lines
-    .filter(({ decision }) => decision)
+    .filter(({ msg }) => msg === 'alert judged')
     .map(({ decision, reason }) => [decision, reason].join(' '));
   expect(decisions).toEqual(['post opened', 'hold same-cause', 'edit nothing-new', 'hold same-cause', 'post stays']);
 });
@@ -139,28 +184,33 @@ test.each([
   { when: 'is no longer listed', isListed: false, left: 0 },
   { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
   { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
+  { when: 'is replaced while the bot is down', task: { after: 90, status: 'OK' }, isBuried: true, left: 0 },
   { when: 'is still there', left: 1 },
   { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
   { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
   { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
-])('a silenced guest that $when leaves $left silences', async ({ isListed = true, hasHeir, task, rights, left }) => {
+])('a silenced guest that $when leaves $left silences', async (row) => {
+  const { isListed = true, hasHeir, isBuried, task, rights, left } = row;
   let memory = blankDetectorMemory('a');
   const site = await openClusters({
     parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
   });
   const start = site.seconds();
-  function see(endpoint: string, data: unknown) {
-    memory = detectNews(memory, { cluster: 'a', at: start + 60, via: 'n1', endpoint, status: 200, data }).memory;
+  function see(endpoint: string, data: unknown, at = start + 60) {
+    memory = detectNews(memory, { cluster: 'a', at, via: 'n1', endpoint, status: 200, data }).memory;
   }
   const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
   const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
   await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
   memory.world.rights = rights;
   for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
-  if (task)
-    see('/cluster/tasks', [
-      { node: 'n1', type: 'vzdestroy', id: '102', starttime: start + task.after, status: task.status },
-    ]);
+  const later = start + 30 * 86_400;
+  see('/cluster/tasks', []);
+  if (isBuried) see('/cluster/tasks', Array(25).fill(taskRow('vncproxy', later)), later);
+  const [asked = 'nothing'] = followUpEndpoints(memory.parts, later).filter((path) => path.includes('vzdestroy'));
+  expect(asked !== 'nothing').toBe(isBuried === true);
+  if (task) see(isBuried ? asked : '/cluster/tasks', [taskRow('vzdestroy', start + task.after, task.status)]);
+  expect(followUpEndpoints(memory.parts, later)).not.toContain(asked);
   if (hasHeir) see('/cluster/resources', rows);
   await site.pass(1);
   expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);

@@ -5,7 +5,6 @@ import { pathWithoutQuery } from './read-answers.ts';
 import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 import { isGuestOutOfSight, isStorageOutOfSight } from './rights/sight.ts';
-import { readStartedTasks, TASK_LIST_PATH, taskSucceededAt } from './task-rows.ts';
 
 /**
  * Keeps what every detector may know of the cluster, such as the names of guests and the last successful run of each
@@ -21,7 +20,7 @@ export interface WorldMemory {
   listedAt?: number;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
-  /** This is when a vmid last became free. It outlives the guest, as another may get that vmid at once. */
+  /** This is when a vmid was last missing from the list. It outlives the guest, as another may get that vmid at once. */
   destroyedAt?: Record<number, number>;
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
@@ -38,8 +37,6 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathWithoutQuery(endpoint);
   if (NODE_REPLICATION_PATH.test(path)) updateSyncs(world, data, at);
-  for (const task of TASK_LIST_PATH.test(path) ? readStartedTasks(data) : [])
-    if (/^(vz|qm)destroy$/.test(task.type)) noteDestroyed(world, Number(task.id), taskSucceededAt(task));
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
@@ -54,11 +51,6 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   }
 }
 
-function noteDestroyed(world: WorldMemory, vmid: number, at = 0): void {
-  world.destroyedAt ??= {};
-  if (at > (world.destroyedAt[vmid] ?? 0)) world.destroyedAt[vmid] = at;
-}
-
 function updateNodeRam(world: WorldMemory, data: unknown): void {
   const ramByNode = new Map<string, { used: number; total: number }>();
   for (const { node, mem, maxmem } of nodeRows(data)) {
@@ -68,18 +60,19 @@ function updateNodeRam(world: WorldMemory, data: unknown): void {
 }
 
 function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
-  const { guests, listedAt = 0 } = world;
+  const { guests, destroyedAt = {}, listedAt = 0 } = world;
+  world.destroyedAt = destroyedAt;
   const listedVmids = new Set<number>();
   for (const row of listed) {
     const previous = guests[row.vmid];
     listedVmids.add(row.vmid);
-    if (world.missed[row.vmid] && row.name && row.name !== previous?.name) noteDestroyed(world, row.vmid, listedAt);
+    if (world.missed[row.vmid] && row.name && row.name !== previous?.name) destroyedAt[row.vmid] = listedAt;
     if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, previous);
   }
   const missed: Record<number, number> = {};
   for (const { vmid } of Object.values(guests)) {
     if (listedVmids.has(vmid)) continue;
-    if (world.missed[vmid] && !isGuestOutOfSight(world, vmid)) noteDestroyed(world, vmid, listedAt);
+    if (world.missed[vmid] && !isGuestOutOfSight(world, vmid)) destroyedAt[vmid] = listedAt;
     if (world.missed[vmid]) delete guests[vmid];
     else missed[vmid] = 1;
   }

@@ -5,7 +5,14 @@ import { isVzdumpNoise } from '../../../core/pve/vzdump-log.ts';
 import { hasDestroyedGuest } from '../../../core/tasks.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { decodePathPart, pathWithoutQuery } from '../read-answers.ts';
-import { numberedLogLines, TASK_LIST_PATH, TASK_PATH, tasksWithUpid } from '../task-rows.ts';
+import {
+  numberedLogLines,
+  readStartedTasks,
+  TASK_LIST_PATH,
+  TASK_PATH,
+  tasksListedSince,
+  tasksWithUpid,
+} from '../task-rows.ts';
 
 /** Collects what is known of each backup task, from lists of tasks, its status and the pages of its log. */
 
@@ -50,6 +57,9 @@ export interface BackupTasksMemory {
   newest: Record<string, number>;
   /** This says for each vmid when a guest with it was last destroyed. */
   destroyed?: Record<string, number>;
+  /** The tasks of the cluster were last read at `listedAt`. The endpoints in `toAsk` have what that list has dropped. */
+  listedAt?: number;
+  toAsk?: string[];
 }
 
 /** When monitoring starts, tasks of up to this age are reported. */
@@ -77,6 +87,7 @@ export function isBackupTaskEndpoint(endpoint: string): boolean {
 /** Writes into `memory` what an answer says of backup tasks. */
 export function collectBackupTasks(memory: BackupTasksMemory, observation: Observation): void {
   const [, upid, part] = TASK_PATH.exec(pathWithoutQuery(observation.endpoint)) ?? [];
+  memory.toAsk &&= memory.toAsk.filter((endpoint) => endpoint !== observation.endpoint);
   if (upid) seeSingleTask(memory, decodePathPart(upid), part === 'log', observation);
   else if (observation.status === 200) {
     seeTaskList(memory, observation);
@@ -84,16 +95,20 @@ export function collectBackupTasks(memory: BackupTasksMemory, observation: Obser
   }
 }
 
-function seeDestroyedGuests(memory: BackupTasksMemory, { data, at }: Observation): void {
-  const destroyed = { ...memory.destroyed };
+function seeDestroyedGuests(memory: BackupTasksMemory, { endpoint, data, at }: Observation): void {
+  const { destroyed = {}, listedAt = at } = memory;
   for (const { upid, status } of tasksWithUpid(data)) {
     const task = upid.includes('destroy:') ? readUpid(upid) : undefined;
     if (task && hasDestroyedGuest({ ...task, exit: status }))
       destroyed[task.id] = Math.max(destroyed[task.id] ?? 0, task.start);
   }
-  memory.destroyed = Object.fromEntries(
-    Object.entries(destroyed).filter(([, time]) => at - time < REMEMBER_REPORTED_FOR),
-  );
+  memory.destroyed = destroyed;
+  if (endpoint !== '/cluster/tasks') return;
+  memory.listedAt = at;
+  if (at - listedAt <= 2 * MINUTE) return;
+  memory.toAsk = [...Map.groupBy(readStartedTasks(data), ({ node }) => node)]
+    .filter(([, tasks]) => tasksListedSince(tasks) >= listedAt)
+    .flatMap(([node]) => ['vz', 'qm'].map((type) => `/nodes/${node}/tasks?typefilter=${type}destroy&limit=500`));
 }
 
 function seeTaskList(memory: BackupTasksMemory, { data, at }: Observation): void {
@@ -211,7 +226,7 @@ export function markBackupTaskReported(memory: BackupTasksMemory, task: BackupTa
 
 /** Returns the endpoints that show how tasks have ended, and the rest of their logs. */
 export function backupTasksToAsk(memory: BackupTasksMemory, at: number): string[] {
-  const endpoints: string[] = [];
+  const endpoints = [...(memory.toAsk ?? [])];
   for (const task of Object.values(memory.tasks)) {
     const base = `/nodes/${task.node}/tasks/${encodeURIComponent(task.upid)}`;
     const nextLogPage = `${base}/log?start=${task.upTo}&limit=500`;
