@@ -85,7 +85,7 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
   return group ? appendNews(group, news, at) : openIncident(known, news, at);
 }
 
-function openIncident(known: readonly Incident[], news: News, at: number): Incident {
+export function openIncident(known: readonly Incident[], news: News, at: number): Incident {
   return {
     id: newIncidentId(news, at, known),
     cluster: news.cluster,

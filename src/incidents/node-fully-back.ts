@@ -5,15 +5,14 @@ import type { News } from '../core/news.ts';
 import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { bodyOf, titleOf } from './card-text.ts';
-import { groupNews } from './grouping.ts';
+import { openIncident } from './grouping.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
 import { silenceCovers } from './silences.ts';
+import { alertThreadName } from './thread-cards.ts';
 
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
   `back/${cluster}/${node}/${startedAt}/`;
-
-import { alertThreadName } from './thread-cards.ts';
 
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
@@ -40,8 +39,7 @@ export async function postNodeFullyBack(
     outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, shown);
 
   if (facts?.overSsh) {
-    const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
-    if (!asWarning) throw new Error('a warning about a node became no incident');
+    const asWarning = openIncident([], { ...news, severity: 'warning', phase: 'opens' }, now);
     for (const route of messages.routes(asWarning)) {
       if (!messages.reasonToHold(asWarning, route, now)) await post(route.place);
     }

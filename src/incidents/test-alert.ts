@@ -4,7 +4,7 @@ import type { News, Severity } from '../core/news.ts';
 import { toSeconds } from '../core/time-units.ts';
 import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { groupNews } from './grouping.ts';
+import { openIncident } from './grouping.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
 import { routeQuietUntil, withRouteMentions } from './routes.ts';
@@ -43,7 +43,5 @@ export function testIncident(cluster: string, severity: Severity, askedBy: strin
     at: toSeconds(now),
     ...words,
   };
-  const [incident] = groupNews([], [news], now).changed;
-  if (!incident) throw new Error('a test alert became no incident');
-  return { ...incident, id: `test-${now.toString(36)}` };
+  return { ...openIncident([], news, now), id: `test-${now.toString(36)}` };
 }
