@@ -33,6 +33,8 @@ const onLoopback = {
   expect: patience,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
   isolate: false,
+  // Node loads the sources itself, as it does for the bot. That is faster than Vite's runner, and no test mocks a module.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests wait for the network half of their time. A worker takes half a gigabyte.
   maxWorkers: Math.min(2 * availableParallelism(), 8),
   testTimeout: 40_000,

@@ -90,6 +90,8 @@ export class TestRunner {
         env: { ...('env' in project && project.env), BASCULE_TEST_WAIT: String(PATIENCE_MS) },
         expect: { poll: { timeout: PATIENCE_MS } },
         retry: 1,
+        // Only Vite's runner loads files through the plugin above.
+        experimental: { viteModuleRunner: true },
         // That cache knows a file by what is on disk, and would serve it without its mutants.
         fsModuleCache: false,
         maxWorkers: workers,
