@@ -57,5 +57,8 @@ export function explainPostgresError(error: unknown): StoreFault | undefined {
   const tls = explainTlsError(code);
   if (tls) return { why: `PostgreSQL was not asked: ${tls.why}`, next: tls.next };
   if ('severity' in error) return { why: `PostgreSQL: ${message}`, next: ADVICE_BY_CODE[code] ?? CHECK_ADDRESS };
-  return { why: `PostgreSQL does not answer (${code})`, next: `start PostgreSQL if it is down; otherwise ${CHECK_ADDRESS}` };
+  return {
+    why: `PostgreSQL does not answer (${code})`,
+    next: `start PostgreSQL if it is down; otherwise ${CHECK_ADDRESS}`,
+  };
 }

@@ -62,6 +62,7 @@ function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, 
     readOnly: { holdOn: (cluster: string) => (cluster === 'lab' ? {} : undefined) },
     people: { identify: () => ({ person: alice, ...identity }) },
     store: {
+      setting: async () => undefined,
       reserved: () => [],
       requests: async () => [sample(), sample({ id: 'r2', cluster: 'lab' })],
       searchAudit: () => ['off', 'lab'].map((cluster) => ({ body: { cluster } })),
