@@ -48,6 +48,8 @@ export function renderLineWithin(line: CardText, max: number): string {
 function renderPart(part: CardTextPart): string {
   if (typeof part === 'string') return escapeForDiscord(part);
   if ('says' in part) {
+    // The marks count only next to a word, so blanks stay outside them.
+    if ('isBold' in part) return escapeForDiscord(part.says).replace(/\S(?:.*\S)?/, '**$&**');
     if (part.url === undefined) return escapeForDiscord(part.says);
     return `[${escapeForDiscord(part.says)}](${part.url})`;
   }

@@ -30,6 +30,7 @@ function partElements(part: CardTextPart): Element[] {
   if ('says' in part) {
     const says = visibleLine(part.says);
     if (says === '') return [];
+    if ('isBold' in part) return [{ ...text(says), style: { bold: true } }];
     if (part.url === undefined) return [text(says)];
     return [{ type: 'link', url: part.url, text: says }];
   }

@@ -1,5 +1,6 @@
 import {
   type Card,
+  type CardBold,
   type CardButton,
   type CardFile,
   type CardText,
@@ -38,7 +39,9 @@ export interface CardView {
 }
 
 /** The page writes times in the browser's zone. */
-export type TextView = string | readonly (string | CardTime | { readonly says: string; readonly url: string })[];
+export type TextView =
+  | string
+  | readonly (string | CardTime | CardBold | { readonly says: string; readonly url: string })[];
 
 export interface TableView {
   readonly columns: readonly string[];
@@ -120,6 +123,7 @@ function renderText(line: CardText): TextView {
   return line.map((part) => {
     if (typeof part === 'string') return visibleLine(part);
     if (!('says' in part)) return part;
+    if ('isBold' in part) return { says: visibleLine(part.says), isBold: true };
     if (part.url === undefined) return visibleLine(part.says);
     return { says: visibleLine(part.says), url: part.url };
   });

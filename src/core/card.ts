@@ -47,7 +47,7 @@ export interface Card {
 
 /** Plain words, or words with typed parts between them. The template tag in core/text builds one. */
 export type CardText = string | readonly CardTextPart[];
-export type CardTextPart = string | CardTime | CardLink | CardName;
+export type CardTextPart = string | CardTime | CardLink | CardName | CardBold;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
 export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAge | CardClaim | CardStepLabel;
@@ -55,6 +55,12 @@ export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAg
 interface CardWords {
   readonly says: string;
   readonly url?: undefined;
+  readonly isBold?: true;
+}
+
+/** The few words of a sentence that a reader must not miss. */
+export interface CardBold extends CardWords {
+  readonly isBold: true;
 }
 
 /** Words that name or count guests, or name what belongs to them, such as a volume or a replication job. */

@@ -2,7 +2,7 @@ import type { Card, CardText, CardTextPart } from '../core/card.ts';
 import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
 import { cardTextAsString, cardTextParts, mapCardTextWords } from '../core/text/card-text.ts';
-import { joinText } from '../core/text/parts.ts';
+import { bold, joinText } from '../core/text/parts.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**
@@ -42,8 +42,11 @@ async function cardWithNames(card: Card, root: string, names: PersonNames): Prom
 
 type WritePerson = (match: string, before: string, id: string) => string;
 
-/** Platforms draw only times and links in a way of their own, and escape the words between them as a whole. */
-const asDrawn = (part: CardTextPart) => (typeof part === 'string' || 'at' in part || 'to' in part ? part : part.says);
+/** Platforms draw only times, links and bold in a way of their own, and escape the words between them as a whole. */
+function asDrawn(part: CardTextPart): CardTextPart {
+  if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
+  return part.isBold ? bold(part.says) : part.says;
+}
 
 /** Fills in the command prefix and the names of people. Blocks of code stay as they are, since they quote files. */
 export function cardWithPrefix(card: Card, root: string, writePerson: WritePerson = (match) => match): Card {

@@ -1,4 +1,14 @@
-import type { CardAge, CardClaim, CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
+import type {
+  CardAge,
+  CardBold,
+  CardClaim,
+  CardGuests,
+  CardName,
+  CardNodes,
+  CardQuote,
+  CardText,
+  CardTextPart,
+} from '../card.ts';
 import type { Claim } from '../claims.ts';
 import { cardText, cardTextParts } from './card-text.ts';
 import { formatDuration } from './format.ts';
@@ -32,6 +42,12 @@ export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
 
 /** Marks the words that make these claims. Derive both from the same values, so that they cannot differ. */
 export const claimed = (says: string, ...claims: readonly Claim[]): CardClaim => ({ says, claims });
+
+/** Stresses words. A part keeps what it stands for. */
+export const bold = (words: string | CardName): CardBold => ({
+  ...(typeof words === 'string' ? { says: words } : words),
+  isBold: true,
+});
 
 export const isQuote = (part: CardTextPart): boolean => typeof part !== 'string' && 'isQuoted' in part;
 
