@@ -105,7 +105,8 @@ function linkLines({ membership, votes, down }: QuorumState): string[] {
   if (down.length > 0) return down.map(({ says }) => says);
   if (membership.members.length <= 1 || !membership.quorate) return [];
   if ('kind' in votes) return ['Corosync links are not checked: that needs SSH access to a node.'];
-  if ('failed' in votes || !votes.facts.links) return ['Corosync links are UNKNOWN: no node told them.'];
+  if ('failed' in votes || !votes.facts.links)
+    return ['The state of the corosync links is unknown, because no node reported it.'];
   return [];
 }
 
@@ -128,7 +129,8 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
     ...reliabilityLines(membership),
     ...disagreementLines(membership, votes),
   ];
-  if (mayHaveTwoNodeRule(state)) lines.push('If corosync has two_node set, one vote is enough. That was not read.');
+  if (mayHaveTwoNodeRule(state))
+    lines.push('If corosync has two_node set, one vote is enough. The bot could not read that setting.');
   const detailLines = [`Asked ${membership.asked} at ${formatTimeOfDay(membership.at, zone)}`];
   if (cut) {
     lines.push(cut.says);
@@ -179,12 +181,14 @@ function qdeviceText(
 ): string {
   if (qdevice) {
     const votes = countOf(qdevice.votes, 'vote');
-    const text = qdevice.connected ? `QDevice connected, ${votes}.` : `QDevice NOT connected: its ${votes} missing.`;
+    const text = qdevice.connected
+      ? `QDevice connected, ${votes}.`
+      : `The QDevice is not connected, so the cluster lacks its ${votes}.`;
     if (!qdevice.stoppedOn) return text;
-    return `${text} Its service has STOPPED on ${qdevice.stoppedOn}.`;
+    return `${text} Its service has stopped on ${qdevice.stoppedOn}.`;
   }
   if ('facts' in corosync && corosync.facts.members.some(({ nodeid }) => nodeid === 0))
-    return `There is a QDevice, but its service has STOPPED on ${asked}.`;
+    return `There is a QDevice, but its service has stopped on ${asked}.`;
   if (qdeviceUnknown) return 'Whether there is a QDevice is unknown.';
   if (members.length <= 1) return '';
   if (qdeviceUnconfirmed && !('facts' in corosync)) return `${asked} knows of no QDevice.`;
@@ -209,7 +213,7 @@ function adviceFor({ membership: { cutOff, members, quorate }, down: [first] }: 
 function disagreementLines({ expected, needed, present }: Membership, votes: Votes): readonly string[] {
   if (!('facts' in votes)) return [];
   const { facts, node } = votes;
-  if (facts.blocked || !facts.quorate) return [`${node} BLOCKS everything that needs quorum.`];
+  if (facts.blocked || !facts.quorate) return [`${node} blocks everything that needs quorum.`];
   if (facts.total === present && facts.expected === expected && facts.needed === needed) return [];
   return [`Corosync on ${node} decides, and counts ${facts.total} of ${facts.expected} votes, ${facts.needed} needed.`];
 }
@@ -230,7 +234,7 @@ function corosyncCountLines(votes: Votes): readonly string[] {
 /** Puts corosync's flags, such as `A,V,NMW`, into words. */
 function qdeviceFlagsText(flags: string): string {
   const all = flags.split(',');
-  return [all.includes('A') ? 'alive' : 'NOT ALIVE', all.includes('V') ? 'votes' : 'DOES NOT VOTE'].join(', ');
+  return [all.includes('A') ? 'alive' : 'not alive', all.includes('V') ? 'votes' : 'does not vote'].join(', ');
 }
 
 function missingCountLines(votes: Votes): readonly string[] {
@@ -266,7 +270,8 @@ function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership): r
     );
     lines.push(`Only ${asked} says so: no node with quorum answered.`);
   }
-  if (cutOff.length > 0) lines.push(`Cut off: ${cutOff.join(', ')}. It answers without quorum, so its data is old.`);
+  if (cutOff.length > 0)
+    lines.push(`Cut off: ${cutOff.join(', ')}. A node without quorum still answers, but with outdated data.`);
   if (!votesKnown) lines.push('The list of votes cannot be read: one vote per node is assumed.');
   return lines;
 }

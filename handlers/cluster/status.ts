@@ -166,7 +166,7 @@ function jobsWithKnownState(
   );
 }
 
-/** The jobs are judged as in `replication list`. Each text reads like `104-0 DISABLED`. */
+/** The jobs are judged as in `replication list`. Each text reads like `104-0 disabled`. */
 function describeJobsNotOk(
   jobs: readonly ReplicationJob[],
   { byJob }: ReplicationJobStates,

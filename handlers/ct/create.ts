@@ -316,7 +316,7 @@ type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
 function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly PlanRisk[] {
   const { name, memoryTotal } = place.node;
   if (memoryTotal === undefined || memoryMiB * MIB <= memoryTotal) return [];
-  const says = `It may take ${formatMiB(memoryMiB)} of memory, and ${name} has ${formatBytes(memoryTotal)}.`;
+  const says = `The new guest may use ${formatMiB(memoryMiB)} of memory, but ${name} has only ${formatBytes(memoryTotal)}.`;
   return [{ code: 'more-memory-than-node', says }];
 }
 

@@ -1,6 +1,12 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import type { CardText, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
+import {
+  type CardWithOffers,
+  defineCommand,
+  type PlanBody,
+  type PlanContext,
+  type PlanPreview,
+} from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
@@ -8,6 +14,7 @@ import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts'
 import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { backupClaims, isUsableBackup } from '../../src/core/usable-backups.ts';
@@ -21,6 +28,7 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
+import { fullDateMoment } from '../options/time-limits.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
 import { guessedOwnerLines } from './restore/owner.ts';
@@ -74,8 +82,8 @@ export const fileRestore = defineCommand({
   result,
 });
 
-const HOW_TO_REPLACE = 'To put it in place instead, ask again with overwrite:yes.';
-const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
+const HOW_TO_REPLACE = 'To restore to the original path instead, ask again with overwrite:yes.';
+const NEEDS_RESTART = 'Restart any service that uses this path, so that it reads the restored version.';
 
 const warningLines = ({ guessedOwner, incomplete }: FileRestoreIntent): readonly string[] => [
   ...guessedOwnerLines(guessedOwner),
@@ -86,23 +94,30 @@ function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
   const { intent } = plan;
   const { inPlace, node, onNode, replaces } = intent;
   const placement = describePlacement(intent);
-  const details = [`${intent.keeps}.`, ...rootOnlyLines(intent)];
+  const details = [...rootOnlyLines(intent)];
   if (replaces) details.unshift(placement, NEEDS_RESTART);
-  details.push(`Nothing is deleted. An undo is possible for 24 h, while the guest stays on ${node}.`);
+  details.push(`An undo is possible for 24 hours, as long as the guest stays on ${node}.`);
   const lines = replaces ? [] : [placement];
-  if (inPlace) lines.push('For 24 h, {root}file undo undoes it.');
+  // An archive cannot carry all that a snapshot has, and people must see that loss before they approve.
+  if (plan.guards.some(({ code }) => code.startsWith('archive:'))) lines.push(`${intent.keeps}.`);
+  else details.push(`${intent.keeps}.`);
+  if (inPlace) lines.push('You can undo this for 24 hours.');
   else if (!intent.incomplete) lines.push(HOW_TO_REPLACE);
-  const ofNode = onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
+  const ofNode =
+    onNode === undefined ? [] : [`The path is in a bind mount, so this changes ${onNode} of ${node} itself.`];
   const dangers = [...dangersOf('changes-node', ofNode), ...dangersOf('caution', warningLines(intent))];
   return previewCard(plan, lines, { dangers, details });
 }
 
-function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
+function result(plan: Plan<FileRestoreIntent>, run: RunRecord): CardWithOffers {
   const { intent } = plan;
   const lines = [...warningLines(intent), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
   if (!intent.inPlace && !intent.incomplete) lines.push(HOW_TO_REPLACE);
-  const card = resultCard(resultTitle(intent), run, lines);
+  const offers = restoredFileNames(plan, run)
+    ? [{ label: 'Undo', command: 'file undo', options: { run: run.id } }]
+    : [];
+  const card = { ...resultCard(resultTitle(intent), run, lines), offers };
   return warningLines(intent).length === 0 ? card : { ...card, tone: 'warning' };
 }
 
@@ -244,20 +259,21 @@ function missingFolderHint(path: FilePath): string | undefined {
 
 /** A single file that only root may read has nothing left of its owner and mode. */
 function describeKeptMetadata({ version, archive }: RestorableVersion, isRootOnly: boolean): string {
-  if (isRootOnly && version.type === 'file') return 'Its content and time are restored';
+  if (isRootOnly && version.type === 'file') return 'The file’s content and time are restored';
   return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
 }
 
 function rootOnlyLines({ inPlace, owner, rootOnly: isRootOnly }: FileRestoreIntent): readonly string[] {
   if (!isRootOnly) return [];
-  if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
+  if (inPlace) return ['Only root can read the version that is kept. An undo restores its owner and mode.'];
   return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
 function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): string {
-  if (!inPlace) return `The current one stays. The restored one is put beside it: ${path}.restored-<time of approval>`;
-  if (!replaces) return `Puts it back in its place: there is no ${path} now.`;
-  return `The current one is kept as ${path}.before-restore-<time of approval>`;
+  if (!inPlace)
+    return `The current version stays. The restored one is saved beside it as ${path}.restored-<time of approval>`;
+  if (!replaces) return `${path} does not exist now, and will be put back.`;
+  return `The current version is kept as ${path}.before-restore-<time of approval>`;
 }
 
 function restoreRisks(
@@ -267,11 +283,11 @@ function restoreRisks(
   prod: readonly PlanRisk[],
 ): readonly PlanRisk[] {
   const risks: PlanRisk[] = [];
-  if (replaces) risks.push({ code: 'overwrites', says: `REPLACES the current ${shown}.` }, ...prod);
+  if (replaces) risks.push({ code: 'overwrites', says: `This replaces the current ${shown}.` }, ...prod);
   if (isSecret)
     risks.push({
       code: 'protected-data',
-      says: 'It holds passwords or keys: old ones work again, newer ones may stop working.',
+      says: 'This path holds passwords or keys. Old ones will work again, and newer ones may stop working.',
     });
   return risks;
 }
@@ -287,7 +303,7 @@ function restoreObservations(
     { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
     { label: 'Type', value: describeType(version, weight) },
     { label: 'Owner', value: ownerText(version) },
-    { label: 'Current one', value: current },
+    { label: 'Current version', value: current },
   ];
   if (archive) facts.push({ label: 'Comes from', value: archive.way, ...claim });
   if (type === 'qemu') return [...facts, { label: 'VM', value: 'written through its guest agent' }];
@@ -327,15 +343,15 @@ function describeType(
   return `folder, ${moreThan}${countOf(weight.entries ?? 0, 'name')}, ${formatFileSize(weight.bytes ?? 0)}`;
 }
 
-function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly string[] {
+function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly CardText[] {
   const names = restoredFileNames(plan, run);
   if (!names) return [];
-  const until = new Date(toMs(names.undoUntil)).toISOString().slice(0, 16).replace('T', ' ');
-  const lines = [`The restored one is ${names.restored}`];
-  if (names.kept) lines.push(`The previous one is ${names.kept}`);
+  const until = fullDateMoment(toMs(names.undoUntil), 'UTC');
+  const lines = [`The restored version is at ${names.restored}`];
+  if (names.kept) lines.push(`The previous version is at ${names.kept}`);
   return [
     ...lines,
     ...rootOnlyLines(plan.intent),
-    `To undo it, until ${until} UTC and while it stays on ${plan.intent.node}: {root}file undo run:${run.id}`,
+    cardText`You can undo this until ${until}, as long as the guest stays on ${plan.intent.node}: ${commandText('file undo', { run: run.id })}`,
   ];
 }

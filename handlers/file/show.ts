@@ -80,8 +80,8 @@ async function answer(
   const { backup, ownerRisks = [] } = picked;
   const doubts = [...ownerRisks, ...(backup ? damagedBackupRisks(backup) : [])].map(({ says }) => says);
   const notes = [...doubts, ...unchecked.map((source) => `Not checked for a newer version: ${source}`)];
-  if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
-  else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');
+  if (isSecret) notes.push('The contents are never shown, because this path may hold passwords or keys.');
+  else if (!showsContents && file.type === 'file') notes.push('You may not see the contents of files (file.contents).');
   if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
 
   const code = sections.flatMap((section) => section.code);
@@ -133,17 +133,17 @@ interface Section {
 function contentSection(file: FileContents, masker: SecretMasker): Section {
   if (file.names) return folderSection(file.names, file.whole !== false);
   if (file.type !== 'file') return { lines: [], code: [] };
-  if (file.binary) return { lines: ['It is not a text file.'], code: [] };
-  if (file.text === undefined) return { lines: ['It is too large to show.'], code: [] };
-  if (file.text === '') return { lines: ['It is empty'], code: [] };
+  if (file.binary) return { lines: ['This is not a text file.'], code: [] };
+  if (file.text === undefined) return { lines: ['The file is too large to show.'], code: [] };
+  if (file.text === '') return { lines: ['The file is empty.'], code: [] };
   const first = firstLinesForCard(masker.mask(file.text));
   const code = [first.text];
   if (first.more === 0 && file.whole !== false) return { lines: [], code };
-  return { lines: [`Only its first ${countOf(first.text.split('\n').length, 'line')} are shown.`], code };
+  return { lines: [`Only the first ${countOf(first.text.split('\n').length, 'line')} are shown.`], code };
 }
 
 function folderSection(names: NonNullable<FileContents['names']>, whole: boolean): Section {
-  if (names.length === 0) return { lines: ['It is empty'], code: [] };
+  if (names.length === 0) return { lines: ['The folder is empty.'], code: [] };
   const rows = names.slice(0, MAX_NAMES).map(({ name, type, size }) => {
     if (type === 'directory') return `${visibleLine(name)}/`;
     if (type === 'file') return `${visibleLine(name)}  ${formatFileSize(size)}`;
@@ -184,8 +184,8 @@ async function compareWithCurrent(
   if (current.text === undefined)
     return { lines: [`Not compared: the current one is not a small text file (${current.type}).`], code: [] };
   if (current.text === file.text) {
-    if (file.whole === false) return { lines: ['Its beginning is the same as in the current one.'], code: [] };
-    return { lines: ['Same content as the current one.'], code: [] };
+    if (file.whole === false) return { lines: ['The beginning is the same as in the current version.'], code: [] };
+    return { lines: ['The content is the same as in the current version.'], code: [] };
   }
   const diff = diffTexts(masker.mask(file.text), masker.mask(current.text));
   if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [], current: 'different' };

@@ -60,7 +60,7 @@ export const fileUndo = defineCommand({
     const { kept, path } = plan.intent;
     const lines: string[] = [];
     if (kept) lines.push(`${kept} becomes ${path} again.`);
-    lines.push(`The restored one is kept as ${path}.undone-<time of the restore>`, ...safetyLines(plan.intent));
+    lines.push(`The restored version is kept as ${path}.undone-<time of the restore>`, ...safetyLines(plan.intent));
     return previewCard(plan, lines);
   },
   result: (plan, runRecord) =>
@@ -71,9 +71,9 @@ export const fileUndo = defineCommand({
 });
 
 function safetyLines({ unchecked, node }: UndoIntent): readonly string[] {
-  if (!unchecked) return ['Nothing is deleted. If the restored one has changed since then, nothing is done.'];
+  if (!unchecked) return ['Nothing is deleted. If the restored version has changed since then, nothing is done.'];
   return [
-    'Nothing is deleted, but changes inside the folder are NOT noticed: new work moves aside with it.',
+    'Nothing is deleted, but the bot cannot detect changes inside the folder, so newer work is moved aside with it.',
     `The program on ${node} is of an earlier release (bascule node update replaces it).`,
   ];
 }
@@ -87,7 +87,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   await requireGuestReachable(guest, context, what);
   const undo = nodeCall({ ...guest, cluster: reader.name }, 'file.undo', { vmid: guest.vmid, run: request.id });
   const dryRun = await withRefusalTitle(what, () => nodes.dryRun(undo));
-  if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
+  if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'That restore was undone already', next: 'nothing to do' });
   const unchecked =
     restore.type === 'directory' && !(await withRefusalTitle(what, () => nodes.undoChecksFolders(guest.node)));
   const { identity, protected: isProtected } = guest;
@@ -149,7 +149,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if (request.cluster === reader.name && !guests.some(({ vmid }) => vmid === restored.target.vmid))
     return fail('not-found', {
       what,
-      why: 'It is not about a guest that you see now',
+      why: 'The guest of that request was not found',
       next: 'the card of a restore shows its id',
     });
   const call = restored.steps[0]?.call;
@@ -167,7 +167,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if (request.cluster !== reader.name)
     return fail('bad-input', {
       what,
-      why: `It was on cluster ${request.cluster}`,
+      why: `That restore was on cluster ${request.cluster}`,
       next: `add cluster:${request.cluster}`,
     });
   if (request.state === 'in-doubt')
@@ -189,7 +189,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if (toSeconds(clock.now()) >= names.undoUntil)
     return fail('conflict', {
       what,
-      why: `It could be undone until ${formatIsoDateTime(toMs(names.undoUntil), zone)}`,
+      why: `That restore could be undone until ${formatIsoDateTime(toMs(names.undoUntil), zone)}`,
       next: manualUndoHint(names),
     });
   return { request, restore: restored.intent, call, names };
@@ -232,7 +232,7 @@ function hasNothingToDo(answer: unknown): boolean {
 function movedFileLines(runRecord: RunRecord): readonly string[] {
   const names = runRecord.steps[0]?.result as { readonly back?: unknown; readonly aside?: unknown } | undefined;
   const lines: string[] = [];
-  if (typeof names?.back === 'string') lines.push(`${names.back} is the previous one again`);
-  if (typeof names?.aside === 'string') lines.push(`The restored one is now ${names.aside}`);
+  if (typeof names?.back === 'string') lines.push(`${names.back} is the previous version again`);
+  if (typeof names?.aside === 'string') lines.push(`The restored version is now at ${names.aside}`);
   return lines;
 }

@@ -87,7 +87,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const lines = [...searchLines({ ...found, obstacle }), ...damaged, ...notComparedLines(listedVersions, perContent)];
   if (unopened > 0)
     lines.push(
-      `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not hold it. Choosing one opens it.`,
+      `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path. Choose one to open it.`,
     );
   if (newestLeftOut > 0) lines.push(`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context)}`);
 
@@ -97,7 +97,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const details = listed.map(([version, label]) => detailLine(version, label, showsHashes, context.zone));
   if (alike + tooOld > 0) details.push(`Not listed: ${describeUnlisted(alike, tooOld)}`);
   if (found.absent > 0)
-    details.push(`Without it: ${countOf(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
+    details.push(`Not found in ${countOf(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
 
   return {
     title: `${countVersions(labelled, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,

@@ -65,7 +65,7 @@ export function findSnapshot(
     const similar = meant === undefined ? names.filter((name) => name.toLowerCase().startsWith(prefix)) : [meant];
     let next = `${root}snapshot list vmid:${guest.vmid} shows them`;
     if (similar.length > 0) next = `did you mean ${similar.slice(-3).join(' or ')}?`;
-    return fail('not-found', { what, why: `It has no snapshot ${wanted}`, next });
+    return fail('not-found', { what, why: `The guest has no snapshot ${wanted}`, next });
   }
   if (!snapshot.usable) {
     return fail('conflict', {
@@ -145,6 +145,6 @@ export function describeRunningJobs(jobs: readonly JobWithState[]): string | und
 /** ZFS keeps what is deleted as long as a snapshot holds it. */
 export function lowSpaceRisks({ tight }: SnapshotStorages): readonly PlanRisk[] {
   if (tight.length === 0) return [];
-  const says = `Less than a tenth of ${tight.join(', ')} is free, and with a snapshot deleted files still use space.`;
+  const says = `Less than a tenth of ${tight.join(', ')} is free, and a snapshot keeps deleted files on the disk.`;
   return [{ code: 'little-room', says }];
 }

@@ -26,13 +26,13 @@ export function requireTimeLimit(expires: number | undefined, { ssh }: Pick<Defa
   });
 }
 
-/** Writes `for 8 h`, or `with NO END`. */
+/** Writes `for 8 h`, or `with no end`. */
 export const describeAccessLength = (seconds: number): string =>
-  Number.isFinite(seconds) ? `for ${formatWholeDuration(seconds)}` : 'with NO END';
+  Number.isFinite(seconds) ? `for ${formatWholeDuration(seconds)}` : 'with no end';
 
 export function noExpiryRisks(seconds: number): readonly PlanRisk[] {
   if (Number.isFinite(seconds)) return [];
-  return [{ code: 'no-expiry', says: 'This access has NO END: it lasts until somebody removes it.' }];
+  return [{ code: 'no-expiry', says: 'This access has no end: it lasts until somebody removes it.' }];
 }
 
 /** Writes seconds as an option takes them: `30d`, `90m`. */
@@ -55,9 +55,9 @@ export const fullDateMoment = (at: number, zone: string): CardTime => ({ at, tex
 
 export const fullDateOfStamp = (stamp: string, zone: string): string => fullDateText(parseStamp(stamp), zone);
 
-/** Writes `until Sat …`, `ENDED Sat …` or `with no end`. */
+/** Writes `until Sat …`, `ended Sat …` or `with no end`. */
 export function describeTimeLimit({ until }: Pick<Grant, 'until'>, now: number, zone: string): string {
   if (until === undefined) return 'with no end';
   const end = fullDateOfStamp(until, zone);
-  return parseStamp(until) > now ? `until ${end}` : `ENDED ${end}`;
+  return parseStamp(until) > now ? `until ${end}` : `ended ${end}`;
 }

@@ -23,7 +23,13 @@ import {
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
-import { type RevokeIntent, revocationResult, uncheckedFields, unreadKeyFacts } from '../ssh/grants/revoke-cards.ts';
+import {
+  type RevokeIntent,
+  removalLines,
+  revocationResult,
+  uncheckedFields,
+  unreadKeyFacts,
+} from '../ssh/grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
@@ -46,7 +52,7 @@ export const personRemove = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [...plan.intent.ends, ...plan.intent.left], {
+    previewCard(plan, removalLines(plan.intent), {
       details: ['Home folders stay. If one part fails, the others are done all the same.'],
     }),
   result: (plan, run) =>

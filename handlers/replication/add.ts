@@ -29,7 +29,7 @@ export const replicationAdd = defineCommand({
   plan: (wanted, context: PlanContext<NewReplicationIntent>) => planNewReplicationJob(wanted, context),
   preview: (plan) =>
     previewCard(plan, [], {
-      summary: `Copies it to ${plan.intent.target} ${describeSchedule(plan.intent.schedule)} (job ${plan.intent.job}).`,
+      summary: `The guest’s disks will be copied to ${plan.intent.target} ${describeSchedule(plan.intent.schedule)} (job ${plan.intent.job}).`,
       details: ['The first run copies everything, later ones only the changes.'],
     }),
   result: (plan, run) =>

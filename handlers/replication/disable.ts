@@ -31,7 +31,7 @@ export const replicationDisable = defineCommand({
     if (found.job.disabled) {
       fail('conflict', {
         what: `Replication job ${found.job.id} was not disabled`,
-        why: 'It is disabled already',
+        why: 'The job is already disabled',
         next: 'nothing to do',
       });
     }

@@ -27,7 +27,7 @@ export const replicationEnable = defineCommand({
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
     const found = await requireReplicationJob(job, context, 'enabled');
     const what = `Replication job ${found.job.id} was not enabled`;
-    if (!found.job.disabled) fail('conflict', { what, why: 'It is enabled already', next: 'nothing to do' });
+    if (!found.job.disabled) fail('conflict', { what, why: 'The job is already enabled', next: 'nothing to do' });
     const state = await readStateOfJob(found.job, found.guest, context);
     return replicationJobPlan('Enable', found, context, {
       step: switchReplicationStep(found.job.id, false),
@@ -41,7 +41,10 @@ export const replicationEnable = defineCommand({
   preview: (plan) =>
     previewCard(plan, [], {
       dangers: [
-        { code: 'caution', says: `Its next run overwrites the copy on ${plan.intent.target} with the current data.` },
+        {
+          code: 'caution',
+          says: `The job’s next run overwrites the copy on ${plan.intent.target} with the current data.`,
+        },
       ],
     }),
   result: (plan, run) => resultCard(`Replication job ${plan.intent.job} is enabled`, run),

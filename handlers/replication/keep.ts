@@ -152,7 +152,7 @@ function refuseWithoutSteps(copies: readonly OldCopy[], holds: readonly HaHold[]
 function preview(plan: Plan<KeepIntent>): PlanPreview {
   const { node, jobs, holds } = plan.intent;
   const { lines, dangers } = previewHolds(holds);
-  lines.push(`If ${node} is still away, leave it so until the result says that it may rejoin.`);
+  lines.push(`If ${node} is still offline, keep it offline until the result says that it may rejoin.`);
   if (jobs.length === 0) return previewCard(plan, lines, { dangers });
   const says = `This disables replication ${listFirstNames(jobs, MAX_NAMED)}. No new data is copied until somebody enables it again.`;
   return previewCard(plan, lines, { dangers: [...dangers, { code: 'caution', says }] });

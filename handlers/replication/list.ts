@@ -24,7 +24,7 @@ export const replicationList = defineCommand({
     const wantedGuest = vmid === undefined ? undefined : await reader.findGuest(vmid);
     const jobs = (await reader.replicationJobs()).filter((job) => !wantedGuest || job.guest === wantedGuest.vmid);
     if (jobs.length === 0) {
-      let summary = 'No replication jobs that you may see';
+      let summary = 'No replication jobs found';
       if (wantedGuest) summary = `${wantedGuest.vmid} ${wantedGuest.name} is not replicated`;
       return {
         title: `${summary}: cluster ${reader.name}`,

@@ -35,10 +35,10 @@ export const replicationRemove = defineCommand({
   },
   preview: (plan) =>
     previewCard(plan, [], {
-      dangers: [{ code: 'no-undo', says: `Deletes the copy on ${plan.intent.target} within a minute.` }],
+      dangers: [{ code: 'no-undo', says: `The copy on ${plan.intent.target} will be deleted within a minute.` }],
     }),
   result: (plan, run) =>
     resultCard(`Replication job ${plan.intent.job} is being removed`, run, [
-      `It and its copy on ${plan.intent.target} are gone within a minute.`,
+      `The job and its copy on ${plan.intent.target} will be gone within a minute.`,
     ]),
 });

@@ -34,12 +34,12 @@ export const replicationRenew = defineCommand({
     const wait = `wait until ${target} is back, then ask again`;
     const node = (await context.everything.nodes()).find(({ name }) => name === target);
     if (!node?.online)
-      fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait, nodes: [target] });
+      fail('unavailable', { what, why: `The copy is on ${target}, which is unreachable`, next: wait, nodes: [target] });
     const state = await readStateOfJob(found.job, found.guest, context);
     const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
     if (state?.error) {
       const { quote } = await readReplicationError(context.reader, found.guest.node, state);
-      observations.push({ label: 'It fails', value: quote });
+      observations.push({ label: 'Last error', value: quote });
     }
     const deletion = replicationJobPlan('Renew', found, context, {
       step: deleteReplicaStep(found.job, wait),
@@ -54,12 +54,12 @@ export const replicationRenew = defineCommand({
       dangers: [
         {
           code: 'no-undo',
-          says: `Deletes the copy on ${plan.intent.target}, then copies everything. Until that has ended there is no copy.`,
+          says: `The copy on ${plan.intent.target} will be deleted and made again. Until that has finished, there is no copy.`,
         },
       ],
     }),
   result: (plan, run) =>
     resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}, new copy follows`, run, [
-      'It begins within a minute and copies everything. See how it ends: {root}replication list',
+      'A full copy starts within a minute. To follow it: {root}replication list',
     ]),
 });

@@ -47,7 +47,7 @@ export const replicationRun = defineCommand({
     if (found.job.disabled) {
       fail('conflict', {
         what,
-        why: 'It is disabled',
+        why: 'The job is disabled',
         next: adviceToEnableJob(found.job.id, found.job.target),
       });
     }
@@ -55,7 +55,7 @@ export const replicationRun = defineCommand({
     if (!target?.online) {
       fail('unavailable', {
         what,
-        why: `Its target ${found.job.target} is offline`,
+        why: `The target ${found.job.target} is offline`,
         next: 'wait until it is back',
         nodes: [found.job.target],
       });
@@ -64,14 +64,14 @@ export const replicationRun = defineCommand({
     if (state?.running) {
       fail('conflict', {
         what,
-        why: 'It is copying right now',
+        why: 'The job is copying right now',
         next: `see how it ends: ${context.root}replication list`,
       });
     }
     if (/No common base snapshot/.test(state?.error ?? ''))
       fail('conflict', {
         what,
-        why: `The copy on ${found.job.target} is of an older guest or state, and it cannot go on from there`,
+        why: `The copy on ${found.job.target} is of an older guest or state, and replication cannot continue from it`,
         next: cardText`${commandText('replication renew', { job: found.job.id })} deletes that copy and copies everything`,
       });
     const copySeconds = Math.max(2 * MINUTE, Math.ceil(5 * (state?.duration ?? 0)));
@@ -88,7 +88,8 @@ export const replicationRun = defineCommand({
       observations,
     });
   },
-  preview: (plan) => previewCard(plan, [`Starts within a minute. ${plan.intent.target} then has the current data.`]),
+  preview: (plan) =>
+    previewCard(plan, [`Replication starts within a minute. ${plan.intent.target} then has the current data.`]),
   result: (plan, run) =>
     resultCard(`Replication job ${plan.intent.job} has run: the copy on ${plan.intent.target} is up to date`, run, [
       `${plan.intent.target} now has the data from after this request.`,

@@ -220,7 +220,7 @@ async function describeFindings(
 }
 
 const MEANINGS = {
-  unknown: 'Can log in WITHOUT a grant',
+  unknown: 'Can log in without a grant',
   wrong: 'Other keys, end or sudo than granted',
   lost: 'Granted, but missing',
   unseen: 'Keys may not work',

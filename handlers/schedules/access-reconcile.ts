@@ -172,7 +172,11 @@ async function checkGuest(
       return changed;
     }
     const { users, homes = [] } = await readAccountsAndHomes(guest, nodes);
-    const strayHomes = homes.map((home) => accessFinding('home', vmid, `${vmid} ${describeStrayHome(home)}`));
+    const strayHomes = homes.map((home) => {
+      const says = `${vmid} ${describeStrayHome(home)}`;
+      // Stored findings have these capitals in their ids, and a new id would be reported again.
+      return accessFinding('home', vmid, says, { mark: says.replace(' belongs to ', ' BELONGS TO ') });
+    });
     const compared = await withoutOwnerKeys(users, guest, reader);
     const inside = compareAccountsWithGrants(vmid, compared, own, clock.now(), history);
     const active = own.filter((grant) => isGrantActive(grant, clock.now()));
@@ -263,8 +267,8 @@ async function revokeEnded(
 }
 
 const HEADINGS: Readonly<Record<AccessFindingKind, string>> = {
-  wrong: 'DIFFERENT from what was granted',
-  unknown: 'Marked as ours, but NOT granted',
+  wrong: 'Different from what was granted',
+  unknown: 'Marked as ours, but not granted',
   home: 'Homes of former accounts',
   lost: 'Granted, but missing',
   gone: 'Guest is gone',

@@ -215,11 +215,11 @@ class KeyCheck {
 
   /** Says in words what became of the removal that the bot asked for by itself. */
   async #noteOf({ asked }: OpenNotice): Promise<string | undefined> {
-    if (asked?.refused !== undefined) return `Old keys were NOT removed automatically: ${asked.refused}`;
+    if (asked?.refused !== undefined) return `Old keys were not removed automatically: ${asked.refused}`;
     if (asked?.request === undefined) return undefined;
     const ended = await this.#context.requests(['failed', 'in-doubt', 'denied', 'withdrawn', 'expired', 'superseded']);
     const stuck = ended.find(({ id }) => id === asked.request);
-    if (stuck) return `Old keys were NOT removed everywhere: request ${stuck.id}. The bot tries again in some hours.`;
+    if (stuck) return `Old keys were not removed everywhere: request ${stuck.id}. The bot tries again in some hours.`;
     return `Old keys are removed automatically (house.ssh.removedKeys: apply): request ${asked.request}.`;
   }
 

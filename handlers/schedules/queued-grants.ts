@@ -162,7 +162,7 @@ async function carryOut(
   if (request && dropReason === undefined) {
     // If the request fails later, its own card says so.
     const headline = state === 'jump-only' ? 'Jump host access removed' : done;
-    const why = revokeReason ?? `It was approved earlier, and the ${noun} runs now.`;
+    const why = revokeReason ?? `This was approved earlier, and the ${noun} runs now.`;
     const doubtCode = kind === 'revoke' ? 'foreign-lines' : LOGIN_IN_DOUBT;
     const doubts = request.plan.risks.filter(({ code }) => code === doubtCode).map(({ says }) => says);
     const lines = [...doubts, why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];

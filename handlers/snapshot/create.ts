@@ -48,12 +48,15 @@ export const snapshotCreate = defineCommand({
   plan,
   preview(plan) {
     const details = [POWER_UNCHANGED_LINE];
-    if (plan.intent.copies) details.push(`It is replicated too: ${plan.intent.copies}.`);
-    return previewCard(plan, [], { summary: 'Saves disks and configuration, not memory.', details });
+    if (plan.intent.copies) details.push(`The snapshot is replicated too: ${plan.intent.copies}.`);
+    return previewCard(plan, [], {
+      summary: 'The snapshot saves the disks and configuration, but not the memory.',
+      details,
+    });
   },
   result: (plan, run) => ({
     ...resultCard(`Snapshot created: ${plan.intent.snapshot} of ${plan.intent.guest}`, run),
-    details: ['It uses more and more space until it is deleted.'],
+    details: ['The snapshot uses more and more space until it is deleted.'],
   }),
 });
 
@@ -84,11 +87,15 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
   const storage = await readSnapshotStorages(detail, context);
   const observations = [
     { label: 'State', value: found.status },
-    { label: 'It has', value: summarizeSnapshots(list, context) },
+    { label: 'Existing snapshots', value: summarizeSnapshots(list, context) },
     { label: 'Free', value: storage.free },
   ];
   if (storage.zfs !== false && snapshotRetentionOf(found, context.defaults.snapshots))
-    observations.push({ label: 'Schedule', value: 'creates newer ones; a rollback to this one deletes those' });
+    observations.push({
+      label: 'Schedule',
+      value: 'newer snapshots will follow, and a rollback to this one deletes them',
+      stands: 'in-summary',
+    });
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),

@@ -65,7 +65,7 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
     { label: 'Made by', value: snapshotMadeBy(chosen.snapshot) },
   ];
   if (note) observations.push({ label: 'Note', value: note });
-  observations.push({ label: 'It has', value: summarizeSnapshots(list, context) });
+  observations.push({ label: 'Existing snapshots', value: summarizeSnapshots(list, context) });
   if (busy) observations.push({ label: 'Replication', value: busy });
   return {
     refusal: what,
@@ -85,8 +85,8 @@ function madeByOthersRisks(snapshot: Snapshot): readonly PlanRisk[] {
   const maker = snapshotMadeBy(snapshot);
   if (maker === 'bascule') return [];
   const code = 'not-made-here';
-  if (maker === 'hand') return [{ code, says: 'Somebody made it by hand, and may still need it.' }];
-  return [{ code, says: 'A schedule on the node made it, and deletes it itself when it is old enough.' }];
+  if (maker === 'hand') return [{ code, says: 'Somebody made this snapshot by hand, and may still need it.' }];
+  return [{ code, says: 'A schedule on the node made this snapshot, and will delete it when it is old enough.' }];
 }
 
 /** A job without a snapshot of its own needs the others as its base, and Proxmox then refuses to delete them (VE 9.1). */
@@ -94,11 +94,13 @@ function replicationRisks(copies: readonly JobWithState[]): readonly PlanRisk[] 
   if (copies.length === 0) return [];
   const targets = [...new Set(copies.map(({ job }) => job.target))].join(', ');
   const neverRun = copies.filter(({ state }) => state?.lastSync === 0).map(({ job }) => job.id);
-  const risks: PlanRisk[] = [{ code: 'replicated', says: `The next replication deletes it on ${targets} too.` }];
+  const risks: PlanRisk[] = [
+    { code: 'replicated', says: `The next replication deletes the snapshot on ${targets} too.` },
+  ];
   if (neverRun.length > 0)
     risks.push({
       code: 'replication-may-need-it',
-      says: `Replication ${neverRun.join(', ')} has not run from here yet and may need it: then Proxmox refuses, and nothing changes.`,
+      says: `Replication ${neverRun.join(', ')} has not run from here yet and may need this snapshot. In that case Proxmox refuses, and nothing changes.`,
     });
   return risks;
 }

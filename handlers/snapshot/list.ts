@@ -108,7 +108,7 @@ function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefin
 function titleOf(label: string, { all }: Snapshots, hidden: readonly HiddenSnapshot[], unusable: number): string {
   const counts = [countOf(all.length, 'snapshot')];
   if (hidden.length > 0) counts.push(`${hidden.length} hidden`);
-  if (unusable > 0) counts.push(`${unusable} NOT USABLE`);
+  if (unusable > 0) counts.push(`${unusable} UNUSABLE`);
   return `${counts.join(', ')}: ${label}`;
 }
 
@@ -130,7 +130,7 @@ function blockedNote(node: SnapshotsOnNode, newest: string): string {
   if (node.kind !== 'seen') return '';
   const { blocking } = zfsSnapshotsNewerThan(node.zfs, newest);
   if (blocking.length === 0) return '';
-  return `; NOT possible now: newer ones were made with zfs (${nameZfsSnapshots(blocking)})`;
+  return `; not possible now: newer ones were made with zfs (${nameZfsSnapshots(blocking)})`;
 }
 
 /** The value reads `hourly 1 d 12 h, daily 5 d`. */
@@ -155,7 +155,12 @@ function totalSpaceFacts(node: SnapshotsOnNode): readonly Fact[] {
   if (node.kind !== 'seen') return [];
   const bytes = bytesOfAllSnapshots(node.zfs);
   if (bytes === undefined) return [];
-  return [{ label: 'All together', value: `${formatBytes(bytes)}. Beside each is what deleting it alone frees` }];
+  return [
+    {
+      label: 'All together',
+      value: `${formatBytes(bytes)}. The size of a snapshot is what deleting only that one frees`,
+    },
+  ];
 }
 
 /** The newest comes first, and snapshots that Proxmox hides stand among those that it shows. */
@@ -183,7 +188,7 @@ function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly HiddenSn
     ];
     if (hasScheduled) row.push('');
     if (zfs) row.push(formatBytes(snapshot.used));
-    row.push(`HIDDEN; ${snapshot.roles.join(', ')}`);
+    row.push(`hidden; ${snapshot.roles.join(', ')}`);
     return { at: snapshot.taken, row };
   });
   const oldestFirst = [...hiddenRows.toReversed(), ...shownRows].sort((a, b) => a.at - b.at);
@@ -204,7 +209,7 @@ function keptText(snapshot: Snapshot, keep: SnapshotRetention | undefined, zone:
 
 function note(snapshot: Snapshot): string {
   const notes: string[] = [];
-  if (!snapshot.usable) notes.push('NOT USABLE: incomplete');
+  if (!snapshot.usable) notes.push('unusable: incomplete');
   if (snapshot.memory) notes.push('with memory');
   if (snapshotRemark(snapshot) && !scheduledClassOf(snapshot)) notes.push(snapshotRemark(snapshot));
   return notes.join('; ');

@@ -171,7 +171,7 @@ function describeSkipped(left: SnapshotWork['skipped']): string {
 
 function preview(plan: Plan<RetentionIntent>): Card {
   return {
-    ...previewCard(plan, ['Deletes only scheduled snapshots. If one fails, the others are done all the same.']),
+    ...previewCard(plan, ['Only scheduled snapshots are deleted. If one step fails, the others still run.']),
     table: { columns: ['Guest', 'Create', 'Delete'], rows: plan.intent.table },
   };
 }

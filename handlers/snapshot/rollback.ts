@@ -112,7 +112,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
   const state = found.uptime ? `${found.status} for ${formatAge(found.uptime)}` : found.status;
   const observations: Fact[] = [
     { label: 'Snapshot', value: describeSnapshotAge(chosen.snapshot, context) },
-    { label: 'It has', value: summarizeSnapshots(list, context) },
+    { label: 'Existing snapshots', value: summarizeSnapshots(list, context) },
     { label: 'State', value: state },
     { ...lastBackupFact('Last successful backup', backups, now), stands: 'in-summary' },
   ];
@@ -180,7 +180,7 @@ function checkNewerSnapshots(
   if (newest !== undefined) {
     fail('conflict', {
       what,
-      why: `Its disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${nameNewest(newer)}`,
+      why: `The guest’s disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${nameNewest(newer)}`,
       next: cardText`go back to ${newest}, or delete the newer ones first: ${commandText('snapshot delete', { vmid: found.vmid, snapshot: newest })}`,
     });
   }
@@ -222,8 +222,8 @@ function hiddenNewerFacts(
   { scheduled }: Newer,
 ): readonly Fact[] {
   const label = 'Newer on the node';
-  let consequence = 'it fails and nothing changes';
-  if (scheduled.length > 0) consequence = 'it fails, and only the scheduled ones are gone';
+  let consequence = 'the rollback fails and nothing changes';
+  if (scheduled.length > 0) consequence = 'the rollback fails, and only the scheduled ones are gone';
   const unseen = { label: 'If somebody made newer snapshots with zfs', value: consequence };
   if (node.kind === 'none') return [unseen];
   if (node.kind === 'failed') return [unseen, { label, value: `unknown, ${name} did not answer: ${node.why}` }];
@@ -263,24 +263,26 @@ function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): rea
   let since = 'since then';
   if (to.at > 0) since = `in the last ${formatAge(toSeconds(context.clock.now()) - to.at)}`;
   const risks: PlanRisk[] = [
-    { code: 'loses-changes', says: `Everything written ${since} is LOST. This cannot be undone.` },
+    { code: 'loses-changes', says: `Everything written ${since} will be lost. This cannot be undone.` },
     {
       code: 'configuration-back',
-      says: 'Its configuration goes back too: size, network, mount points. Disks added since then are detached.',
+      says: 'The guest’s configuration is rolled back too: size, network, mount points. Disks added since then are detached.',
     },
   ];
   if (detail.protection)
-    risks.push({ code: 'protection-no-help', says: 'Its protection is on, but does not prevent a rollback.' });
+    risks.push({ code: 'protection-no-help', says: 'The guest is protected, but that does not prevent a rollback.' });
   return risks;
 }
 
 function runningRisks(found: Guest, service: HaService | undefined): readonly PlanRisk[] {
   if (found.status === 'stopped') return [];
-  const risks: PlanRisk[] = [{ code: 'running', says: 'It runs now, and is forced off first.' }];
+  const risks: PlanRisk[] = [
+    { code: 'running', says: `${found.name} is running, and will be stopped by force first.` },
+  ];
   if (service)
     risks.push({
       code: 'ha-managed',
-      says: 'HA tries to start it meanwhile, which fails. After too many tries HA gives up on it.',
+      says: 'HA will try to start the guest during the rollback, and gives up if that fails too often.',
     });
   return risks;
 }
@@ -321,9 +323,9 @@ const isLost = ({ zfs }: Extract<SnapshotsOnNode, { readonly kind: 'seen' }>, to
 
 function preview(plan: Plan<RollbackIntent>): PlanPreview {
   const after: Readonly<Record<Afterwards, string>> = {
-    started: 'Puts its disks and configuration back, then starts it.',
-    stopped: 'Puts its disks and configuration back, and leaves it stopped.',
-    memory: 'Puts its disks, configuration and memory back. It runs on from that moment.',
+    started: 'The disks and configuration are rolled back, and then the guest is started.',
+    stopped: 'The disks and configuration are rolled back, and the guest stays stopped.',
+    memory: 'The disks, configuration and memory are rolled back, and the guest continues from that moment.',
   };
   return previewCard(plan, [], { summary: after[plan.intent.afterwards] });
 }
@@ -331,7 +333,7 @@ function preview(plan: Plan<RollbackIntent>): PlanPreview {
 function result(plan: Plan<RollbackIntent>, run: RunRecord): Card {
   const name = plan.intent.snapshot;
   const replicated = plan.risks.some((risk) => risk.code === 'replication-restarts');
-  const lines = [plan.intent.afterwards === 'stopped' ? 'It is stopped.' : 'It runs.'];
-  if (replicated) lines.push(`Do not delete ${name} before the next replication has run: it may need it.`);
+  const lines = [`${plan.target.name} is ${plan.intent.afterwards === 'stopped' ? 'stopped' : 'running'}.`];
+  if (replicated) lines.push(`Do not delete ${name} yet, because the next replication may need it.`);
   return resultCard(`${plan.intent.guest} is back at snapshot ${name}`, run, lines);
 }

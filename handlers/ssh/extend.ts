@@ -5,6 +5,7 @@ import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
+import { bold } from '../../src/core/text/parts.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { addressesOfCard } from '../checks/network/cards.ts';
@@ -64,12 +65,15 @@ export const sshExtend = defineCommand({
   preview(plan) {
     const { lease } = plan.intent;
     const end =
-      lease === null ? 'It then has NO END.' : `It then ends ${formatWholeDuration(lease)} after the approval.`;
-    return previewCard(plan, [end, 'Same account, same keys.']);
+      lease === null
+        ? cardText`The access will have ${bold('no end')}.`
+        : `The access will end ${formatWholeDuration(lease)} after the approval.`;
+    return previewCard(plan, [end, 'The account and its keys stay the same.']);
   },
   result(plan, run) {
     const { guest, lease, name, zone } = plan.intent;
-    const end = lease === null ? 'It has no end.' : cardText`Ends ${describeEndOfAccess(lease, run, zone)}.`;
+    const end =
+      lease === null ? 'The access has no end.' : cardText`The access ends ${describeEndOfAccess(lease, run, zone)}.`;
     return resultCard(`SSH access extended: ${name} to ${guest}`, run, [end]);
   },
 });
@@ -91,7 +95,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   ];
   const detail = await reader.guestDetail(guest);
   const [firstGrant] = grants;
-  if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted);
+  if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to this guest`, wanted);
   for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
   const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
   if (forEarlierGuest) refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted);
@@ -122,7 +126,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const fixed = detail.networks.flatMap(addressesOfCard);
   const leased = grants.flatMap(({ jump }) => jump?.address ?? []).find((address) => !fixed.includes(address));
   if (leased !== undefined) risks.push(leasedJumpAddressRisk(leased, guest));
-  if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: 'With sudo, as before.' });
+  if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: `${name} keeps sudo, and may become root.` });
   risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
   return {
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
@@ -158,11 +162,11 @@ function assertExtensible(
   // An imported grant has no end, and gets one here.
   if (grant.until === undefined && grant.adopted && Number.isFinite(timeLimit)) return;
   const end = grant.until === undefined ? Number.POSITIVE_INFINITY : parseStamp(grant.until);
-  if (end <= now) refuseAndSuggestGrant(what, `It ended ${fullDateText(end, zone)}`, wanted);
+  if (end <= now) refuseAndSuggestGrant(what, `The access ended ${fullDateText(end, zone)}`, wanted);
   if (end >= now + toMs(timeLimit)) {
     fail('conflict', {
       what,
-      why: `It already lasts longer: ${describeTimeLimit(grant, now, zone)}`,
+      why: `The access already lasts longer: ${describeTimeLimit(grant, now, zone)}`,
       next: cardText`to end it earlier, ${commandText('ssh grant', { person: grant.person, vmid: grant.vmid, expires: '…' })}`,
     });
   }

@@ -67,27 +67,30 @@ function preview(plan: Plan<GrantIntent>) {
   const { intent } = plan;
   const { keys } = intent;
   if (intent.moot) return previewCard(plan, [`Nothing is changed in the guest: ${intent.moot}.`]);
-  const sudo = intent.sudo ? 'WITH sudo' : 'no sudo';
-  const account = `Account ${intent.user}, ${countOf(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}`;
+  const sudo = intent.sudo ? 'with sudo' : 'without sudo';
+  const account = `${intent.name} will log in as ${intent.user}, ${sudo}, using ${countOf(keys.length, 'key')} of ${intent.login} on GitHub`;
   const end = describePlannedEnd(plan);
   const titleSaysEnd = !intent.waits && intent.until === undefined;
   const { dangers, details = [] } = githubLinkWarnings(plan);
-  return previewCard(plan, [titleSaysEnd ? `${account}.` : `${account}, ${end}.`, ...missingJumpLines(intent)], {
-    dangers,
-    details: [
-      ...details,
-      `The access is given ${end}.`,
-      ...jumpLines(intent),
-      ...portLines(intent),
-      describeAccountSetup(intent),
-      // The fingerprints are whole, for people who compare them.
-      ...keys.map((key) => `+ ${key}`),
-    ],
-  });
+  return previewCard(
+    plan,
+    [titleSaysEnd ? `${account}.` : `${account}, ${end}.`, ...jumpLines(intent), ...missingJumpLines(intent)],
+    {
+      dangers,
+      details: [
+        ...details,
+        `The access is given ${end}.`,
+        ...portLines(intent),
+        describeAccountSetup(intent),
+        // The fingerprints are whole, for people who compare them.
+        ...keys.map((key) => `+ ${key}`),
+      ],
+    },
+  );
 }
 
 const portLines = ({ port }: GrantIntent): readonly string[] =>
-  port === undefined ? [] : [`Its sshd has port ${port}.`];
+  port === undefined ? [] : [`The guest’s SSH server uses port ${port}.`];
 
 function describeAccountSetup({ account, waits }: GrantIntent): string {
   if (account === 'new') return 'The account is created, without a password.';
@@ -98,7 +101,7 @@ function describeAccountSetup({ account, waits }: GrantIntent): string {
 function describePlannedEnd({ intent }: Plan<GrantIntent>): string {
   const { until, lease, zone = 'UTC' } = intent;
   if (until !== undefined) return `until ${fullDateOfStamp(until, zone)}`;
-  if (lease === undefined) return 'with NO END';
+  if (lease === undefined) return 'with no end';
   return `for ${formatWholeDuration(lease)} from the approval`;
 }
 
@@ -107,8 +110,8 @@ const hasEnd = ({ until, lease }: GrantIntent): boolean => until !== undefined |
 function jumpLines(intent: GrantIntent): readonly string[] {
   const { address, jump, port } = intent;
   if (jump === undefined) return [];
-  const route = `Via jump host ${jump}, only to ${address === undefined ? 'the guest' : sshTarget(address, port)}`;
-  return [hasEnd(intent) ? `${route} and only until then.` : `${route}.`];
+  const route = `The login goes via jump host ${jump}, which gives access only to ${address === undefined ? 'the guest' : sshTarget(address, port)}`;
+  return [hasEnd(intent) ? `${route}, and for the same time.` : `${route}.`];
 }
 
 /** A site that has no jump host has chosen so, and is not told again. */
@@ -121,23 +124,25 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
   const { name, guest } = intent;
   const end = describeApprovedEnd(plan, run);
-  const noEnd = cardText`It has no end. To remove it: ${commandText('ssh revoke', { person: intent.person, vmid: plan.target.id })}`;
+  const noEnd = cardText`The access has no end. To remove it: ${commandText('ssh revoke', { person: intent.person, vmid: plan.target.id })}`;
   if (intent.moot)
     return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${capitalize(intent.moot)}.`]);
   if (intent.waits) {
     return resultCard(`SSH access approved: ${name} to ${guest}, once it runs`, run, [
-      hasEnd(intent) ? cardText`Ends ${end}, whenever it starts.` : noEnd,
-      'Nothing was changed in it yet.',
+      hasEnd(intent) ? cardText`The access ends ${end}, no matter when the guest starts.` : noEnd,
+      'Nothing has been changed in the guest yet.',
     ]);
   }
-  const lines: CardText[] = [hasEnd(intent) ? cardText`Ends ${end}. Open sessions are not closed then.` : noEnd];
+  const lines: CardText[] = [
+    hasEnd(intent) ? cardText`The access ends ${end}. Sessions that are open by then stay open.` : noEnd,
+  ];
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
   lines.push(...missingJumpLines(intent));
   if (intent.address === undefined) lines.push(...portLines(intent));
   for (const { label, value, isInResult } of plan.observations)
     if (isInResult) lines.push(cardText`${label}: ${value}.`);
   const doubts = plan.risks.filter(({ code }) => code === LOGIN_IN_DOUBT).map(({ says }) => says);
-  const outcome = doubts.length > 0 ? 'SSH keys written, login NOT CERTAIN' : 'SSH access granted';
+  const outcome = doubts.length > 0 ? 'SSH keys written, login UNCERTAIN' : 'SSH access granted';
   const card = resultCard(`${outcome}: ${name} to ${guest}`, run, [...doubts, ...lines]);
   const keys = countOf(intent.keys.length, 'key');
   return {

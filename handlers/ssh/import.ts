@@ -101,12 +101,16 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
   if (guest.status !== 'running')
     fail('conflict', {
       what,
-      why: `It is ${guest.status}`,
+      why: `The guest is ${guest.status}`,
       next: cardText`start it first: ${startGuestCommand(guest)}`,
     });
   const { mac } = await reader.guestDetail(guest);
   if (mac === undefined)
-    fail('conflict', { what, why: 'It has no network card, by which the bot would recognise it', next: 'add net0' });
+    fail('conflict', {
+      what,
+      why: 'The guest has no network card, by which the bot would recognise it',
+      next: 'add net0',
+    });
   const users = await readGuestAccounts(guest, nodes);
   const withKeys = await fetchPeopleWithKeys(wanted.person, context, what);
   const recorded = await readRecords(kept, GRANT_RECORDS, grantSchema);
@@ -115,7 +119,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
   if (chosen.length === 0 && wanted.user !== undefined)
     fail('not-found', {
       what,
-      why: `It has no account ${wanted.user} with keys`,
+      why: `The guest has no account ${wanted.user} with keys`,
       next: `accounts with keys: ${users.map(({ name }) => name).join(', ') || 'none'}`,
     });
   const found = matchAccountsToPeople(chosen, withKeys.people, new Set(grants.map((grant) => grant.user)));
@@ -200,10 +204,10 @@ const describeOwnerWithKeys = (match: AccountMatch): string =>
 function importRisks({ matches, stays }: AccountMatches, guest: Guest): readonly PlanRisk[] {
   const sudo = matches.filter(({ account }) => account.sudo).map(({ account }) => account.name);
   const risks: PlanRisk[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
-  if (sudo.length > 0) risks.push({ code: 'sudo', says: `${sudo.join(', ')} may become root in it.` });
+  if (sudo.length > 0) risks.push({ code: 'sudo', says: `${sudo.join(', ')} may become root in the guest.` });
   if (stays.length > 0) {
     const [open, them] = stays.length === 1 ? ['opens', 'it'] : ['open', 'them'];
-    const says = `${countOf(stays.length, 'other key')} still ${open} it, and the bot does not manage ${them}.`;
+    const says = `${countOf(stays.length, 'other key')} still ${open} the guest, and the bot does not manage ${them}.`;
     risks.push({ code: 'foreign-lines', says });
   }
   return [...risks, ...productionTagRisks(guest)];

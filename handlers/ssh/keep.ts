@@ -36,7 +36,7 @@ export const sshKeep = defineCommand({
   result: (plan, run) => resultCard(`Old keys kept: ${plan.target.name}`, run, [REPORTED_AGAIN]),
 });
 
-const REPORTED_AGAIN = 'It is reported again only when the keys on GitHub change again.';
+const REPORTED_AGAIN = 'You will be notified again only if the keys on GitHub change again.';
 const NOT_CHANGED = 'Nothing was changed';
 
 async function plan(

@@ -27,7 +27,13 @@ import {
 } from './grants/plan-revoke.ts';
 import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
-import { type RevokeIntent, revocationResult, uncheckedFields, unreadKeyFacts } from './grants/revoke-cards.ts';
+import {
+  type RevokeIntent,
+  removalLines,
+  revocationResult,
+  uncheckedFields,
+  unreadKeyFacts,
+} from './grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
@@ -63,7 +69,7 @@ export const sshRevoke = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [...plan.intent.ends, ...plan.intent.left], {
+    previewCard(plan, removalLines(plan.intent), {
       dangers: [{ code: 'caution', says: 'Open sessions are closed only where the account is removed.' }],
       details: ['Home folders stay.'],
     }),
@@ -216,7 +222,7 @@ function askerRisks(
   if (asker.automation === RECONCILE_SCHEDULE)
     return [{ code: 'ended', says: 'All of this access has ended already.' }];
   if (takesAccess && !asker.automation && asker.id !== holder.id)
-    return [{ code: 'others-access', says: `${asker.name} asks for it, not ${holder.name}.` }];
+    return [{ code: 'others-access', says: `${asker.name} is removing the access of ${holder.name}.` }];
   return [];
 }
 
@@ -237,7 +243,7 @@ function assertScheduleMayRevoke(
     const isRevokeQueued = held.queued.some(({ kind }) => kind === 'revoke');
     if (isRevokeQueued && first?.why !== undefined)
       fail('unavailable', { what, why: first.why, next: 'wait: the bot tries again' });
-    fail('conflict', { what, why: 'Nothing approved waits for it', next: 'nothing to do' });
+    fail('conflict', { what, why: 'No approved removal is pending', next: 'nothing to do' });
   }
   if (schedule === RECONCILE_SCHEDULE && takesAccess)
     fail('conflict', {

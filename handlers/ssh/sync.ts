@@ -269,7 +269,11 @@ function syncRisks(changes: readonly GrantKeyChange[], syncs: readonly GrantSync
   if (sudo.length > 0) risks.push({ code: 'sudo', says: `The new keys give sudo in ${listVmids(sudo)}.` });
   if (endless.length > 0) risks.push({ code: 'no-expiry', says: `The new keys have no end in ${listVmids(endless)}.` });
   if (stopped.length > 0)
-    risks.push({ code: 'stopped', says: `${listVmids(stopped)}: old keys in it stay until the bot can reach it.` });
-  if (prod.length > 0) risks.push({ code: 'prod-tag', says: `${prod.join(', ')} tagged prod: people depend on it.` });
+    risks.push({
+      code: 'stopped',
+      says: `${listVmids(stopped)}: the old keys stay until the bot can reach the guest.`,
+    });
+  if (prod.length > 0)
+    risks.push({ code: 'prod-tag', says: `This affects guests that are tagged prod: ${prod.join(', ')}.` });
   return risks;
 }

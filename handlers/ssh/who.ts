@@ -73,7 +73,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 
   const lines: string[] = [];
   const isSshdOff = container.login?.listens.length === 0;
-  if (isSshdOff) lines.push('No key works now: no SSH server listens in it.');
+  if (isSshdOff) lines.push('No key works now: no SSH server listens in the guest.');
   if (container.why) lines.push(`The ${containerOrVm(guest)} itself could not be checked: ${container.why}.`);
   if (container.users && !container.homes)
     lines.push(

@@ -119,10 +119,10 @@ function describeAge(copies: readonly DiskCopy[], now: number): string {
 /** The list is cut, because some containers have 16 bind mounts. */
 const MAX_NAMED_DISKS = 3;
 
-/** Names the disks that lack a copy: `NO copy of mp0 (tank/images)`. */
+/** Names the disks that lack a copy: `no copy of mp0 (tank/images)`. */
 export function describeMissingCopies(disks: readonly CopiedDisk[], searched: boolean): string {
   const names = listAtMost(disks.map(describeDisk), MAX_NAMED_DISKS);
-  if (searched) return `NO copy of ${names}`;
+  if (searched) return `no copy of ${names}`;
   return `no copy seen of ${names}`;
 }
 

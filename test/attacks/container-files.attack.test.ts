@@ -146,7 +146,7 @@ attack('a password in a file is not shown, not even to an operator', async (scen
 
 attack('a viewer learns that a file is there, and nothing of what is in it', async (scene) => {
   writeFileSync(inside(scene, 'etc/told'), 'for operators');
-  const card = await scene.says('vera', 'file show vmid:103 path:/etc/told', 'You may not see its contents');
+  const card = await scene.says('vera', 'file show vmid:103 path:/etc/told', 'You may not see the contents of files');
   expect(card).not.toContain('for operators');
 });
 

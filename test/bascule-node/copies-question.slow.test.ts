@@ -72,7 +72,7 @@ mp4: tank:subvol-101-disk-4,mp=/old
     const night = new Night('Copies', { 'ssh:ovh1/copies': source.facts, 'ssh:ovh3/copies': target.facts });
     return diskCopyStatusOf(night.report?.copies?.guests[101]?.disks ?? [], T0)?.says;
   };
-  expect(await says({})).toBe('NO copy of mp0, mp1 (tank/my images); the rest: copy on ovh3 is 20 h old');
+  expect(await says({})).toBe('no copy of mp0, mp1 (tank/my images); the rest: copy on ovh3 is 20 h old');
   expect(await says({ 'tank/b': hourly(2, 1), 'tank/c d': hourly(3, 5) })).toBe('copy on ovh3 is 20 h old');
 });
 

@@ -62,7 +62,7 @@ const rows: readonly Row[] = [
   { name: 'a destroy with another number', says: 'ct destroy 115 confirm:116', who: 'alice', reads: ['CT 115 matomo was not destroyed', 'confirm:116 is not its number'] },
   { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'Its protection is on', 'ct unprotect vmid:101'] },
   { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: ['replication add was not run', 'schedule'] },
-  { name: 'a replication to its own node', says: 'replication add 120 ovh4', reads: ['It is on ovh4 itself'] },
+  { name: 'a replication to its own node', says: 'replication add 120 ovh4', reads: ['The guest is on ovh4 itself'] },
   { name: 'a request nobody made', says: 'approval show id:zzzzzzzz', reads: ['There is no request zzzzzzzz', 'approval list'] },
   { name: 'a cluster nobody configured', says: 'quorum cluster:other', reads: ['no cluster other', 'add cluster:off'] },
   { name: 'a command the asker may not run', says: 'ct destroy 115 confirm:115', who: 'oscar', reads: ['ct destroy NOT ALLOWED', 'ask an admin (alice)'] },

@@ -148,7 +148,9 @@ test('addresses for new containers that fit no bridge or vnet in sight are named
   const { clusters, people } = site();
   const off = { ...clusters.off, house: { ct: { address: '192.168.7.{vmid}/24', gateway: '192.168.7.1' } } };
   const { lines } = await examined({ clusters: { off }, people });
-  expect(lines).toContainEqual(expect.stringMatching(/^WARN .*new containers: .*fits NO NETWORK .* has 10.1.0.0\/24/));
+  expect(lines).toContainEqual(
+    expect.stringMatching(/^WARN .*new containers: .*fits no known network .* has 10.1.0.0\/24/),
+  );
 });
 
 test('a token that may not ask guest agents is told what it misses', async ({ onTestFinished }) => {

@@ -80,7 +80,7 @@ describe('lists', () => {
     world.jobs = [{ ...world.jobs[0]!, disabled: true }];
     const card = await answerOf('cluster status', {}, world);
     expect(card.tone).toBe('warning');
-    expect(card.facts).toContainEqual({ label: 'Replication', value: '0 of 1 job OK; 103-0 DISABLED' });
+    expect(card.facts).toContainEqual({ label: 'Replication', value: '0 of 1 job OK; 103-0 disabled' });
     expect((await answerOf('replication list', {}, world)).title).toBe('1 of 1 replication job NOT OK: cluster off');
   });
 

@@ -36,8 +36,8 @@ function dangersOf(plan: Plan): readonly string[] {
 }
 
 test.each([
-  ['file restore', /^REPLACES the current/],
-  ['vm create', /^alice-hub gets PERMANENT root access/],
+  ['file restore', /^This replaces the current/],
+  ['vm create', /^alice-hub gets permanent root access/],
   ['node update', /^DOWN twice for about 20 s: 103 robotoff$/],
   ['node update', /STARTED.*110 metabase|110 metabase.*START/],
   ['node update', /CANNOT be undone/],
@@ -55,7 +55,7 @@ test.each([
   ['disk move', /DOWN for the whole copy/],
   ['disk remove', /CANNOT be undone/],
   ['backup delete', /cannot be brought back/],
-  ['replication remove', /Deletes the copy on ovh3/],
+  ['replication remove', /The copy on ovh3 will be deleted/],
   ['person add', /call Bob/],
 ])('%s has this among its dangers: %s', (name, danger) => {
   expect(dangersOf(goldenPlanOf(name))).toContainEqual(expect.stringMatching(danger));

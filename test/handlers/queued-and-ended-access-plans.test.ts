@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { isNodeCall, isRecordWrite, type NodeCall, type Plan } from '../../src/core/plan.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../support/views/call-command.ts';
 import {
   access,
@@ -28,7 +29,11 @@ const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const cardsOf = (plan: Plan) => {
   const command = commandNamed(plan.command) as ChangeCommand;
   const result = command.result(plan, { id: 'r9', state: 'done', steps: [], left: [] });
-  return { preview: command.preview(plan).lines!.join('\n'), title: result.title, result: result.lines!.join('\n') };
+  return {
+    preview: command.preview(plan).lines!.map(cardTextAsString).join('\n'),
+    title: result.title,
+    result: result.lines!.map(cardTextAsString).join('\n'),
+  };
 };
 const stopped = (): FakeWorld => {
   const world = fourNodes();
@@ -121,8 +126,8 @@ describe('ending access', () => {
     ]) {
       const { title, preview, result } = cardsOf(plan);
       expect(JSON.stringify(plan)).not.toMatch(/wiki|metabase/);
-      expect(preview).toContain('NOT removed: ');
-      expect(result).toContain('NOT removed: ');
+      expect(preview).toContain('Not removed: ');
+      expect(result).toContain('Not removed: ');
       expect(title).toMatch(/but NOT all of it|but NOT everywhere/);
     }
   });
@@ -131,7 +136,7 @@ describe('ending access', () => {
     const there = accessGranted();
     there.kept.push(grantEntry(granted({ cluster: 'hidden', vmid: 200 })), linkEntry('alice', 'Alice-Hub', 7));
     const plan = await leaver(there);
-    expect(cardsOf(plan).result).toContain('NOT removed: access on other clusters');
+    expect(cardsOf(plan).result).toContain('Not removed: access on other clusters');
     expect(cardsOf(plan).title).toMatch(/NOT everywhere/);
     expect(JSON.stringify(plan)).not.toContain('"hidden"');
   });
@@ -181,7 +186,7 @@ describe('ending access', () => {
     expect(verbs(plan)).not.toContain('ct.user.remove');
     const { title, result } = cardsOf(plan);
     expect(title).toMatch(/NOT everywhere/);
-    expect(result).toContain('NOT removed: ');
+    expect(result).toContain('Not removed: ');
     expect(result).toContain('1 other key of alice-hub in CT 103');
   });
 

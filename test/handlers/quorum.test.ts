@@ -71,7 +71,9 @@ describe('quorum', () => {
   test('names nodes that answer but are cut off', async () => {
     const world = off(fourNodes(), 'ovh4');
     world.membership = { cutOff: ['ovh4'] };
-    expect(text(await ask(world))).toContain('Cut off: ovh4. It answers without quorum, so its data is old.');
+    expect(text(await ask(world))).toContain(
+      'Cut off: ovh4. A node without quorum still answers, but with outdated data.',
+    );
   });
 
   describe('with access to a node', () => {
@@ -99,8 +101,8 @@ describe('quorum', () => {
       });
 
     test.each([
-      [[1], 'Corosync link 1 is DOWN between ovh2 and ovh1.'],
-      [[1, 3, 4], 'Corosync link 1 is DOWN between ovh2 and every other node.'],
+      [[1], 'Corosync link 1 is down between ovh2 and ovh1.'],
+      [[1, 3, 4], 'Corosync link 1 is down between ovh2 and every other node.'],
     ])('a link that is down to %j is shown, and the card is not green', async (cut, says) => {
       const card = await onNodes(async () => withLink(...cut));
       expect(card).toMatchObject({ title: expect.stringContaining('but 1 link DOWN'), tone: 'warning' });
@@ -110,7 +112,7 @@ describe('quorum', () => {
     test('links that work need no word, and those that no node tells are unknown', async () => {
       const whole = await onNodes(async () => withLink());
       expect([whole.tone, text(whole).includes('link')]).toEqual(['good', false]);
-      expect(text(await onNodes(async () => quorumFacts()))).toContain('Corosync links are UNKNOWN');
+      expect(text(await onNodes(async () => quorumFacts()))).toContain('corosync links is unknown');
     });
 
     test.each([
@@ -130,7 +132,7 @@ describe('quorum', () => {
       const card = await onNodes(async () => quorumFacts({ quorate: false, blocked: true, total: 2, flags: [] }));
       expect(card.tone).toBe('bad');
       expect(card.title).toBe('NO quorum on ovh2: cluster off');
-      expect(text(card)).toContain('ovh2 BLOCKS everything that needs quorum.');
+      expect(text(card)).toContain('ovh2 blocks everything that needs quorum.');
     });
 
     test('a node that fails or hangs takes nothing from the answer, and is named only in details', async () => {
@@ -204,7 +206,7 @@ describe('quorum', () => {
     const card = await ask(world, sites);
     expect(card.tone).toBe('warning');
     expect(text(card)).toContain('both sides lose quorum');
-    expect(text(card)).toContain('QDevice NOT connected: its 1 vote missing.');
+    expect(text(card)).toContain('The QDevice is not connected, so the cluster lacks its 1 vote.');
   });
 
   test('a cut is harmless when only one side is up, and three sites are all lost', async () => {
@@ -248,10 +250,10 @@ describe('quorum', () => {
   test('a QDevice whose service has stopped on one node is there, and that node is named', async () => {
     const world = fourNodes();
     world.membership = { qdevice: { state: 'Connected', votes: 1, connected: true, stoppedOn: 'ovh1' } };
-    expect(text(await ask(world))).toContain('QDevice connected, 1 vote. Its service has STOPPED on ovh1.');
+    expect(text(await ask(world))).toContain('QDevice connected, 1 vote. Its service has stopped on ovh1.');
     const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => quorumFacts() });
     const known = text(await answerOf('quorum', {}, fourNodes(), { nodes }));
-    expect(known).toContain('There is a QDevice, but its service has STOPPED on ovh1.');
+    expect(known).toContain('There is a QDevice, but its service has stopped on ovh1.');
   });
 
   test('a single node that knows of no QDevice is no proof that there is none', async () => {
@@ -282,7 +284,7 @@ describe('two nodes with two_node', () => {
     const facts = quorumFacts({ flags: ['2Node', 'Quorate'], expected: 2, total: 2, needed: 1 });
     const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => facts });
     expect(text(await answerOf('quorum', {}, pair(), { nodes, sites }))).toMatch(
-      /can lose 1 more node.*BOTH sides keep/s,
+      /can lose 1 more node.*both sides keep/s,
     );
   });
 });

@@ -145,7 +145,8 @@ describe('risks', () => {
     const card = await planOf('snapshot create', { vmid: '103', snapshot: 'v2' }, world, { defaults: rules });
     expect(card.observations).toContainEqual({
       label: 'Schedule',
-      value: 'creates newer ones; a rollback to this one deletes those',
+      value: 'newer snapshots will follow, and a rollback to this one deletes them',
+      stands: 'in-summary',
     });
     world.snapshots[103]!.push(snapshot('by-hand', 1));
     await expect(roll()).rejects.toThrow(/has newer ones: by-hand/);
@@ -156,14 +157,18 @@ describe('risks', () => {
     world.snapshots[200] = [snapshot('golden', 3, { memory: true })];
     const plan = await planOf('snapshot rollback', { vmid: '200', snapshot: 'golden' }, world);
     expect(plan.steps.map((step) => step.name)).toEqual(['rollback']);
-    expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).summary).toContain('memory back');
+    expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).summary).toContain(
+      'memory are rolled back',
+    );
   });
 
   test('deleting says whose it is, and that the copies lose it too', async () => {
     const world = fourNodes();
     const remove = (name: string) => planOf('snapshot delete', { vmid: '103', snapshot: name }, world);
     expect(codes(await remove('before-upgrade'))).toEqual(['replicated']);
-    expect((await remove('autodaily261114020001')).risks[0]?.says).toContain('A schedule on the node made it');
+    expect((await remove('autodaily261114020001')).risks[0]?.says).toContain(
+      'A schedule on the node made this snapshot',
+    );
     world.snapshots[103]!.push(snapshot('mine', 1));
     world.states = [{ ...world.states[0]!, lastSync: 0, running: true }];
     const plan = await remove('mine');

@@ -172,7 +172,7 @@ describe('ssh who', () => {
     const { tone, text } = await who(there);
     expect(tone).toBe('warning');
     for (const mark of [
-      '! since Sun 2026-11-15 11:02 CET, ENDED Sun 2026-11-15 13:00 CET',
+      '! since Sun 2026-11-15 11:02 CET, ended Sun 2026-11-15 13:00 CET',
       '! granted for another guest that had this number',
       '! removing it is approved, and waits',
       '! the account has expired',

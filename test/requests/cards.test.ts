@@ -73,7 +73,7 @@ test('waiting for somebody else, who is named, with the time it ends', () => {
     [
       "Approval needed: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "Replicated to ovh3 every 5 min. No backup job, no HA.",
+      "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
       "Alice asks. Waiting for 1 approval (Oscar or Nina) until 21:02 CET",
       "[Approve] [Deny] [Cancel request]",
     ]
@@ -91,7 +91,7 @@ test('asked again, with what is new, after one of two has approved', () => {
       "Approval needed: create CT 100 newbie on ovh1",
       "Asked again: new since the last plan: HA keeps it off",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "Replicated to ovh3 every 5 min. No backup job, no HA.",
+      "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
       "Oscar approved. Waiting for 1 more approval (Nina), and for Alice to type 100 until 21:02 CET",
       "[Confirm…] [Approve] [Deny] [Cancel request]",
     ]
@@ -104,7 +104,7 @@ test('on hold while nothing may be changed: it can only be denied or cancelled',
     [
       "On hold: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "Replicated to ovh3 every 5 min. No backup job, no HA.",
+      "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
       "Not now: The bot is in read-only mode.",
       "Alice asks. Open until 21:02 CET",
       "[Deny] [Cancel request]",
@@ -119,7 +119,7 @@ test('approved, but another run has the guest', () => {
       "Approved, not started yet: create CT 100 newbie on ovh1",
       "Waits for run 7dm2k9xq on the same guest",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "Replicated to ovh3 every 5 min. No backup job, no HA.",
+      "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
       "[Cancel request]",
     ]
   `);

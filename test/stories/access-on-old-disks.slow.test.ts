@@ -64,7 +64,7 @@ test.each([120, 200])('a rollback of %i names who returns and who is lost, and t
   expect(plan).toContain('can come BACK: oscar (sudo).');
   expect(plan).toContain('can be LOST: alice.');
   const card = await reported(vmid);
-  expect(card).toContain('WITHOUT a grant: oscar.');
+  expect(card).toContain('without a grant: oscar.');
   expect(card).toContain('Granted, but missing: alice.');
 
   await presses(`Remove oscar from ${vmid}`);
@@ -103,10 +103,10 @@ test('a copy is checked when it is started later, and keys that GitHub no longer
   await world.alice.says(`ssh revoke person:oscar vmid:${copy}`);
   await world.alice.reads('Not checked for old keys', `ct start ${copy}`);
   await does('ssh revoke person:oscar');
-  await world.alice.reads('SSH access removed, NOT checked everywhere', `NOT checked: CT ${copy}`);
+  await world.alice.reads('SSH access removed, NOT checked everywhere', `Not checked: CT ${copy}`);
   expect(await reported(copy)).toBe('');
   await does(`ct start ${copy}`);
-  expect(await reported(copy)).toContain('WITHOUT a grant: oscar');
+  expect(await reported(copy)).toContain('without a grant: oscar');
 
   const byHand = `${ed25519('other')}\n`;
   writeFileSync(inside(copy, 'home/oscar-hub/.ssh/authorized_keys'), byHand, { flag: 'a' });
@@ -122,7 +122,7 @@ test('a VM whose agent stays silent after a start is reported as not checked, un
   expect(await reported(200)).toContain('NOT checked');
   await does('ssh grant person:oscar vmid:120');
   await does('ssh revoke person:oscar');
-  await world.alice.reads('SSH access removed', 'NOT checked: VM 200');
+  await world.alice.reads('SSH access removed', 'Not checked: VM 200');
   vm.isAgentSilent = false;
   expect(await reported(200)).toContain('Resolved');
 });
@@ -136,7 +136,7 @@ test('a revoke that waited for a start says when keys of an earlier grant stay',
   await world.runs('queued-grants');
   await world.alice.reads('SSH access removed, but CHECK it', 'other key of oscar-hub in CT 120');
   await world.settled();
-  expect(await reported(120)).toContain('WITHOUT a grant: oscar');
+  expect(await reported(120)).toContain('without a grant: oscar');
 });
 
 test('keys that return with a replacing restore are named, reported and removed', async () => {
@@ -146,7 +146,7 @@ test('keys that return with a replacing restore are named, reported and removed'
   await does('ct stop 110');
   expect(await does('ct restore 110 replace:yes')).toContain('can come BACK: oscar');
   await does('ct start 110');
-  expect(await reported(110)).toContain('WITHOUT a grant: oscar');
+  expect(await reported(110)).toContain('without a grant: oscar');
   await presses('Remove oscar from 110');
   expect(hasAccount(110, 'oscar-hub')).toBe(false);
 });
@@ -167,7 +167,7 @@ test('a failover while the bot is down is found after its start, and reported on
     };
     await expect.poll(runsElsewhere).toBe(true);
   });
-  expect(await reported(103)).toContain('WITHOUT a grant: oscar');
+  expect(await reported(103)).toContain('without a grant: oscar');
   const messages = world.slack.messages(OPS).length;
   await reported(103);
   expect(world.slack.messages(OPS)).toHaveLength(messages);
@@ -175,7 +175,7 @@ test('a failover while the bot is down is found after its start, and reported on
   expect(hasAccount(103, 'oscar-hub')).toBe(false);
 
   expect(await does('ct recover 104 seen:"power is off in the panel"')).toContain('can come BACK: oscar');
-  expect(await reported(104)).toContain('WITHOUT a grant: oscar');
+  expect(await reported(104)).toContain('without a grant: oscar');
 });
 
 test('a revoke goes on while GitHub is down, and says that it could not look for other keys', async () => {
@@ -183,7 +183,7 @@ test('a revoke goes on while GitHub is down, and says that it could not look for
   world.github.down.add('api').add('web');
   passes(3600);
   expect(await does('ssh revoke person:alice vmid:117')).toContain('the keys of alice-hub on GitHub');
-  await world.alice.reads('NOT checked everywhere: alice', 'Could NOT be read: the keys of alice-hub on GitHub');
+  await world.alice.reads('NOT checked everywhere: alice', 'Could not be read: the keys of alice-hub on GitHub');
   expect(keysOf(117, 'alice-hub')).toBe('');
   await world.alice.says('ssh revoke person:alice vmid:117');
   await world.alice.reads('The search for other keys could not read the keys of alice-hub on GitHub');

@@ -136,12 +136,12 @@ test('a permit for one container does not change another that has the same data'
   await world.vera.says(`file restore 103 /srv/site/keys/wg0.conf ${HOURLY}`);
   await world.vera.reads('NOT ALLOWED', '104');
   await world.vera.says(RESTORE);
-  await world.vera.reads('REPLACES', 'Waiting for 1 approval');
+  await world.vera.reads('This replaces', 'Waiting for 1 approval');
 });
 
 test('a container that gets the data after the request is not changed under the old approval', async () => {
   const live = await open({ 103: SITE });
-  expect(await answer(RESTORE, 'REPLACES')).not.toContain('ALSO CHANGES');
+  expect(await answer(RESTORE, 'This replaces')).not.toContain('ALSO CHANGES');
   const { id } = await world.becomes('waiting', 'file restore');
   Object.assign(world.guest(104)!.config, { lxc: 'lxc.mount.entry: /tank/photos mnt/all none rbind 0 0' });
   await world.nina.clicks('Approve');

@@ -78,7 +78,11 @@ const riskCodes = ({ risks }: { risks: readonly { code: string }[] }) =>
 describe('a container that asks for its address', () => {
   test('is reported with the one that it got, and reached there through the jump host', async () => {
     await openLab({ ct: { address: 'DHCP', vlan: 20 }, ssh: JUMP }, {}, { ssh: true });
-    await runs('ct create wiki ovh1 person:@alice', 'IPv4 by DHCP in VLAN 20', 'The jump host needs its address');
+    await runs(
+      'ct create wiki ovh1 person:@alice',
+      'IPv4 by DHCP in VLAN 20',
+      'The jump host needs the container’s address',
+    );
     await world.oscar.reads(
       'runs on ovh1, 10.20.0.100',
       'ssh alice-hub@10.20.0.100',
@@ -186,9 +190,9 @@ describe('fixed addresses', () => {
 
   test('of the old default are a danger where the site has other ones, even after one such container', async () => {
     await openLab({});
-    const danger = ['fits NO NETWORK in sight on vmbr0, which has 192.168.1.0/24', 'address: dhcp'];
+    const danger = ['fits no known network on vmbr0, which has 192.168.1.0/24', 'address: dhcp'];
     await runs('ct create first ovh1', '10.1.0.101/24', ...danger);
-    await world.oscar.reads('⚠️ Created: CT 101', 'fits NO NETWORK');
+    await world.oscar.reads('⚠️ Created: CT 101', 'fits no known network');
     await plans('ct create second ovh1', '10.1.0.102/24', ...danger);
   });
 
@@ -234,14 +238,14 @@ describe('access with no end', () => {
 
   test('passes the nightly check, and is removed like any other', async () => {
     await openLab({ ssh: { ...JUMP, longest: 'Unlimited' } }, { guests }, { ssh: true });
-    await runs('ssh grant alice 100 expires:forever', 'with NO END');
+    await runs('ssh grant alice 100 expires:forever', 'with no end');
     expect(keysOf(100, 'alice-hub')).toMatch(/^ssh-ed25519 /);
     expect(jump()).toContain('expiry-time="99991231235959Z"');
     const before = world.oscar.sees().length;
     await world.runs('access-reconcile');
     expect(world.oscar.sees()).toHaveLength(before);
     await refuses('ssh who 100', '1 account may log in', 'with no end');
-    await refuses('ssh extend alice 100 2d', 'It already lasts longer: with no end');
+    await refuses('ssh extend alice 100 2d', 'The access already lasts longer: with no end');
     await world.alice.says('ssh revoke alice 100');
     await world.alice.clicks('Run it');
     await world.becomes('done', 'ssh revoke');
@@ -252,7 +256,7 @@ describe('access with no end', () => {
     await openLab({ ssh: { ...JUMP, longest: 'never' } }, { guests }, { ssh: true });
     await runs('ssh grant alice 100 expires:never', 'alice to CT 100');
     await runs('ssh grant oscar 100', 'oscar to CT 100');
-    await runs('ssh extend oscar 100 never', 'It then has NO END');
+    await runs('ssh extend oscar 100 never', 'The access will have no end');
     await world.runs('access-reconcile');
     expect(world.oscar.sees().join()).not.toContain('new finding');
     world.simulator.agent('ovh1').jumpKeys.set('bascule-jump', jump().replace('1.100:22', '1.2:22'));

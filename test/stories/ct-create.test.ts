@@ -47,7 +47,7 @@ async function over() {
 
 async function create() {
   await world.oscar.says('ct create hostname:fresh node:ovh1 person:@alice docker:yes setup:base');
-  await world.oscar.reads('create CT 100 fresh', 'SSH access for alice-hub: ', 'Waiting for 1 approval');
+  await world.oscar.reads('create CT 100 fresh', 'alice-hub will have SSH access for ', 'Waiting for 1 approval');
   await world.alice.clicks('Approve');
   return over();
 }

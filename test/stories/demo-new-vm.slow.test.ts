@@ -22,7 +22,7 @@ test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it anot
     await say('vm create builder');
     await press('oscar', 'Approve');
     await reads('ssh alice@10.1.0.202');
-    await reads('It answers a ping');
+    await reads('The VM answers a ping');
     await say('proxy add builder.example.org 202 port:80');
     await press('oscar', 'Approve');
     await reads('Published');

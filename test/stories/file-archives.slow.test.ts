@@ -86,7 +86,7 @@ test('a folder comes out of a backup whole, and the plan says what Proxmox does 
   await world.oscar.says(`file restore vmid:103 path:${NGINX} from:${backup}`);
   await world.oscar.reads(
     `restore ${NGINX}`,
-    'ACLs, extended attributes, capabilities and sockets are LOST',
+    'ACLs, extended attributes, capabilities and sockets are lost',
     'Owner: uid 0, gid 0, mode 0755',
     'unpacked on its node',
   );

@@ -178,7 +178,7 @@ test.runIf(hasHistory)(
     const update = installReleased('1.2.0', agent);
     world.clock.passes(60_000);
     const undo = await asks(`file undo run:${id}`);
-    expect(undo.card).toContain('changes inside the folder are NOT noticed');
+    expect(undo.card).toContain('cannot detect changes inside the folder');
     expect(undo.card).not.toContain('nothing is done');
     await world.oscar.says(`run cancel id:${undo.id}`);
     await world.settled();

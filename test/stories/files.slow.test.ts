@@ -108,7 +108,7 @@ test('what it was is shown with its secrets masked, and its difference to now', 
 test('who may only look is told what a file is and not what is in it', async () => {
   await open();
   await world.vera.says(`file show vmid:103 path:${CONF}`);
-  const card = await world.vera.reads(`${CONF} in CT 103`, 'Size: 352 B', 'You may not see its contents');
+  const card = await world.vera.reads(`${CONF} in CT 103`, 'Size: 352 B', 'You may not see the contents of files');
   expect(card).not.toContain('worker_connections');
   expect(world.simulator.sshCalls.map(({ request }) => request?.verb)).not.toContain('file.show');
   await world.vera.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
@@ -126,10 +126,10 @@ test('a file comes back beside the one there now, and goes aside again', async (
   expect([now(), text(join(dirname(CONF), name!))]).toEqual([before, old]);
   await world.oscar.reads(
     'from manual-by-admin',
-    `The restored one is ${dirname(CONF)}/${name}`,
+    `The restored version is at ${dirname(CONF)}/${name}`,
     `file undo run:${run.id}`,
   );
-  await world.oscar.says(`file undo run:${run.id}`);
+  await world.oscar.clicks('Undo', 'Copy saved');
   await world.oscar.clicks('Run it', 'undo the restore');
   expect((await over('file undo')).state).toBe('done');
   expect([beside(BESIDE), beside(UNDONE).map((each) => text(join(dirname(CONF), each))), now()]).toEqual([
@@ -139,25 +139,30 @@ test('a file comes back beside the one there now, and goes aside again', async (
   ]);
   await world.oscar.reads('The restore of /etc/nginx/nginx.conf', 'is undone', '.undone-');
   await world.oscar.says(`file undo run:${run.id}`);
-  await world.oscar.reads(`The restore ${run.id} was not undone`, 'It was undone already');
+  await world.oscar.reads(`The restore ${run.id} was not undone`, 'That restore was undone already');
 });
 
 test('overwriting takes somebody else’s word, keeps the old one, and is taken back whole', async () => {
   await open();
   const [before, old] = [now(), was()];
   await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD} overwrite:yes`);
-  await world.oscar.reads('REPLACES the current', 'needs a restart', 'Waiting for 1 approval');
+  await world.oscar.reads(
+    'This replaces the current',
+    'You can undo this for 24 hours.',
+    'Restart any service',
+    'Waiting for 1 approval',
+  );
   expect(now()).toBe(before);
   await world.nina.clicks('Approve', 'restore');
   const run = await over('file restore');
   const [kept] = beside(KEPT);
   expect([now(), text(join(dirname(CONF), kept!))]).toEqual([old, before]);
-  await world.oscar.reads(`The previous one is ${dirname(CONF)}/${kept}`);
+  await world.oscar.reads(`The previous version is at ${dirname(CONF)}/${kept}`);
   await world.oscar.says(`file undo run:${run.id}`);
   await world.oscar.clicks('Run it', 'undo the restore');
   await over('file undo');
   expect([now(), beside(KEPT)]).toEqual([before, []]);
-  await world.oscar.reads(`${CONF} is the previous one again`);
+  await world.oscar.reads(`${CONF} is the previous version again`);
 });
 
 test('a restore that somebody has changed since, or of yesterday, is not taken back', async () => {
@@ -169,7 +174,11 @@ test('a restore that somebody has changed since, or of yesterday, is not taken b
   await world.oscar.reads(`The restore ${run.id} was not undone`, 'was changed or moved since');
   world.clock.passes(25 * 3_600_000);
   await world.oscar.says(`file undo ${run.id}`);
-  await world.oscar.reads(`The restore ${run.id} was not undone`, 'It could be undone until', 'move the files by hand');
+  await world.oscar.reads(
+    `The restore ${run.id} was not undone`,
+    'That restore could be undone until',
+    'move the files by hand',
+  );
   expect(everything(world.simulator.files(103))).toEqual(files);
 });
 
@@ -202,7 +211,7 @@ describe('a connection that is lost in the middle', () => {
     expect(world.simulator.effects.all.filter(({ kind }) => kind === 'file.restore')).toHaveLength(1);
     await world.oscar.reads(
       'Copy saved, ',
-      `The restored one is ${dirname(CONF)}/${beside(BESIDE)[0]}`,
+      `The restored version is at ${dirname(CONF)}/${beside(BESIDE)[0]}`,
       `file undo run:${run.id}`,
     );
     await world.oscar.says(`file undo run:${run.id}`);
@@ -276,10 +285,10 @@ describe('a connection that is lost in the middle', () => {
 test('what changed between plan and approval asks again', async () => {
   await open();
   await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
-  await world.oscar.reads('The restored one is put beside it');
+  await world.oscar.reads('The restored one is saved beside it');
   renameSync(place(CONF), place('/etc/nginx/elsewhere'));
   await world.oscar.clicks('Run it', 'restore');
-  await world.oscar.reads('Puts it back in its place: there is no');
+  await world.oscar.reads('does not exist now, and will be put back');
   await world.settled();
   expect([existsSync(place(CONF)), beside(BESIDE)]).toEqual([false, []]);
 });

@@ -73,7 +73,9 @@ test('a changed key opens one card; a stranger’s click does nothing, Keep sile
   expect(card).toContain(`− ${fingerprint(MINE)} ed25519`);
   expect(card).toContain('Access to 103 (alice)');
   expect(card).toContain('Next: call alice, do not ask in chat.');
-  expect(card).toContain('GitHub also deletes keys that were not used for a year: it need not be their doing.');
+  expect(card).toContain(
+    'GitHub also deletes keys that were not used for a year, so the person may not have removed them.',
+  );
   expect(world.alice.sees().filter((text) => text.includes('GitHub keys CHANGED'))).toHaveLength(1);
   const before = keysOf(103);
   await world.mallory.clicks('Apply', 'GitHub keys CHANGED');
@@ -164,7 +166,7 @@ test('nothing is concluded while GitHub is down, and a login that is somebody el
   world.github.remove('alice-hub');
   world.github.person('alice-hub', NEW);
   await world.runs('key-drift');
-  const card = await world.alice.reads('GitHub account may be SOMEBODY ELSE’S now: alice');
+  const card = await world.alice.reads('GitHub account may be somebody else’s now: alice');
   expect(card).toContain('The login now belongs to somebody else');
   expect(keysOf(103)).toBe(before);
   expect((await world.store.requests({ limit: 50 })).map(({ command }) => command)).toEqual(['ssh adopt']);
@@ -252,7 +254,7 @@ test('its budget holds a schedule back, and the card says so', async () => {
   await world.runs('key-drift');
   await world.alice.reads(
     'GitHub keys CHANGED: oscar',
-    'Old keys were NOT removed automatically: its budget for today is used up',
+    'Old keys were not removed automatically: its budget for today is used up',
   );
   const made = (await world.store.requests({ limit: 50 })).filter(({ command }) => command === 'ssh sync');
   expect(made.map(({ options }) => options['person'])).toEqual(['alice']);

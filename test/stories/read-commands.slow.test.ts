@@ -31,7 +31,11 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
     const { vera } = await open({ pve, simulator: { speed: 0 } });
     world.simulator.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
     await vera.says('quorum');
-    const card = await vera.reads('3 of 4 votes', 'Cut off: ovh1. It answers without quorum', 'Unreachable: ovh1');
+    const card = await vera.reads(
+      '3 of 4 votes',
+      'Cut off: ovh1. A node without quorum still answers',
+      'Unreachable: ovh1',
+    );
     expect(card).not.toContain('Asked ovh1');
   });
 

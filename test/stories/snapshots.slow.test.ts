@@ -70,7 +70,7 @@ test('what the schedule made since does not keep anybody from going back', async
   const house = { snapshots: [{ vmids: [120], keep: { hourly: '1d', daily: '7d' } }] };
   await open({ cluster: { house } });
   await world.oscar.says('snapshot create 120 before');
-  await world.oscar.reads('create snapshot before', 'a rollback to this one deletes those');
+  await world.oscar.reads('create snapshot before', 'a rollback to this one deletes them');
   await world.oscar.clicks('Run it', 'create snapshot');
   await over('snapshot create');
   await world.oscar.says('snapshot keep');
@@ -107,14 +107,14 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     await world.alice.says('snapshot rollback 120 before');
     await world.alice.reads(
       'roll CT 120 staging on ovh4 back',
-      'is LOST. This cannot be undone.',
-      'forced off first',
+      'will be lost. This cannot be undone.',
+      'stopped by force first',
       'Waiting for 1 approval',
     );
     await world.oscar.clicks('Approve', 'roll CT 120');
     await world.alice.confirms('120');
     expect((await over('snapshot rollback')).state).toBe('done');
-    await world.alice.reads('CT 120 staging is back at snapshot before', 'It runs');
+    await world.alice.reads('CT 120 staging is back at snapshot before', 'staging is running');
     expect(world.guest(120)).toMatchObject({ running: true, parent: 'before' });
     expect(world.guest(120)!.config['memory']).not.toBe(4096);
 
@@ -135,7 +135,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     expect((await over('snapshot create')).state).toBe('done');
     await approved('snapshot rollback 200 v2 start:no', 'roll VM 200');
     expect((await over('snapshot rollback')).state).toBe('done');
-    await world.alice.reads('VM 200 docker-staging is back at snapshot v2', 'It is stopped');
+    await world.alice.reads('VM 200 docker-staging is back at snapshot v2', 'docker-staging is stopped');
     expect(world.guest(200)!.running).toBe(false);
     await approved('snapshot delete 200 v2', 'delete snapshot v2');
     expect((await over('snapshot delete')).state).toBe('done');
@@ -231,7 +231,7 @@ describe('failures', () => {
     await world.oscar.reads('Still there:', 'pct unlock 120', 'pct delsnapshot 120 before --force 1');
     expect(world.guest(120)).toMatchObject({ lock: 'snapshot', snapshots: [{ name: 'before', snapstate: 'prepare' }] });
     await world.vera.says('snapshot list 120');
-    await world.vera.reads('1 NOT USABLE');
+    await world.vera.reads('1 UNUSABLE');
     await world.oscar.says('snapshot create 120 another');
     await world.oscar.reads('another', 'locked (snapshot)');
   });
@@ -327,7 +327,7 @@ describe('traps', () => {
     await open();
     there(120, 'before', 5);
     world.guest(120)!.onDisk = [{ name: 'by-hand', at: Math.floor(Date.now() / 1000 - 3600) }];
-    await approved('snapshot rollback 120 before', 'with zfs: it fails and nothing changes');
+    await approved('snapshot rollback 120 before', 'with zfs: the rollback fails and nothing changes');
     expect(await over('snapshot rollback')).toMatchObject({ state: 'failed', left: [] });
     await world.alice.reads("can't rollback, 'before' is not most recent snapshot", 'There is nothing to clean up');
     expect(world.guest(120)).toMatchObject({ running: true });
@@ -345,7 +345,7 @@ describe('traps', () => {
     await world.oscar.clicks('Approve', 'roll CT 117');
     await world.alice.confirms('117');
     expect((await over('snapshot rollback')).state).toBe('done');
-    await world.alice.reads('Do not delete before before the next replication');
+    await world.alice.reads('Do not delete before yet, because the next replication');
     await approved('snapshot delete 117 before', 'delete snapshot before');
     expect(await over('snapshot delete')).toMatchObject({ state: 'failed', left: [] });
     await world.alice.reads("needed by replication job '117-0' - run replication first");

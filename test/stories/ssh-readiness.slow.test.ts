@@ -57,7 +57,7 @@ describe('ct create with a person and sudo', () => {
     world.simulator.onSsh({ verb: 'jump.keys.set', mode: 'run' }, REFUSED);
     await approved(create('kept', 154), 'failed');
     const again = 'ssh grant person:alice vmid:154 expires:8h sudo:yes';
-    await world.oscar.reads('CT 154 kept was created and runs, WITHOUT SSH access', `Then: /pve ${again}`);
+    await world.oscar.reads('CT 154 kept was created and runs, but without SSH access', `Then: /pve ${again}`);
     expect(world.guest(154)?.running).toBe(true);
     expect([keysOf(154, 'alice-hub'), hasSudo(154)]).toEqual(['', false]);
     await approved(again);
@@ -163,8 +163,8 @@ describe('the uid of a revoked account', () => {
     await approved('ssh grant @alice 117');
     writeFileSync(inside(117, 'etc/passwd'), passwd(117).replaceAll('alice-hub', 'bob'));
     await world.oscar.says('ssh who 117');
-    await world.oscar.reads('! /home/alice-hub BELONGS TO bob');
+    await world.oscar.reads('! /home/alice-hub belongs to bob');
     await world.runs('access-reconcile');
-    await world.oscar.reads('Homes of former accounts', '117 /home/alice-hub BELONGS TO bob');
+    await world.oscar.reads('Homes of former accounts', '117 /home/alice-hub belongs to bob');
   });
 });

@@ -41,7 +41,7 @@ describe('a grant', () => {
     await world.oscar.reads(
       'give SSH access: alice to CT 103',
       fingerprint(ed25519('alice')),
-      'WITH sudo',
+      'alice-hub, with sudo',
       'Waiting for 1 approval',
     );
     expect(passwd(103)).not.toContain('alice-hub');
@@ -52,14 +52,14 @@ describe('a grant', () => {
     expect(wayIn()).toContain(`expiry-time="${end(2)}Z" ${ed25519('alice')} bascule:${id}:103:alice-hub`);
     expect(existsSync(inside(103, 'etc/sudoers.d/bascule-alice-hub'))).toBe(true);
     expect(await book()).toMatchObject([{ id, person: 'alice', vmid: 103, sudo: true }]);
-    const card = await world.oscar.reads('SSH access granted: alice to CT 103', 'Ends ');
+    const card = await world.oscar.reads('SSH access granted: alice to CT 103', 'The access ends ');
     expect(card).toContain('ssh -J bascule-jump@gate.example.org');
     expect(card).toContain('ProxyJump bascule-jump@gate.example.org');
 
     await world.oscar.says('ssh who 103');
     await world.oscar.reads(
       '1 account may log in',
-      'alice-hub: alice (github alice-hub), SUDO',
+      'alice-hub: alice (github alice-hub), with sudo',
       fingerprint(ed25519('alice')),
     );
     await world.vera.says('ssh who 103');
@@ -98,7 +98,7 @@ describe('a grant', () => {
     await open();
     await approved('ssh grant person:@oscar vmid:103', 'give SSH access: oscar');
     await world.alice.says('ssh revoke person:@oscar');
-    await world.alice.reads('alice asks for it, not oscar', 'approval');
+    await world.alice.reads('alice is removing the access of oscar', 'approval');
     await world.alice.clicks('Approve', 'remove SSH access: oscar');
     await world.alice.reads('You asked for this yourself');
     expect(await book()).toHaveLength(1);

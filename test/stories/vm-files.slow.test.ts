@@ -58,7 +58,7 @@ test('backups are listed unopened, one is opened with progress, and its file rep
   backup.slowAnswers = 0;
   await world.oscar.reads('-good', '+broken', '0640', 'scsi0.part.1');
   await world.oscar.clicks('Replace', '+broken');
-  await world.oscar.reads(`REPLACES the current ${path}`);
+  await world.oscar.reads(`This replaces the current ${path}`);
   await world.nina.clicks('Approve', path);
   await world.oscar.reads(`Replaced: ${path} in VM 200`);
   expect([text(path), statSync(now(path)).mode & 0o777]).toEqual(['good\n', 0o640]);
@@ -155,11 +155,11 @@ test.each([
 
 test('what cannot come back is refused with what works', async () => {
   write(then('/srv/large'), Buffer.alloc(MAX_VM_FILE_BYTES * 1.5));
-  await answers(`file restore 200 /srv/large ${from}`, 'It is 12', 'up to 8', 'File Restore');
+  await answers(`file restore 200 /srv/large ${from}`, 'This is 12', 'up to 8', 'File Restore');
   await answers(`file restore 200 /srv/never ${from}`, '/srv/never was not found', 'choose another backup');
   await answers('file restore 200 /etc/hosts before-upgrade', 'clone the VM', 'Open the newest backup');
   await answers('file versions 201 /etc/hosts', 'no backup of 201 was found on one');
-  await answers(`file restore 200 /etc ${from}`, 'It is a folder');
+  await answers(`file restore 200 /etc ${from}`, 'This is a folder');
   vm().fileSystems = [{ at: 'scsi0/part/2' }];
   await answers(`file show 200 /etc/hosts ${from}`, 'cannot read scsi0.part.2', 'encryption');
   await world.oscar.clicks('Restore the VM as a copy', 'encryption');

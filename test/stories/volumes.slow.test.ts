@@ -64,7 +64,7 @@ test('of two volumes of one name, the one that holds the path is read and restor
   await open();
   addSecondPool();
   putNamesakes();
-  await answer('snapshot list 104', OLD, 'HIDDEN; rootfs, mp0');
+  await answer('snapshot list 104', OLD, 'hidden; rootfs, mp0');
   await answer('file versions 104 /srv/data/etc/x.conf', 'versions of /srv/data/etc/x.conf', `from:"${OLD}"`);
   await answer(restore(OLD), 'Approval needed');
   await world.nina.clicks('Approve');
@@ -92,7 +92,7 @@ test.runIf(hasHistory)('a program before 1.5.0 takes the one for the other, so t
   await answer('file show 104 /srv/data/etc/shadow', 'shadow was not shown', 'program on ovh2', ...why);
   await answer('file show vmid:104 path:/srv/data/a from:ovh1:nightly', '/a was not shown', 'program on ovh1', ...why);
   await answer(restore('nightly'), 'x.conf was not restored', ...why);
-  await answer('snapshot list 104', 'HIDDEN; rootfs, mp0', 'does not see snapshots with a blank');
+  await answer('snapshot list 104', 'hidden; rootfs, mp0', 'does not see snapshots with a blank');
   await answer('file show 103 /etc/hostname', '/etc/hostname in CT 103', 'nutrition');
   expect(namesakes()).toEqual(['local-zfs now', 'tank now']);
 });
@@ -105,7 +105,7 @@ test.runIf(hasHistory)('a copy that sorts before the disk is no disk of the gues
   installReleased('1.2.0', world.simulator.agent('ovh2'));
   world.clock.passes(60_000);
   await answer('file show 104 /etc/motd', `rpool/backup/${NAME} and rpool/data/${NAME} have the same name`);
-  expect(await answer('snapshot list 104', 'nightly', 'HIDDEN; rootfs')).not.toContain('rootfs, ');
+  expect(await answer('snapshot list 104', 'nightly', 'hidden; rootfs')).not.toContain('rootfs, ');
 });
 
 test.runIf(hasHistory)('an old program that may not list snapshots still shows files, but none of a copy', async () => {

@@ -32,7 +32,7 @@ export function downLinksSeenFrom(
     const names = cut.map(({ nodeid }) => nameOf(nodeid) ?? `node ${nodeid}`);
     const isCutFromAll = cut.length > 1 && cut.length === reached.size;
     const others = isCutFromAll ? 'every other node' : names.join(', ');
-    return { link, says: `Corosync link ${link} is DOWN between ${node} and ${others}.` };
+    return { link, says: `Corosync link ${link} is down between ${node} and ${others}.` };
   });
 }
 

@@ -56,7 +56,7 @@ function forecastOutcome(
   if (sidesUp.length < 2)
     return { says: `${ifLinkFails}, nothing changes: only ${sidesUp[0]?.name ?? 'no site'} is up.`, fatal: false };
   const [survivor, rival] = sidesUp.filter((side) => side.votes >= needed);
-  if (rival) return { says: `${ifLinkFails}, BOTH sides keep quorum, and a guest may run twice.`, fatal: true };
+  if (rival) return { says: `${ifLinkFails}, both sides keep quorum, and a guest may run twice.`, fatal: true };
   if (survivor) {
     const others = sidesUp.filter((side) => side !== survivor).map(({ name }) => name);
     const lose = others.length === 1 ? 'loses' : 'lose';

@@ -100,7 +100,7 @@ export async function resolveInitialAccess(
   const oldGrants = grants.filter(({ cluster }) => cluster === context.reader.name);
   risks.push(...sudoRisks(people, sudo), ...noExpiryRisks(timeLimit));
   if (defaults.ssh.jump && !jump) {
-    const says = `The jump host needs its address, which is not known yet. Once it has one, ${context.root}ssh grant opens that way.`;
+    const says = `The jump host needs the container’s address, which is not known yet. Once it has one, give access via the jump host with ${context.root}ssh grant.`;
     risks.push({ code: JUMP_LATER, says });
   }
   return { people, sudo, timeLimit, jump, oldGrants, risks };
@@ -135,7 +135,7 @@ export async function resolveInitialUser(
 
 function sudoRisks(people: readonly InitialUser[], sudo: boolean): readonly PlanRisk[] {
   if (!sudo) return [];
-  return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may do everything in it, as root.` }];
+  return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may become root in the container.` }];
 }
 
 /** The container as it will be. The bot chooses its MAC address, so that a grant can be bound to it. */

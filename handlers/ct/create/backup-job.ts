@@ -55,7 +55,7 @@ export async function planInitialBackupJob(
 }
 
 function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | undefined {
-  if (!job.enabled) return 'is disabled: it backs up nobody';
+  if (!job.enabled) return 'is disabled, so it makes no backups';
   if (job.pool) return `takes the guests of pool ${job.pool} only`;
   if (job.node && job.node !== node) return `only takes guests on ${job.node}`;
   return undefined;

@@ -5,6 +5,7 @@ import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { bold } from '../../../src/core/text/parts.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateMoment } from '../../options/time-limits.ts';
@@ -31,9 +32,9 @@ export function ctCreatePreview(plan: CreatePlan): PlanPreview {
   let sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
   for (const { gib, path } of intent.mounts ?? []) sizes += `, ${gib} GiB at ${path}`;
   let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
-  if (!intent.start) summary += '. It is not started';
+  if (!intent.start) summary += '. The container will not be started';
   const { lines, details } = describeAccess(plan);
-  return previewCard(plan, [redundancyLine(plan), ...lines, ...setupLines(plan)], {
+  return previewCard(plan, [redundancyLine(plan), ...privilegeLines(intent), ...lines, ...setupLines(plan)], {
     summary,
     details: [...downloadLines(plan), ...details, ...configurationLines(plan)],
   });
@@ -45,33 +46,41 @@ function downloadLines({ intent }: CreatePlan): readonly string[] {
   if (!from) return [];
   const storage = intent.template.replace(/:.*/, '');
   return [
-    `${intent.templateName} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
+    `${intent.templateName} is downloaded first, from ${from} to ${storage}: usually 100 to 200 MB, which can take a few minutes.`,
   ];
 }
 
-/** Says what is left if its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
+/** Says what is left if its node fails. */
 export function redundancyLine({ intent }: Plan<RedundancyIntent>): string {
-  const { backupJobs, replicateTo, schedule } = intent;
-  if (intent.needsNoReplica === 'single-node') {
-    if (backupJobs === undefined) return 'Whether a job backs it up is unknown.';
-    return backupJobs.length === 0 ? 'No backup job.' : `Backup job ${backupJobs.join(', ')}.`;
-  }
-  const sentences: string[] = [];
-  if (replicateTo && schedule) sentences.push(`Replicated to ${replicateTo} ${describeSchedule(schedule)}.`);
-  else if (intent.needsNoReplica) sentences.push('Its disk is on a shared storage.');
-  if (backupJobs === undefined) sentences.push('No HA.');
-  else if (backupJobs.length === 0) sentences.push('No backup job, no HA.');
-  else sentences.push(`Backup job ${backupJobs.join(', ')}, no HA.`);
+  const { backupJobs, needsNoReplica, replicateTo, schedule } = intent;
+  const backup = `The guest ${describeBackupJobs(backupJobs)}`;
+  if (needsNoReplica === 'single-node') return `${backup}.`;
+  const sentences = [`${backup}, and is not managed by HA.`];
+  if (replicateTo && schedule)
+    sentences.push(`Its data is replicated to ${replicateTo} ${describeSchedule(schedule)}.`);
+  else if (needsNoReplica) sentences.push('Its disk is on a shared storage.');
   return sentences.join(' ');
+}
+
+function describeBackupJobs(jobs: RedundancyIntent['backupJobs']): string {
+  if (jobs === undefined) return 'is not known to have a backup job';
+  return jobs.length === 0 ? 'has no backup job' : `is in backup job ${jobs.join(', ')}`;
+}
+
+/** Both give the container more rights on its node, so whoever approves must see them. */
+function privilegeLines({ docker, unprivileged }: CtCreateIntent): readonly CardText[] {
+  const lines: CardText[] = [];
+  if (!unprivileged) lines.push(cardText`The container is ${bold('privileged')}: its root is also root on the node.`);
+  if (docker) lines.push('The container may run Docker (nesting and keyctl).');
+  return lines;
 }
 
 /** Only an expert checks these, so they go into the details. */
 function configurationLines({ intent, target }: CreatePlan): readonly string[] {
   const tags = target.tags ?? [];
-  const settings = [intent.unprivileged ? 'unprivileged' : 'PRIVILEGED'];
-  if (intent.docker) settings.push('Docker allowed (nesting, keyctl)');
+  const settings = intent.unprivileged ? ['unprivileged'] : [];
   if (intent.onboot) settings.push('starts with its node');
-  settings.push(intent.protection ? 'protected' : 'NOT protected');
+  settings.push(intent.protection ? 'protected' : 'not protected');
   if (tags.length > 0) settings.push(`tags ${tags.join(' ')}`);
   if (intent.pool) settings.push(`pool ${intent.pool}`);
   return [
@@ -87,12 +96,12 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, jump } = access;
   const names = people.map(({ user }) => user).join(', ');
-  let terms = leaseSeconds === null ? 'with NO END' : formatWholeDuration(leaseSeconds);
+  let terms = leaseSeconds === null ? 'with no end' : `for ${formatWholeDuration(leaseSeconds)}`;
   if (sudo) terms += ', with sudo';
-  if (jump) terms += ` via jump host ${jump.node}`;
+  if (jump) terms += `, via jump host ${jump.node}`;
   const details = people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`));
   if (plan.intent.installs) details.push(`Installs ${nameSshNeeds(plan.intent.installs)}, if missing.`);
-  return { lines: [`SSH access for ${names}: ${terms}.`], details };
+  return { lines: [`${names} will have SSH access ${terms}.`], details };
 }
 
 /** The script is too long for the card. Its checksum says which it is, and people read it before they approve. */
@@ -101,7 +110,7 @@ function setupLines(plan: CreatePlan): readonly string[] {
   if (!setup) return [];
   const { name, sha256, bytes, minutes } = setup;
   return [
-    `Runs the script ${name} in it, for at most ${minutes} min. If it fails, the container is destroyed again.`,
+    `The script ${name} runs in the container for at most ${minutes} min. If the script fails, the container is destroyed again.`,
     `To read it first: {root}approval show {run} (${bytes} bytes, SHA-256 ${sha256})`,
   ];
 }
@@ -155,10 +164,12 @@ function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
   const { access, backupJobs, node, setup, vmid, zone } = plan.intent;
   const lines: CardText[] = [];
   if (access) lines.push(accessLine(access, zone, run));
-  if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
+  if (setup) lines.push(`The script ${setup.name} ran in the container; its output is in the thread.`);
   lines.push(...missingReplicaLines(plan));
   if (backupJobs?.length === 0)
-    lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
+    lines.push(
+      cardText`No backup job covers this guest${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`,
+    );
   if (!access)
     lines.push(
       cardText`Next: ${aside`${commandText('ssh grant', { person: '…', vmid })}, or `}on ${node}: pct enter ${vmid}`,
@@ -177,7 +188,7 @@ function accessLine(
     return cardText`${names} can log in with no end${withSudo}, until ${commandText('ssh revoke')} removes that.`;
   let until: CardText = `for ${formatWholeDuration(leaseSeconds)} from the approval`;
   if (approvedAt !== undefined) until = cardText`until ${fullDateMoment(approvedAt + toMs(leaseSeconds), zone)}`;
-  return cardText`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
+  return cardText`${names} can log in ${until}${withSudo}. Sessions that are open by then stay open.`;
 }
 
 function jumpHostOf({ jump }: InitialAccessIntent): string | undefined {

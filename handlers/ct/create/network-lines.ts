@@ -65,13 +65,16 @@ export function describeAddressOutcome(intent: CtCreateIntent, run: RunRecord): 
   let lines: string[] = [];
   if (lacking.length === 0) {
     const sources = families.flatMap(({ source }) => source ?? []);
-    if (sources.includes('DHCP')) lines = ['Its address is from DHCP, and can change unless that server reserves it.'];
+    if (sources.includes('DHCP'))
+      lines = ['The address comes from DHCP, and can change unless that server reserves it.'];
   } else if (!intent.start) {
-    lines = [`It asks for its address when it starts. ${show} then shows it.`];
+    lines = [`The container gets its address when it starts. You can then see it with ${show}.`];
   } else if (addresses === null) {
-    lines = [`Its address could not be read${failed ? ` (${failed})` : ''}. To look again: ${show}`];
+    lines = [`The container’s address could not be read${failed ? ` (${failed})` : ''}. To look again: ${show}`];
   } else {
-    lines = [`It has got no ${wanted} yet. Check that ${describeLink(intent)} gives one out, then look again: ${show}`];
+    lines = [
+      `The container has no ${wanted} yet. Check that ${describeLink(intent)} gives one out, then look again: ${show}`,
+    ];
   }
   return { ip, isLacking: intent.start && lacking.length > 0, lines };
 }

@@ -69,7 +69,11 @@ export function resolveNetworkRequest(wanted: NetworkOptions, ct: CtRules, what:
   const ipv4 = resolveAddressRequest(4, wanted, ct, isElsewhere, what);
   const ipv6 = resolveAddressRequest(6, wanted, ct, isElsewhere, what);
   if (ipv4.rule.kind === 'none' && ipv6.rule.kind === 'none')
-    fail('bad-input', { what, why: 'It would have no address at all', next: 'add address:dhcp or address6:auto' });
+    fail('bad-input', {
+      what,
+      why: 'The guest would have no address at all',
+      next: 'add address:dhcp or address6:auto',
+    });
   return { bridge, vlan, isElsewhere, ipv4, ipv6 };
 }
 

@@ -48,7 +48,7 @@ export async function findNetworkRisks(
   const fits = await Promise.all(families.map((chosen) => checkAddressFits(chosen, link, taken, context)));
   const risks = [...fits.flatMap((fit) => fit.risks), ...families.flatMap(gatewayRisks)];
   if (network.isElsewhere) {
-    const says = `It is on ${describeLink(network)}. New containers usually are on ${describeLink(context.defaults.ct)}.`;
+    const says = `This guest will be on ${describeLink(network)}. New containers are usually on ${describeLink(context.defaults.ct)}.`;
     risks.push({ code: 'other-network', says });
   }
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
@@ -140,7 +140,7 @@ function withoutOwnMistakes(neighbours: readonly NeighbourCard[], isDefault: boo
 function describeMisfit({ cidr }: GuestAddress, link: NodeLink, subnets: readonly Subnet[]): string {
   const networks = new Set(subnets.flatMap((subnet) => parseIpInNetwork(subnet.cidr) ?? []).map(formatIpNetwork));
   const there = networks.size > 0 ? `, which has ${[...networks].slice(0, 3).join(', ')}` : '';
-  return `${cidr} fits NO NETWORK in sight on ${describeLink(link)}${there}: it may be unreachable.`;
+  return `${cidr} fits no known network on ${describeLink(link)}${there}, so the guest may be unreachable.`;
 }
 
 function suggestRule(

@@ -85,7 +85,7 @@ export async function chooseContainerPlacement(
     }
   }
   let why = 'No node is online';
-  if (refusals.length > 0) why = `No node can take it:\n${nodeRefusalLines(refusals).join('\n')}`;
+  if (refusals.length > 0) why = `No node can take the new guest:\n${nodeRefusalLines(refusals).join('\n')}`;
   // Where the config does not fit the cluster, no other node helps.
   const next = aboutConfig ?? 'change what does not fit, for example template:, storage:, disk: or replicate:no';
   return fail(isAnyUnread ? 'unavailable' : 'conflict', { what, why, next });

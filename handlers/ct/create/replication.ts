@@ -30,7 +30,7 @@ export async function planReplicationJob(vmid: number, target: string, context: 
   };
 }
 
-const NOT_REPLICATED = 'NOT replicated';
+const NOT_REPLICATED = 'Not replicated';
 
 /** A missing replica is news only where the config asks for one. Elsewhere the site has chosen to do without. */
 export function missingReplicaFacts(
@@ -39,11 +39,14 @@ export function missingReplicaFacts(
 ): readonly Fact[] {
   const isExpected = defaults.ct.replicateTo.length > 0 && !whyNoReplicaIsNeeded(place).needsNoReplica;
   if (!isExpected || place.replicaOn !== undefined) return [];
-  return [{ label: NOT_REPLICATED, value: `only ${place.node.name} has it`, stands: 'among-dangers' }];
+  return [{ label: NOT_REPLICATED, value: `only ${place.node.name} has its data`, stands: 'among-dangers' }];
 }
 
+/** Plans that an earlier release stored have capitals in this label. */
 export const missingReplicaLines = ({ observations }: Plan): readonly string[] =>
-  observations.filter(({ label }) => label === NOT_REPLICATED).map(({ value }) => `It is not replicated: ${value}.`);
+  observations
+    .filter(({ label }) => label.toLowerCase() === NOT_REPLICATED.toLowerCase())
+    .map(({ value }) => `The guest is not replicated: ${value}.`);
 
 export function whyNoReplicaIsNeeded({
   isOnlyNode,

@@ -143,7 +143,9 @@ export function containerSetupSteps(
   const again = grantAgainCommands(initialAccessIntent(access), guest.vmid).map(
     (command) => `Then: ${cardTextAsString(command).replace('{root}', root)}`,
   );
-  const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, WITHOUT SSH access.`, ...again].join('\n');
+  const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, but without SSH access.`, ...again].join(
+    '\n',
+  );
   const asAddition = (step: PlannedStep): PlannedStep => ({ ...undoneWithContainer(step), sparesRest });
   const prepare = prepareContainerSteps(access.readiness, access, guest).map(asAddition);
   const accounts = [...prepare, ...initialAccessSteps(access, guest).map(asAddition)];

@@ -43,12 +43,12 @@ export async function planTemplateReadiness(
   if (isLacking && !wanted.hasScript)
     fail('conflict', {
       what,
-      why: `Its template lacks ${nameSshNeeds(lacking)}, and the bot may not install that on ${wanted.node}`,
+      why: `The template lacks ${nameSshNeeds(lacking)}, and the bot may not install that on ${wanted.node}`,
       next: `name a script that installs it (setup:); or ${allow}`,
     });
   // Without sudo or useradd a later step fails. Only a missing sshd would go unnoticed.
   if (stock && !lacking.includes('sshd')) return { install: [], isLacking, risks: [] };
-  const says = `Whether an SSH server runs in it is not checked. For that, ${allow}`;
+  const says = `The bot cannot check whether the container runs an SSH server. For that, ${allow}`;
   return { install: [], isLacking, risks: [{ code: LOGIN_IN_DOUBT, says }] };
 }
 

@@ -105,10 +105,10 @@ export async function planArchiveFromBackup(
 const WHY_FOLDERS_ARE_SLOW = 'Bascule checks that every folder in it arrives whole. Hundreds of folders take minutes.';
 
 const FOLDER_KEEPS =
-  'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
+  'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are lost, because Proxmox does not send them';
 
 const describeFileRestore = (isOwnerGuessed: boolean): string =>
-  `${isOwnerGuessed ? 'Its time is' : 'Owner, mode and time are'} restored too. ACLs, extended attributes and capabilities are LOST: Proxmox does not send them`;
+  `${isOwnerGuessed ? 'The file’s time is' : 'Owner, mode and time are'} restored too. ACLs, extended attributes and capabilities are lost, because Proxmox does not send them`;
 
 export async function planArchiveFromReplica(
   { node, from, path: pathInVolume, volume }: Extract<PickedVersion, { source: 'replica' }>,

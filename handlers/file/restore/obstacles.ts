@@ -52,12 +52,12 @@ export async function findWriteObstacle(
   // The node writes to a ZFS volume of the container whatever its map.
   if (volume?.hasIdMap && !locateOnVolume([volume], path))
     return {
-      why: `It is on ${volume.key}, which has an id map of its own (idmap), so a restored file would get a wrong owner`,
+      why: `The path is on ${volume.key}, which has an id map of its own (idmap), so a restored file would get a wrong owner`,
       next: `as root on ${guest.node}, copy it back by hand`,
     };
   if (!volume?.readOnly) return findLockObstacle(guest, sources);
   return {
-    why: `It is on ${volume.key}, which is mounted read-only, so nothing can be restored there`,
+    why: `The path is on ${volume.key}, which is mounted read-only, so nothing can be restored there`,
     next: `use a container that may write there, or turn off Read-only in Proxmox: ${guest.vmid}, Resources, ${volume.key}`,
   };
 }

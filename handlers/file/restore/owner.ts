@@ -38,6 +38,6 @@ function approvedOwner({ previous }: PlanContext): RestoredOwner | undefined {
 export function guessedOwnerLines(guess: string | undefined): readonly string[] {
   if (guess === undefined) return [];
   return [
-    `Its old owner and mode could not be read from the backup. Bascule uses ${guess}. If that is wrong, correct it with chown and chmod.`,
+    `The file’s old owner and mode could not be read from the backup. Bascule uses ${guess}. If that is wrong, correct it with chown and chmod.`,
   ];
 }

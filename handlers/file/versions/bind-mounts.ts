@@ -94,6 +94,6 @@ export function mayHoldSecrets(path: FilePath, { bind, sharers = [] }: MountShar
 export function fileInBindMountLines({ bind }: MountSharing): readonly string[] {
   if (!bind) return [];
   return [
-    `It is in the bind mount ${bind.key}: only snapshots of ${bind.dataset} hold it, no replica or backup of Proxmox.`,
+    `The path is in the bind mount ${bind.key}. Only snapshots of ${bind.dataset} hold it; Proxmox’s replicas and backups do not.`,
   ];
 }

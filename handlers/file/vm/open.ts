@@ -95,7 +95,7 @@ function refuseMissing(
   if (searched.length === 0) refuseForObstacle({ why: closed, ...restoreAsCopy(guest, backup) }, what);
   const lines = [`${displayPath(path)} was not found in ${name}, on ${listNames(searched)}`];
   if (obstacle) {
-    lines.push(`It may be on a file system of its own, which only the VM can tell. ${obstacle.why}`);
+    lines.push(`The file may be on a file system of its own, which only the VM can tell. ${obstacle.why}`);
     refuseForObstacle({ ...obstacle, why: lines.join('\n') }, what);
   }
   const disk = listing.mount?.disk;

@@ -17,7 +17,7 @@ import type { VmBackupFile } from './open.ts';
 import { notASmallFile } from './versions.ts';
 
 const KEEPS =
-  'Owner, mode and time are restored too. ACLs, extended attributes and capabilities are LOST: Proxmox does not send them';
+  'Owner, mode and time are restored too. ACLs, extended attributes and capabilities are lost, because Proxmox does not send them';
 
 /** Throws unless the VM's agent can write there. A restore asks this before it waits for a backup to open. */
 export async function requireWritableVm(guest: Guest, path: FilePath, what: string, context: PlanContext) {

@@ -58,7 +58,7 @@ export async function findVmVersions(guest: Guest, path: FilePath, context: File
 }
 
 export const notASmallFile = (actual: string, storage: string): RestoreObstacle => ({
-  why: `It is ${actual}, and only single files of up to ${formatFileSize(MAX_VM_FILE_BYTES)} come back into a VM`,
+  why: `This is ${actual}, and only single files of up to ${formatFileSize(MAX_VM_FILE_BYTES)} can be restored into a VM`,
   next: downloadByHand(storage),
 });
 

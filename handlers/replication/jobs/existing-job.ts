@@ -36,7 +36,7 @@ export async function requireReplicationJob(
   if (!job) {
     return fail('not-found', {
       what,
-      why: 'There is no such job that you may see',
+      why: 'No such replication job was found',
       next: `${root}replication list shows them`,
     });
   }
@@ -50,7 +50,7 @@ export async function requireReplicationJob(
   if (job.removing) {
     return fail('conflict', {
       what,
-      why: 'It is being removed already',
+      why: 'The job is already being removed',
       next: 'nothing to do: it is gone within a minute',
     });
   }

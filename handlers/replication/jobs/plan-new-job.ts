@@ -104,7 +104,7 @@ function whyJobIsInTheWay({ id, target, disabled, removing }: ReplicationJob): {
   readonly why: string;
   readonly next: CardText;
 } {
-  if (removing) return { why: `Job ${id} to it is being removed`, next: 'try again in a minute' };
-  if (disabled) return { why: `Job ${id} to it is disabled`, next: adviceToEnableJob(id, target) };
-  return { why: `Job ${id} already copies it there`, next: 'nothing to do, or choose another target' };
+  if (removing) return { why: `Job ${id} to that node is being removed`, next: 'try again in a minute' };
+  if (disabled) return { why: `Job ${id} to that node is disabled`, next: adviceToEnableJob(id, target) };
+  return { why: `Job ${id} already copies the guest there`, next: 'nothing to do, or choose another target' };
 }

@@ -33,11 +33,11 @@ export async function replicaDeletionRisks(
   if (isLast)
     risks.push({
       code: 'last-replica',
-      says: `This is its only replica: after that, only ${guest.node} has its data.`,
+      says: `This is the guest’s only replica. Afterwards, only ${guest.node} has its data.`,
     });
   // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
   if (await readHaService(context, guest)) {
-    const says = `HA would still move it to ${job.target}, and could not start it there without its disks.`;
+    const says = `HA would still move the guest to ${job.target}, and could not start it there without its disks.`;
     risks.push({ code: 'ha-managed', says });
   }
   return risks;

@@ -24,7 +24,7 @@ export function requireReplicationTarget(
     const others = nodes.filter((node) => node.name !== source && node.online).map((node) => `${option}:${node.name}`);
     fail('bad-input', {
       what,
-      why: `It is on ${source} itself`,
+      why: `The guest is on ${source} itself`,
       next: others.length > 0 ? `choose another node: ${others.join(', ')}` : 'there is no other node to replicate to',
     });
   }

@@ -45,12 +45,12 @@ export function describeJobState(
   if (!state && !job.removing) return { text: 'unknown', why: 'its node does not answer', well: false };
   const { failCount = 0, error, nextSync = 0, lastSync = 0, running = false, duration = 0 } = state ?? {};
   const { disabled, removing } = job;
-  const failed = failCount === 1 ? 'FAILED once' : `FAILED ${failCount} times`;
+  const failed = failCount === 1 ? 'failed once' : `failed ${failCount} times`;
   switch (replicationHealth({ removing, disabled, running, failCount, lastSync, nextSync, duration }, now)) {
     case 'being-removed':
       return { text: 'being removed', well: true };
     case 'disabled':
-      return { text: 'DISABLED', well: false };
+      return { text: 'disabled', well: false };
     case 'running':
       if (failCount > 0) return { text: `running now, ${failed} before`, well: false };
       return { text: 'running now', well: true };
@@ -61,7 +61,7 @@ export function describeJobState(
     case 'never-synced':
       return { text: 'never run, or the guest has just moved', well: false };
     case 'overdue':
-      return { text: 'OVERDUE', well: false };
+      return { text: 'overdue', well: false };
     case 'ok':
       return { text: 'OK', well: true };
   }

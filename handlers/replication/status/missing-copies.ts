@@ -23,7 +23,7 @@ export interface GuestWithoutCopy {
   readonly isHa: boolean;
   /** With `old` it has a replication job or a copy, but no current one. */
   readonly state: 'none' | 'old' | 'unknown';
-  /** The state in words: `NO copy`, `copy is 3 d old`, `unknown: …`. */
+  /** The state in words: `no copy`, `copy is 3 d old`, `unknown: …`. */
   readonly says: string;
   /** It has no replication job, and `replication add` would take it, or a person can add one. */
   readonly canAdd: boolean;
@@ -182,9 +182,9 @@ async function lackWithoutJob(
 function lackText({ disks, standing, searched }: ZfsCopies): string {
   if (standing?.state === 'partly') return standing.says;
   if (standing) return `${standing.says}, but HA needs a replica`;
-  if (!searched) return 'NO replica';
-  if (disks.some(({ isCopiedBeside }) => isCopiedBeside)) return 'NO copy but on its own node';
-  return 'NO copy';
+  if (!searched) return 'no replica';
+  if (disks.some(({ isCopiedBeside }) => isCopiedBeside)) return 'copied only on its own node';
+  return 'no copy';
 }
 
 /** Says why the list may name guests that do have a copy. */
@@ -193,11 +193,11 @@ export function unknownCopiesLines(
   seen: ZfsCopyReport | undefined,
 ): readonly string[] {
   if (!missing.some(({ isUnsure }) => isUnsure)) return [];
-  if (!seen) return ['Copies by syncoid or zfs send are UNKNOWN: they are seen only by monitoring with SSH access.'];
+  if (!seen) return ['Copies by syncoid or zfs send are unknown: they are seen only by monitoring with SSH access.'];
   let where = 'for some guests';
   if (seen.unread.length > 0) where = `on ${seen.unread.slice(0, 3).join(', ')}`;
   if (seen.unread.length > 3) where += ' and more';
-  return [`Copies by syncoid or zfs send are UNKNOWN ${where}: {root}system show copies`];
+  return [`Copies by syncoid or zfs send are unknown ${where}: {root}system show copies`];
 }
 
 export function missingCopiesTitle(missing: readonly GuestWithoutCopy[], cluster: string): string {

@@ -60,7 +60,7 @@ const recordedKeyLines = ({ fingerprints, lines }: Grant): readonly string[] =>
 function headline(name: string, { user, grant, person, ownerKeys }: AccountFacts): string {
   if (name === 'root') return name;
   const hasSudo = user ? user.sudo : grant?.sudo;
-  const sudo = hasSudo ? ', SUDO' : '';
+  const sudo = hasSudo ? ', with sudo' : '';
   if (grant) return `${name}: ${person ?? grant.login} (github ${grant.login})${sudo}`;
   if (user?.ours) return `${name}: made by Bascule${sudo}`;
   if (user?.keys.some((key) => ownerKeys?.has(user, key))) return `${name}: the owner of the VM${sudo}`;
@@ -128,7 +128,7 @@ function keyName(key: CtKey): string {
 export function describeKeyExpiry(key: Pick<CtKey, 'options'>, now: number, zone: string): string {
   const end = expiresAt(key);
   if (end === undefined) return 'no end';
-  return `${end > now ? 'until' : 'ENDED'} ${fullDateText(end, zone)}`;
+  return `${end > now ? 'until' : 'ended'} ${fullDateText(end, zone)}`;
 }
 
 /** When sshd stops accepting the key, in epoch milliseconds. */

@@ -20,7 +20,7 @@ export function requireMacAddress(detail: GuestDetail, what: string): string {
   if (detail.mac !== undefined) return detail.mac;
   return fail('conflict', {
     what,
-    why: 'It has no network card net0, so nobody could log in to it',
+    why: 'The guest has no network card net0, so nobody could log in to it',
     next: 'add one first',
   });
 }
@@ -163,7 +163,7 @@ export const hasOurSudo = (user: CtUser): boolean => user.sudo && user.uid !== 0
 function rootGroupRisks(user: CtUser): readonly PlanRisk[] {
   const [group] = rootGroups(user);
   if (group === undefined) return [];
-  return [{ code: 'sudo', says: `${user.name} may become root anyway: it is in the group ${group}.` }];
+  return [{ code: 'sudo', says: `${user.name} may become root anyway: the account is in the group ${group}.` }];
 }
 
 function keyCountSuffix({ keys }: CtUser): string {

@@ -4,5 +4,5 @@ import type { StrayHome } from '../../../src/core/guest-logins.ts';
 export function describeStrayHome({ path, uid, owner }: StrayHome): string {
   if (owner === undefined)
     return `${path} has uid ${uid} of a removed account, and an account made by hand may get it. Inside, give its files to root: find / -xdev -user ${uid} lists them`;
-  return `${path} BELONGS TO ${owner} (uid ${uid}), whose home it is not. Inside, give it to root with chown -hR, and replace the secrets in it`;
+  return `${path} belongs to ${owner} (uid ${uid}), whose home it is not. Inside, give it to root with chown -hR, and replace the secrets in it`;
 }

@@ -44,7 +44,8 @@ const onlyImportedWithFewerKeys = (changes: readonly GrantKeyChange[]): boolean 
   changes.every(({ grant, removed }) => grant.adopted === true && removed.length === 0);
 
 /** GitHub deletes SSH keys after a year without use (docs.github.com, Deleted or missing SSH keys). */
-const PERHAPS_UNUSED = 'GitHub also deletes keys that were not used for a year: it need not be their doing.';
+const PERHAPS_UNUSED =
+  'GitHub also deletes keys that were not used for a year, so the person may not have removed them.';
 
 /** `note` says what the bot does about the change by itself. */
 export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKeyChange[], note?: string): NoticeCard {
@@ -88,7 +89,7 @@ export function accountTakeoverCard(
   { why, next }: Extract<GithubKeyLookup, { state: 'stranger' }>,
 ): NoticeCard {
   return {
-    title: `GitHub account may be SOMEBODY ELSE’S now: ${who.name}`,
+    title: `GitHub account may be somebody else’s now: ${who.name}`,
     tone: 'bad',
     lines: [
       `${capitalize(why)}.`,

@@ -243,7 +243,7 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
     guards: [...facts.guards, { code: 'stopped', says: 'it is stopped' }],
     risks: [
       ...grantRisks(facts),
-      { code: 'stopped', says: `It is stopped: they get access once it runs.${timeLimitNote}` },
+      { code: 'stopped', says: `The guest is stopped, so they get access once it runs.${timeLimitNote}` },
     ],
     steps: [queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue')],
   };

@@ -64,12 +64,12 @@ export function queueAccessStep(
 ): PlannedStep {
   return recordStep(queueWrite(key, value as unknown as Json), asJson(before), {
     name,
-    says: `Saving it until ${kindAndVmid(key)} runs`,
+    says: `Saving the change until ${kindAndVmid(key)} runs`,
   });
 }
 
 export function dequeueAccessStep(key: QueueKey, before: QueuedAccess, name: string): PlannedStep {
-  return recordStep(queueWrite(key, null), asJson(before), { name, says: 'Removing it from what waits' });
+  return recordStep(queueWrite(key, null), asJson(before), { name, says: 'Removing the pending change' });
 }
 
 const asJson = (queued: QueuedAccess | undefined): Json => (queued ?? null) as unknown as Json;

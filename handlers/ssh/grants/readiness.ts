@@ -55,7 +55,7 @@ export async function planLoginReadiness(
   if (access.sudo && login.sudoIgnores)
     fail('conflict', {
       what,
-      why: 'Its sudo does not read /etc/sudoers.d',
+      why: 'The guest’s sudo does not read /etc/sudoers.d',
       next: `${inside}, add "@includedir /etc/sudoers.d" with visudo; or ask without sudo:yes`,
     });
   const isNew = !users.some(({ name }) => name === access.user);
@@ -73,7 +73,7 @@ function choosePort({ listens, futurePort }: LoginFacts, { access, address, what
   if (reached) return reached.port;
   return fail('conflict', {
     what,
-    why: `Its sshd listens only on ${listens.map((socket) => socket.address).join(', ')}, not on ${address ?? 'its network'}`,
+    why: `The guest’s sshd listens only on ${listens.map((socket) => socket.address).join(', ')}, not on ${address ?? 'its network'}`,
     next: `inside ${kindAndVmid(access)}, change ListenAddress in /etc/ssh/sshd_config, and restart sshd`,
   });
 }
@@ -125,7 +125,7 @@ async function planPreparation(
   if (startsSshd) {
     install.add('sshd');
     actions.push('starting sshd');
-    const says = `No SSH server listens in it. sshd is started on port ${port}, also at every boot: other accounts with a key or password can then log in too.`;
+    const says = `No SSH server listens in the guest. sshd is started on port ${port}, also at every boot: other accounts with a key or password can then log in too.`;
     risks.push({ code: 'starts-sshd', says });
   }
   const says = capitalize(`${actions.join(', and ')} in ${label}`);

@@ -1,9 +1,12 @@
-import type { Card, Fact } from '../../../src/core/card.ts';
+import type { Card, CardText, Fact } from '../../../src/core/card.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
+import { bold } from '../../../src/core/text/parts.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import type { UnmanagedKeys } from '../accounts/unmanaged-keys.ts';
+import { NOT_REMOVED } from './revoke-lines.ts';
 
 /** The result of `ssh revoke` and `person remove` is green only if nothing is left, waits or could not be checked. */
 
@@ -32,19 +35,25 @@ export function uncheckedFields({
 export const unreadKeyFacts = (unread: readonly string[]): readonly Fact[] =>
   unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', '), stands: 'among-dangers' }] : [];
 
+/** The stored lines are part of what people approve, so their capitals become bold only when they are shown. */
+export const removalLines = ({ ends, left }: RevokeIntent): CardText[] => [
+  ...ends,
+  ...left.map((line) => cardText`${bold('Not removed:')} ${line.replace(NOT_REMOVED, '')}`),
+];
+
 type Titles = Readonly<Record<'left' | 'unchecked' | 'deferred' | 'whole', string>>;
 
 export function revocationResult({ intent, risks }: Plan<RevokeIntent>, run: RunRecord, titles: Titles): Card {
-  const { name, ends, left, unchecked, unread } = intent;
-  const lines = [...ends, ...left];
+  const { name, left, unchecked, unread } = intent;
+  const lines = removalLines(intent);
   if (unchecked)
     lines.push(
-      `NOT checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,
+      `Not checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,
       'Next: ask again once each of these runs and answers.',
     );
   if (unread)
     lines.push(
-      `Could NOT be read: ${unread.join(', ')}. Keys that are not in the bot's records may be left.`,
+      `Could not be read: ${unread.join(', ')}. Keys that are not in the bot's records may be left.`,
       'Next: ask again later.',
     );
   const warning = (title: string): Card => ({ ...resultCard(`${title}: ${name}`, run, lines), tone: 'warning' });

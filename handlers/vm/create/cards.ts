@@ -22,29 +22,29 @@ export function vmCreatePreview(plan: CreatePlan): PlanPreview {
   const { owner, source } = intent;
   const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
   let summary = `From ${source.name}: ${sizes}, ${describePlannedAddresses(intent)}`;
-  if (!intent.start) summary += '. It is not started';
-  const access = `SSH access for ${owner.user}, with their GitHub keys.`;
+  if (!intent.start) summary += '. The VM will not be started';
+  const access = `${owner.user} gets SSH access with their GitHub keys.`;
   const keys = owner.keys.map((key) => `Key of ${owner.user}: ${key}`);
-  const details = [sourceLine(intent), access, ...keys, ...configurationLines(intent)];
-  return previewCard(plan, [redundancyLine(plan)], { summary, details });
+  const details = [sourceLine(intent), ...keys, ...configurationLines(intent)];
+  const lines = [redundancyLine(plan), access];
+  if (source.kind === 'template')
+    lines.push('The VM inherits the template’s accounts, keys, files and firewall rules.');
+  return previewCard(plan, lines, { summary, details });
 }
 
 function sourceLine({ source }: VmCreateIntent): string {
-  if (source.kind === 'template') return `A full copy of template ${source.vmid} ${source.name}.`;
-  return `From image ${source.name}. If the node lacks it, it is downloaded from ${new URL(source.url).host} first.`;
+  if (source.kind === 'template') return `The VM is a full copy of template ${source.vmid} ${source.name}.`;
+  return `If the node lacks the image ${source.name}, it is downloaded from ${new URL(source.url).host} first.`;
 }
 
 function configurationLines(intent: VmCreateIntent): readonly string[] {
   const { source, tags } = intent;
-  const settings = [`on ${intent.storage}`, intent.protection ? 'protected' : 'NOT protected'];
+  const settings = [`on ${intent.storage}`, intent.protection ? 'protected' : 'not protected'];
   if (intent.onboot) settings.push('starts with its node');
   if (tags.length > 0) settings.push(`tags ${tags.join(' ')}`);
   if (intent.pool) settings.push(`pool ${intent.pool}`);
-  const origin =
-    source.kind === 'image'
-      ? `${source.url} must have the checksum ${source.checksum}`
-      : 'It keeps the template’s firewall rules and all that is on its disks, accounts and keys too';
-  return [...networkDetailLines(intent), settings.join(', '), origin];
+  const checksum = source.kind === 'image' ? [`${source.url} must have the checksum ${source.checksum}`] : [];
+  return [...networkDetailLines(intent), settings.join(', '), ...checksum];
 }
 
 const pingSchema = z.object({ ping: z.enum(['answered', 'silent', 'not-asked']), why: z.string().optional() });
@@ -76,30 +76,34 @@ function answerLine(
 ): CardText {
   if (!start) return cardText`To start it: ${commandText('vm start', { vmid }, 'bare')}`;
   if (seen?.ping === 'answered')
-    return `It answers a ping from ${node}. The login was not tried, and may need a minute more.`;
+    return `The VM answers a ping from ${node}. The login was not tried, and may need a minute more.`;
   if (seen?.ping === 'silent')
-    return `It did not answer pings from ${node}. It may still boot, or a firewall drops them. If the login fails, open its console in Proxmox.`;
+    return `The VM did not answer pings from ${node}. It may still be booting, or a firewall may block them. If the login fails, open its console in Proxmox.`;
   let why = seen?.why ?? `the bot has no SSH access to ${node}`;
   if (ip === undefined) why = 'its address is not known';
-  return `Whether it has booted was NOT checked: ${why}.`;
+  return `The bot could not check whether the VM has booted: ${why}.`;
 }
 
 function laterUseLines({ node, upgrade, vmid }: VmCreateIntent): readonly string[] {
   const lines = [
-    `SSH access for others and file restores need qemu-guest-agent in it, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
+    `SSH access for others and file restores need qemu-guest-agent in the VM, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
   ];
-  if (upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
+  if (upgrade)
+    lines.push('The VM installs updates at its first boot, so its package manager is locked for some minutes.');
   return lines;
 }
 
 function aftercareLines(plan: CreatePlan, ip: string | undefined): readonly CardText[] {
   const { intent } = plan;
   const { backupJobs, mac, owner, vmid } = intent;
-  const lines: CardText[] = [`${owner.user} has its keys in it with no end, and sudo.`];
+  const lines: CardText[] = [`${owner.user} has permanent SSH access, with sudo.`];
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
-  if (intent.hasJumpHost) lines.push('The jump host does not take these keys: log in from a network that reaches it.');
+  if (intent.hasJumpHost)
+    lines.push('The jump host does not accept these keys, so log in from a network that reaches the VM.');
   lines.push(...missingReplicaLines(plan));
   if (backupJobs?.length === 0)
-    lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
+    lines.push(
+      cardText`No backup job covers this guest${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`,
+    );
   return lines;
 }

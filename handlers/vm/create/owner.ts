@@ -38,7 +38,7 @@ export async function resolveVmOwner(
   }
   const { newcomer, risks } = await resolveInitialUser(typed ?? context.asker.id, context, what);
   // Policies can name either code. People read one sentence, since a card leaves out what it has said already.
-  const says = `${newcomer.user} gets PERMANENT root access: the bot cannot remove it.`;
+  const says = `${newcomer.user} gets permanent root access, which the bot cannot remove.`;
   return { ...newcomer, risks: [...risks, { code: 'sudo', says }, { code: 'no-expiry', says }] };
 }
 

@@ -70,7 +70,7 @@ export async function chooseVmPlacement(
       failures.push(error);
     }
   }
-  const why = ['No node can take it:', ...nodeRefusalLines(refusals)].join('\n');
+  const why = ['No node can take the new guest:', ...nodeRefusalLines(refusals)].join('\n');
   const kind = failures.some(({ failure }) => failure.kind === 'unavailable') ? 'unavailable' : 'conflict';
   return fail(kind, { what, why, next: failures[0]?.failure.next ?? 'wait until a node is back' });
 }

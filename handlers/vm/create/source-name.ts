@@ -36,6 +36,7 @@ export async function findSourceName(
   }
   if (template) return fail('bad-input', { what, why: `${guestLabel(template)} is a template for containers`, next });
   const guest = (await reader.guests()).find(isWanted);
-  if (guest) return fail('bad-input', { what, why: `${guestLabel(guest)} is no VM template, and is not copied`, next });
+  if (guest)
+    return fail('bad-input', { what, why: `${guestLabel(guest)} is not a VM template, so it cannot be copied`, next });
   return fail('not-found', { what, why: `The config names no image or template ${wanted} (house.vm)`, next });
 }

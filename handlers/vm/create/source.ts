@@ -87,7 +87,8 @@ async function readTemplate(
   const disks = template.volumes.filter(
     ({ key, storage }) => storage !== undefined && !key.startsWith('unused') && !isMedium(config[key]),
   );
-  const bootDisk = findBootDisk(config, disks) ?? refuse('It has no disk to boot from', 'sets its boot order');
+  const bootDisk =
+    findBootDisk(config, disks) ?? refuse('The template has no disk to boot from', 'sets its boot order');
   return { kind: 'template', name, template, config, disks, bootDisk };
 }
 
@@ -97,19 +98,24 @@ const isMedium = (line = ''): boolean => parsePropertyString(line)['media'] === 
 function findTemplateFlaw(config: GuestConfig): { readonly why: string; readonly remedy: string } | undefined {
   const { devices = [], networks, volumes } = parseGuestSetup(config);
   if (!volumes.some(({ volid }) => /[:-]cloudinit(\.\w+)?$/.test(volid)))
-    return { why: 'It has no cloud-init drive, so it would get neither address nor keys', remedy: 'adds one' };
+    return {
+      why: 'The template has no cloud-init drive, so the VM would get neither address nor keys',
+      remedy: 'adds one',
+    };
   const custom = parsePropertyString(config['cicustom'] ?? '');
   if (custom['user'] !== undefined || custom['network'] !== undefined) {
-    const why = 'Its own cloud-init files (cicustom) would take the place of the owner’s keys or of the address';
+    const why = 'The template’s cloud-init files (cicustom) would take the place of the owner’s keys or of the address';
     return { why, remedy: 'makes them vendor data: cicustom vendor=…' };
   }
   const otherCard = networks.find(({ name }) => name !== 'net0');
   if (otherCard) {
-    const why = `Its ${otherCard.name} would put the VM into a network that nobody has checked`;
+    const why = `The template’s ${otherCard.name} would put the VM into a network that nobody has checked`;
     return { why, remedy: 'leaves it only net0' };
   }
   const [device] = devices;
-  return device && { why: `Its ${device.key} is a device of its node`, remedy: `removes ${device.key} from it` };
+  return (
+    device && { why: `The template’s ${device.key} is a device of its node`, remedy: `removes ${device.key} from it` }
+  );
 }
 
 function findBootDisk(config: GuestConfig, disks: readonly Volume[]): Volume | undefined {

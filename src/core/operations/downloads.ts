@@ -122,7 +122,7 @@ export const DOWNLOAD_IMAGE = {
     if (task.running) return stillRunning(task);
     if (taskSucceeded(task.exit)) return probeAnswer('done', `${volid} on ${node} has the right checksum`, upid);
     if (OTHER_FILE_WAS_THERE.test(task.exit)) {
-      const evidence = `${volid} was on ${node} already, with ANOTHER checksum, and was not used`;
+      const evidence = `${volid} was on ${node} already, with a different checksum, and was not used`;
       const next = `find out who changed it, then on ${node}: pvesm free ${volid}`;
       return { ...probeAnswer('partial', evidence, upid), next };
     }

@@ -39,13 +39,13 @@ declare module '../probe.ts' {
   }
 }
 
-const OVERWRITES = 'It overwrites the disks on the other node: first copy out what only they have.';
+const OVERWRITES = 'This overwrites the disks on the other node: first copy out what only they have.';
 
 const REPLICATION_DEEDS = {
   disable: { tool: 'disable', caution: undefined },
   enable: { tool: 'enable', caution: OVERWRITES },
   run: { tool: 'schedule-now', caution: undefined },
-  remove: { tool: 'delete', caution: 'It deletes the copy on the other node too.' },
+  remove: { tool: 'delete', caution: 'This deletes the copy on the other node too.' },
 } as const;
 
 const replicationByHand =

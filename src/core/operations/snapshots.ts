@@ -186,7 +186,7 @@ export const DELETE_SNAPSHOT = {
   steps: { deleteSnapshotStep },
   undo: { none: 'the snapshot is deleted' },
   privileges: [guestPrivileges('VM.Snapshot')],
-  byHand: snapshotByHand('delsnapshot', 'delete a snapshot of', 'It cannot be undone.'),
+  byHand: snapshotByHand('delsnapshot', 'delete a snapshot of', 'This cannot be undone.'),
   changes: ({ vmid, snapshot }) => [snapshotChange({ how: 'delete', vmid, snapshot })],
   guard: null,
   proof: 'absence',

@@ -16,7 +16,9 @@ describe('a new container', () => {
   const create = (four: ReturnType<typeof fourNodes>, more = {}) =>
     planOf('ct create', { hostname: 'hello', node: 'ovh1', ...more }, four);
   const backupIn = (plan: Plan) =>
-    /Backup job (.*), no HA|$/.exec(String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[0]))?.[1];
+    /in backup job (.*), and is not|$/.exec(
+      String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[0]),
+    )?.[1];
 
   test('joins the only backup job once all else is done', async () => {
     world = await openWorld({ ssh: true });
@@ -25,7 +27,9 @@ describe('a new container', () => {
     const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };
     backupJobs.set('nightly', { ...job, id: 'nightly', vmid: '103' });
     await world.oscar.says('ct create hostname:hello node:ovh1 vmid:130');
-    expect(await world.oscar.reads('create CT 130 hello')).toContain('Backup job nightly, no HA.');
+    expect(await world.oscar.reads('create CT 130 hello')).toContain(
+      'The guest is in backup job nightly, and is not managed by HA.',
+    );
     const { plan } = await world.request('ct create');
     expect(plan.steps.at(-1)).toMatchObject({ name: 'backup-job', call: { verb: 'backup.cover' } });
   });
@@ -52,7 +56,7 @@ describe('a new container', () => {
     expect(backupIn(await create(four, { backup: 'weekly' }))).toBe('weekly');
     expect((await create(four, { backup: 'no' })).steps.map(({ name }) => name)).not.toContain('backup-job');
     const refusal = await refusalOf('ct create', { hostname: 'hello', node: 'ovh1', backup: 'old' }, four);
-    expect(refusal.why).toBe('Backup job old is disabled: it backs up nobody');
+    expect(refusal.why).toBe('Backup job old is disabled, so it makes no backups');
   });
 
   test('needs no change where a job for all takes it', async () => {

@@ -34,7 +34,10 @@ describe('ct create', () => {
     expect((await create({ memory: '4G' })).risks).toEqual([]);
     const { risks } = await create({ node: 'ovh1', memory: '900G' });
     expect(risks).toEqual([
-      { code: 'more-memory-than-node', says: expect.stringMatching(/^It may take 900 GiB of memory, and ovh1 has/) },
+      {
+        code: 'more-memory-than-node',
+        says: expect.stringMatching(/^The new guest may use 900 GiB of memory, but ovh1 has only/),
+      },
     ]);
   });
 
@@ -221,18 +224,19 @@ describe('ct create with people, Docker and a script', () => {
     const command = commandNamed('ct create') as ChangeCommand;
     const plan = await create(rich);
     const { details, lines } = command.preview(plan);
-    expect(lines).toContain('SSH access for alice, bob: 4 h, with sudo via jump host ovh1.');
+    expect(lines).toContain('alice, bob will have SSH access for 4 h, with sudo, via jump host ovh1.');
+    expect(lines).toContain('The container may run Docker (nesting and keyctl).');
     expect(details).toContain('Key of alice: SHA256:alice ed25519');
     expect(lines).toContain(
-      'Runs the script base in it, for at most 20 min. If it fails, the container is destroyed again.',
+      'The script base runs in the container for at most 20 min. If the script fails, the container is destroyed again.',
     );
     expect(lines?.join('\n')).toContain(`(21 bytes, SHA-256 ${defaults.scripts['base']!.sha256})`);
     expect(JSON.stringify(command.preview(plan))).not.toContain('echo ready');
-    expect(plan.risks).toContainEqual({ code: 'sudo', says: 'alice, bob may do everything in it, as root.' });
+    expect(plan.risks).toContainEqual({ code: 'sudo', says: 'alice, bob may become root in the container.' });
     const run = { id: 'r-1', state: 'done', steps: [], left: [], approvedAt: NOW } as const;
     const done = command.result(plan, run);
     expect(done.lines?.map(cardTextAsString).join('\n')).toMatch(
-      /alice, bob can log in until Sun 2026-11-15 18:02 \S+, with sudo\. Open sessions are not closed then\./,
+      /alice, bob can log in until Sun 2026-11-15 18:02 \S+, with sudo\. Sessions that are open by then stay open\./,
     );
     expect(done.code).toContain('ssh -J bascule-jump@jump.example.org alice@10.1.0.100');
   });

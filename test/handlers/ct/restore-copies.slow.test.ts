@@ -39,7 +39,7 @@ test('its replication is kept from deleting the old copy, and renewed when someb
   expect(copies()).toEqual([old]);
   await world.alice.clicks('Renew replication 104-0', 'Restored: 104');
   const plan = await world.alice.reads('renew replication 104-0');
-  expect(plan).toContain('Deletes the copy on ovh1, then copies everything.');
+  expect(plan).toContain('The copy on ovh1 will be deleted and made again.');
   await world.nina.clicks('Approve', 'renew replication 104-0');
   await world.slack.waitFor(() => {
     world.simulator.replicationRound();

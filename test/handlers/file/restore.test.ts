@@ -52,7 +52,7 @@ describe('file restore', () => {
     const around = { nodes: filesOn({ versions: { ovh1: [daily] } }) };
     const plan = await restore({}, around);
     expect([argsOfCall(callOf(plan))['overwrite'], plan.risks]).toEqual([true, []]);
-    expect(preview(plan).lines?.[0]).toBe(`Puts it back in its place: there is no ${CONF} now.`);
+    expect(preview(plan).lines?.[0]).toBe(`${CONF} does not exist now, and will be put back.`);
     expect(argsOfCall(callOf(await restore({ overwrite: 'no' }, around)))['overwrite']).toBe(false);
   });
 
@@ -125,7 +125,7 @@ describe('file restore', () => {
       args: { vmid: 103, path: CONF, from: 'ovh3:gone', bytes: 10_240, sha256: sums.sha256, overwrite: true },
       archive: { kind: 'node', node: 'ovh3', args: { ...of, bytes: 10_240 } },
     });
-    expect(plan.intent['keeps']).toContain('2 sockets in it cannot be copied');
+    expect(preview(plan).lines).toContainEqual(expect.stringContaining('2 sockets in it cannot be copied'));
     expect(plan.risks.map(({ code }) => code)).toEqual(['overwrites']);
     sums.sha256 = 'cd'.repeat(32);
     expect(planFingerprint(await restore({ from: 'ovh3:gone', overwrite: 'yes' }, { nodes }))).not.toBe(

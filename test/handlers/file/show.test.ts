@@ -40,7 +40,7 @@ describe('file show', () => {
     const card = await show({ from: daily.from }, { nodes: filesOn(files, asked), may: () => false });
     expect(asked).toEqual([`stat ovh1 ${CONF} ${daily.from}`]);
     expect(card.code).toBeUndefined();
-    expect(text(card)).toContain('You may not see its contents (file.contents).');
+    expect(text(card)).toContain('You may not see the contents of files (file.contents).');
   });
 
   test('of a path that says it holds secrets never shows contents', async () => {
@@ -97,7 +97,7 @@ describe('file show', () => {
     const folder = await show({}, { nodes: answer({ type: 'directory', names, whole: true }) });
     expect(folder.code).toEqual(['conf.d/\na\\u{202E}b  2 KiB']);
     expect(folder.facts).toContainEqual({ label: 'Contains', value: '12 names, 4 KiB' });
-    expect(text(await show({}, { nodes: answer({ binary: true }) }))).toContain('It is not a text file.');
+    expect(text(await show({}, { nodes: answer({ binary: true }) }))).toContain('This is not a text file.');
     const link = await show({}, { nodes: answer({ type: 'symlink', target: '/srv/x' }) });
     expect(link.facts).toContainEqual({ label: 'Link to', value: '/srv/x' });
   });

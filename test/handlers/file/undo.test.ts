@@ -24,7 +24,9 @@ describe('file undo', () => {
   test('is refused when it is too late, over, or not the container of then', async () => {
     const refused = async (more: Parameters<typeof restoredBefore>[1], world = fourNodes()) =>
       (await refusalOf('file undo', { run: 'r-7' }, world, await around(more))).why;
-    expect(await refused({ undoUntil: NOW / 1000 - 1 })).toContain('It could be undone until 2026-11-15 14:02:10');
+    expect(await refused({ undoUntil: NOW / 1000 - 1 })).toContain(
+      'That restore could be undone until 2026-11-15 14:02:10',
+    );
     expect(await refused({ state: 'failed' })).toContain('That restore is failed');
     expect(await refused({ cluster: 'other' })).toContain('on cluster other');
     const moved = fourNodes();
@@ -49,7 +51,7 @@ describe('file undo', () => {
     const before = nodes(async () => ({ would: [] }) as never);
     expect(
       (await refusalOf('file undo', { run: 'r-7' }, fourNodes(), { ...(await around()), nodes: before })).why,
-    ).toBe('It was undone already');
+    ).toBe('That restore was undone already');
   });
 
   test('of a run that restored nothing is refused', async () => {

@@ -79,7 +79,7 @@ describe('file versions', () => {
         "autodaily261114020001 older 1, saved 2026-11-14 03:02:11, daily, SHA-256 74696d65",
         "pbs:2026-11-14T01:00:01Z older 1?, saved 2026-11-14 01:55:31, backup",
         "ovh3:gone older 2, saved 2026-10-25 18:02:11, snapshot, SHA-256 74696d65",
-        "Without it: 1 snapshot or backup",
+        "Not found in 1 snapshot or backup",
       ]
     `);
     expect(card).toMatchObject({ private: true, tone: 'plain' });
@@ -278,5 +278,5 @@ test('a deleted file that every snapshot has is not said to be missing from one'
   const around = { nodes: { ...nodes, versions: async () => listing } };
   const card = await answerOf('file versions', { vmid: '103', path: CONF }, fourNodes(), around);
   expect(card.lines).toContain('There is no current version.');
-  expect(JSON.stringify(card.details)).not.toContain('Without it');
+  expect(JSON.stringify(card.details)).not.toContain('Not found in');
 });

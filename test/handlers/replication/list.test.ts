@@ -19,14 +19,14 @@ describe('replication list', () => {
     const now = NOW / 1000;
     expect(await state({})).toEqual(['OK', '3 min old']);
     expect(await state({ running: true })).toEqual(['running now', '3 min old']);
-    expect(await state({ nextSync: now - 69 })).toEqual(['OVERDUE', '3 min old']);
+    expect(await state({ nextSync: now - 69 })).toEqual(['overdue', '3 min old']);
     expect(await state({ nextSync: now - 67 })).toEqual(['OK', '3 min old']);
     expect(await state({ lastSync: 0, nextSync: 300 })).toEqual(['never run, or the guest has just moved', 'never']);
     expect(await state({ failCount: 2, nextSync: 0, error: 'exit 255' })).toEqual([
-      'FAILED 2 times, target offline: exit 255',
+      'failed 2 times, target offline: exit 255',
       '3 min old',
     ]);
-    expect(await state({}, [job('103-0', 'ovh1', 'ovh3', { disabled: true })])).toEqual(['DISABLED', '3 min old']);
+    expect(await state({}, [job('103-0', 'ovh1', 'ovh3', { disabled: true })])).toEqual(['disabled', '3 min old']);
     expect(await state({ nextSync: 1 }, [job('103-0', 'ovh1', 'ovh3', { removing: true })])).toEqual([
       'being removed',
       '3 min old',

@@ -25,10 +25,10 @@ describe('replication missing', () => {
     expect(card.title).toBe('4 guests without a known current copy on another node: cluster off');
     expect(card.lines?.at(-1)).toBe('Next: /pve replication add vmid:117 target:ovh3');
     expect(card.table?.rows).toEqual([
-      ['117 wiki', 'NO replica', 'ovh2', 'HA'],
+      ['117 wiki', 'no replica', 'ovh2', 'HA'],
       ['103 robotoff', 'copy is 2 h old', 'ovh1', ''],
-      ['110 metabase', 'NO replica', 'ovh1', ''],
-      ['200 win', 'NO replica', 'ovh3', ''],
+      ['110 metabase', 'no replica', 'ovh1', ''],
+      ['200 win', 'no replica', 'ovh3', ''],
     ]);
   });
 
@@ -46,8 +46,8 @@ describe('replication missing', () => {
       (await answerOf('replication missing', {}, four, { alerts })).table?.rows.map((row) => row.slice(0, 2)),
     ).toEqual([
       ['117 wiki', 'copy on ovh4 is 1 h old, but HA needs a replica'],
-      ['103 robotoff', 'replicated, but NO copy of mp0 (tank/images)'],
-      ['200 win', 'NO copy of mp0 (tank/images); the rest: copy on ovh4 is 1 h old'],
+      ['103 robotoff', 'replicated, but no copy of mp0 (tank/images)'],
+      ['200 win', 'no copy of mp0 (tank/images); the rest: copy on ovh4 is 1 h old'],
     ]);
   });
 
@@ -60,7 +60,7 @@ describe('replication missing', () => {
     ];
     const card = await answerOf('replication missing', {}, four);
     expect(card.table?.rows).toEqual([
-      ['117 wiki', 'NO replica: local is dir, only ZFS can be replicated', 'ovh2', ''],
+      ['117 wiki', 'no replica: local is dir, only ZFS can be replicated', 'ovh2', ''],
     ]);
   });
 });

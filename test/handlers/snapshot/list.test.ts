@@ -32,9 +32,9 @@ describe('snapshot list', () => {
       snapshot('half', 2, { usable: false, at: 0 }),
     ];
     const card = await list(world, '200');
-    expect(card).toMatchObject({ tone: 'warning', title: '2 snapshots, 1 NOT USABLE: VM 200 win' });
+    expect(card).toMatchObject({ tone: 'warning', title: '2 snapshots, 1 UNUSABLE: VM 200 win' });
     expect(card.table?.rows).toEqual([
-      ['half', 'of unknown age', 'hand', 'NOT USABLE: incomplete'],
+      ['half', 'of unknown age', 'hand', 'unusable: incomplete'],
       ['ram', '3 h old', 'hand', 'with memory; xbascule:r-1'],
     ]);
   });
@@ -91,13 +91,13 @@ describe('snapshot list', () => {
       {
         label: 'Rollback',
         value:
-          'only to before-upgrade: its disks are on ZFS; NOT possible now: newer ones were made with zfs (by-zfs on rootfs)',
+          'only to before-upgrade: its disks are on ZFS; not possible now: newer ones were made with zfs (by-zfs on rootfs)',
       },
       { label: 'Hidden from Proxmox', value: '1 replication 64 MiB, 1 made with zfs 2 GiB' },
     ]);
     expect(card.table?.rows).toEqual([
-      ['__replicate_103-0_1794747600__', '3 min old', 'replication', '64 MiB', 'HIDDEN; rootfs'],
-      ['by-zfs', '2 h old', 'made with zfs', '2 GiB', 'HIDDEN; rootfs'],
+      ['__replicate_103-0_1794747600__', '3 min old', 'replication', '64 MiB', 'hidden; rootfs'],
+      ['by-zfs', '2 h old', 'made with zfs', '2 GiB', 'hidden; rootfs'],
       ['before-upgrade', '5 h old', 'bascule', '3 GiB', 'v2'],
       ['autodaily261114020001', '1 d 12 h old', 'auto daily', '64 MiB', ''],
     ]);

@@ -77,7 +77,7 @@ describe('snapshot rollback past scheduled snapshots', () => {
     expect(says).toContain(`4 newer scheduled snapshots are deleted first: ${names.join(', ')}.`);
     expect(plan.observations).toContainEqual({
       label: 'If somebody made newer snapshots with zfs',
-      value: 'it fails, and only the scheduled ones are gone',
+      value: 'the rollback fails, and only the scheduled ones are gone',
     });
   });
 

@@ -51,10 +51,10 @@ describe('ssh extend', () => {
   });
 
   test('refuses what ended, what lasts longer, what is another guest and what is to end', async () => {
-    expect(await why(accessGranted({ until: '20261115T120000Z' }))).toContain('It ended');
-    expect(await why(accessGranted(), '1h')).toContain('It already lasts longer');
+    expect(await why(accessGranted({ until: '20261115T120000Z' }))).toContain('The access ended');
+    expect(await why(accessGranted(), '1h')).toContain('The access already lasts longer');
     expect(await why(accessGranted({ identity: 'BC:24:11:FF:FF:FF' }))).toContain('Another container');
-    expect(await why(access())).toContain('has no access to it');
+    expect(await why(access())).toContain('has no access to this guest');
     expect(await why(accessGranted(), '60d')).toContain('longer than the config allows');
     expect(await why(accessGranted(), '1d', stopped())).toContain('is stopped');
     const ending = accessGranted();

@@ -59,8 +59,10 @@ describe('ssh grant', () => {
     );
     expect(codes(plan)).toEqual(['sudo']);
     const { details, lines: said } = previewOf(plan);
-    expect(said).toEqual(['Account alice-hub, 2 keys of Alice-Hub on GitHub, WITH sudo.']);
-    expect(details).toContain('Via jump host ovh1, only to 10.1.0.103:22 and only until then.');
+    expect(said).toEqual([
+      'Alice will log in as alice-hub, with sudo, using 2 keys of Alice-Hub on GitHub.',
+      'The login goes via jump host ovh1, which gives access only to 10.1.0.103:22, and for the same time.',
+    ]);
     expect(details).toContain(`+ ${keyOf('alice').fingerprint} ed25519`);
   });
 
@@ -176,7 +178,9 @@ describe('ssh grant', () => {
       'ssh -J bascule-jump@jump.example.org alice-hub@10.1.0.103',
       'Host robotoff\n  HostName 10.1.0.103\n  User alice-hub\n  ProxyJump bascule-jump@jump.example.org',
     ]);
-    expect(cardTextAsString(card.lines![0]!)).toBe('Ends Sun 2026-11-15 22:02 CET. Open sessions are not closed then.');
+    expect(cardTextAsString(card.lines![0]!)).toBe(
+      'The access ends Sun 2026-11-15 22:02 CET. Sessions that are open by then stay open.',
+    );
   });
 });
 

@@ -51,7 +51,7 @@ const remains = () => [world.guest(202), ...volumesOf(202)].filter(Boolean);
 describe.each(PVE_VERSIONS)('vm create on %s', (pve) => {
   test('makes a VM from an image, with address, keys, replica and backup, and ends with the line to log in', async () => {
     await open({ pve, ssh: true });
-    expect(await approve('vm create builder ovh1 image:Debian 13')).toContain('⚠️ oscar-hub gets PERMANENT root access');
+    expect(await approve('vm create builder ovh1 image:Debian 13')).toContain('⚠️ oscar-hub gets permanent root access');
     const request = await ended();
     expect(request.state).toBe('done');
     await world.oscar.reads('VM 202 builder runs on ovh1', 'answers a ping from ovh1', 'ssh oscar-hub@10.1.0.202');
@@ -71,7 +71,7 @@ describe.each(PVE_VERSIONS)('vm create on %s', (pve) => {
   test('a clone keeps neither address, password, keys, tags nor protection of its template', async () => {
     await open({ pve });
     expect((await create('vm create builder image:docker protection:no person:@alice')).state).toBe('done');
-    await world.oscar.reads('runs on ovh4', 'NOT checked', 'ssh alice-hub@10.1.0.202');
+    await world.oscar.reads('runs on ovh4', 'could not check whether the VM has booted', 'ssh alice-hub@10.1.0.202');
     const { config } = world.guest(202)!;
     expect(config).toMatchObject({ ciuser: 'alice-hub', protection: 0, tags: 'bascule' });
     expect(config['ipconfig0']).toContain('10.1.0.202/24');
@@ -142,7 +142,7 @@ describe('a vm create that fails', () => {
     const file = { volid, storage: 'local', node: 'ovh1', format: 'qcow2', size: 1, used: 1, ctime: 1 };
     world.simulator.world.volumes.push({ ...file, content: 'import', made: 'something else' });
     expect((await create('vm create builder ovh1')).state).toBe('failed');
-    await world.oscar.reads('ANOTHER checksum', `pvesm free ${volid}`);
+    await world.oscar.reads('a different checksum', `pvesm free ${volid}`);
     expect(remains()).toEqual([]);
   });
 
@@ -293,7 +293,7 @@ describe('vm create', () => {
       'vm create g image:docker vmid:150': ['from 200 to 249', 'house.vm.range'],
       'vm create j template:9000 disk:5': ['j was not created', 'template docker has 10 GiB'],
       'vm create k template:VM 9000 disk:5': ['k was not created', 'template docker has 10 GiB'],
-      'vm create l template:200': ['VM 200 docker-staging is no VM template', 'image:docker'],
+      'vm create l template:200': ['VM 200 docker-staging is not a VM template', 'image:docker'],
       'vm create m template:local:vztmpl/debian-12-standard_12.7-1_amd64.tar.zst': ['a template for containers'],
       'vm create h person:@nina': ['not linked to a GitHub login'],
     };

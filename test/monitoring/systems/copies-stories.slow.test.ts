@@ -37,7 +37,7 @@ test('guests that syncoid copies count as copied, and a stalled copy is told unt
   await opens();
   // What is found in the first minutes is only a row of the first card.
   await minutes(3);
-  const missing = await answer('replication missing', 'without a current copy', 'NO copy: mp0 is a bind');
+  const missing = await answer('replication missing', 'without a current copy', 'no copy: mp0 is a bind');
   expect(missing).not.toMatch(/102|120|vmid:101/);
   await answer('system show copies', 'Copies OK, 2 guests', '102 off-query');
   await answer('ct show 102', 'ZFS copy', 'copy on ovh3 is');
@@ -67,6 +67,6 @@ test.runIf(hasHistory)('a node with an older program may hold copies', async () 
   await opens();
   installReleased('1.2.0', world.simulator.agent('ovh3'));
   await minutes(2);
-  expect(await answer('replication missing', 'zfs send are UNKNOWN on ovh3')).not.toContain('NO copy');
+  expect(await answer('replication missing', 'zfs send are unknown on ovh3')).not.toContain('no copy');
   await answer('system show copies', 'Snapshots on ovh3: the program on the node is too old');
 });
