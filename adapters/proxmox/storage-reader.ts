@@ -19,9 +19,9 @@ import { parseArchivedConfig } from '../../src/core/pve/archived-guest.ts';
 import { hostnameAndMacIn } from '../../src/core/pve/guest-config.ts';
 import { templatesForMachine } from '../../src/core/pve/processors.ts';
 import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/retention.ts';
+import { templateOrder } from '../../src/core/pve/templates.ts';
 import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
-import { naturalOrder } from '../../src/core/text/order.ts';
 import type { BackupFileOwner, OpenVmBackup } from '../../src/core/vm-backups.ts';
 import { findOwnerInParentFolder } from './archive-owner.ts';
 import { weighBackupOnce } from './archive-size.ts';
@@ -33,8 +33,8 @@ import { StorageStateReader } from './storage-state-reader.ts';
 import { backupPlacesFrom, offeredTemplateFrom, templatesFrom } from './storages.ts';
 import { openVmBackup } from './vm-backup.ts';
 
-const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
-  naturalOrder(b.name, a.name);
+const plainFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
+  templateOrder(a.name, b.name);
 
 /** This part of the reader asks what storages hold: disks, templates, and backups with what is in them. */
 export class StorageReader extends StorageStateReader {
@@ -59,17 +59,14 @@ export class StorageReader extends StorageStateReader {
     for (const { id, rows } of found)
       if (rows.length === 0) await this.assertMayList(readOf(id), ['Datastore.Audit'], [`/storage/${id}`], false);
     const templates = found.flatMap(({ id, rows }) => templatesFrom(id, rows));
-    return { found: templatesForMachine(templates.sort(newestFirst), machine), unread };
+    return { found: templatesForMachine(templates.sort(plainFirst), machine), unread };
   }
 
   async offeredTemplates(node: string): Promise<readonly OfferedTemplate[]> {
     const { name } = await this.findNode(node);
     const rows = await this.get(apiReads.offeredTemplates(name), schema.AppliancesAnswer);
     const machine = await this.#readMachine(name);
-    // Whoever asks for `debian-13` wants Debian, and no appliance that is built on it.
-    const distributions = rows.filter(({ section }) => section === 'system').map(offeredTemplateFrom);
-    const appliances = rows.filter(({ section }) => section !== 'system').map(offeredTemplateFrom);
-    return templatesForMachine([...distributions.sort(newestFirst), ...appliances.sort(newestFirst)], machine);
+    return templatesForMachine(rows.map(offeredTemplateFrom).sort(plainFirst), machine);
   }
 
   /** The node's processor is not known to a token without Sys.Audit, or on early releases of Proxmox 8. */

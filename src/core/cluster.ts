@@ -108,7 +108,7 @@ export interface ClusterReader {
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
   /** The size of the disk in an image to import. It is undefined if the storage has no such file. */
   imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined>;
-  /** The CT templates on the node's storages, with the newest name first. */
+  /** The CT templates on the node's storages. Plain distributions come first, and among them the newest. */
   templates(node: string): Promise<StorageListing<CtTemplate>>;
   /** The CT templates that the node can download. Plain distributions come first, and among them the newest. */
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;

@@ -7,6 +7,7 @@ import { DRAIN_RECORDS } from '../core/kept-records.ts';
 import type { NodeProgramInfo } from '../core/nodes.ts';
 import { backupJobIncludes } from '../core/pve/backup-jobs.ts';
 import { describeSchedule } from '../core/pve/calendar-event.ts';
+import { bestTemplates } from '../core/pve/templates.ts';
 import type { VerbName } from '../core/verbs/index.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { findPlanObstacle, obstacleFromFailure, planOrder } from './orders.ts';
@@ -178,7 +179,7 @@ async function mayHaveTemplate(
   for (const node of nodes) {
     const templates = await reader.templates(node);
     if (templates.unread.length > 0) return true;
-    if (templates.found.some(({ volid }) => volid.toLowerCase().includes(template.toLowerCase()))) return true;
+    if (bestTemplates(template, templates.found).length > 0) return true;
   }
   return false;
 }

@@ -6,8 +6,8 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
 import { architectureInName } from '../../../src/core/pve/processors.ts';
 import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
+import { bestTemplates, isSurelyMeant, mayBeMeant, templateFileOf } from '../../../src/core/pve/templates.ts';
 import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
-import { bareSpelling } from '../../../src/core/text/find-by-name.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { unlessRefused } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
@@ -28,39 +28,22 @@ interface NodeStorages {
 /** A download needs this much room. Proxmox does not report the size of a template beforehand; most are a tenth of it. */
 const DOWNLOAD_BYTES = GIB;
 
-const fileNameOf = (volid: string): string => volid.slice(volid.lastIndexOf('/') + 1);
-
-/** Only whole words count in another spelling: `debian13` and `ubuntu2404` are found, but `debian1` is no version. */
-function beginsInOtherSpelling(name: string, typed: string): boolean {
-  const bare = bareSpelling(typed);
-  const words = name.split(/[._-]/);
-  const beginnings = words.map((_, last) => bareSpelling(words.slice(0, last + 1).join('-')));
-  return beginnings.some((beginning) => beginning === bare || beginning.replaceAll('-', '') === bare);
-}
-
-const beginsAsTyped = (name: string, typed: string): boolean => name.toLowerCase().startsWith(typed.toLowerCase());
-
 /** It throws if there is no answer. A node that refuses the question has nothing that the bot could download. */
 async function readOffered(node: string, { reader }: Pick<PlanContext, 'reader'>): Promise<readonly OfferedTemplate[]> {
   return (await unlessRefused(() => reader.offeredTemplates(node))) ?? [];
 }
 
-/** Another spelling counts only where nothing begins as typed: somebody's `debian12-mail` is not what `debian-12` asks for. */
-async function findMatchingTemplates(
+/** A template of the node does not stand in for one that Proxmox offers: somebody's `debian-12-mail` is not `debian-12`. */
+async function findTemplateOnNode(
   wanted: string,
   templates: readonly CtTemplate[],
   node: string,
   context: Pick<PlanContext, 'reader'>,
-): Promise<readonly CtTemplate[]> {
-  const fitting = (begins: typeof beginsAsTyped) =>
-    templates.filter(
-      ({ name, volid }) => volid === wanted || begins(name, wanted) || begins(fileNameOf(volid), wanted),
-    );
-  const asTyped = fitting(beginsAsTyped);
-  const inOtherSpelling = fitting(beginsInOtherSpelling);
-  if (asTyped.length > 0 || inOtherSpelling.length === 0) return asTyped;
+): Promise<CtTemplate | undefined> {
+  const [found] = bestTemplates(wanted, templates);
+  if (!found || isSurelyMeant(found, wanted)) return found;
   const offered = await readOffered(node, context);
-  return offered.some(({ file }) => beginsAsTyped(file, wanted)) ? [] : inOtherSpelling;
+  return bestTemplates(wanted, [found, ...offered]).includes(found) ? found : undefined;
 }
 
 /** Takes the one planned before while it is still there, else the newest whose name, file or volume id fits `wanted`. */
@@ -78,21 +61,17 @@ export async function chooseTemplate(
   const templateStorages = place.storages.filter(({ active, content }) => active && content.includes('vztmpl'));
   involve(templateStorages.filter(isNeeded).map(({ id }) => id));
   const { found: templates, unread } = await reader.templates(node);
-  const matching = await findMatchingTemplates(wanted, templates, node, context);
-  const planned = matching.find(({ volid }) => volid === previous?.intent.template);
+  const planned = templates.find((one) => one.volid === previous?.intent.template && mayBeMeant(one, wanted));
   const from = previous?.intent.downloadFrom;
   // Somebody else has downloaded it since people approved that: the plan is the same, and its step finds it done.
   if (planned && from !== undefined)
-    return templateToDownload(node, planned.storage, { file: fileNameOf(planned.volid), name: planned.name, from });
-  const template = planned ?? matching[0];
+    return templateToDownload(node, planned.storage, { file: templateFileOf(planned.volid), name: planned.name, from });
+  const template = planned ?? (await findTemplateOnNode(wanted, templates, node, context));
   if (template)
     return { template, guard: { code: `template:${node}/${template.volid}`, says: `${template.name} is on ${node}` } };
   let offered: readonly OfferedTemplate[] = [];
   if (mayDownload) offered = await readOffered(node, context);
-  const wantedFile = fileNameOf(wanted);
-  const download =
-    offered.find(({ file }) => beginsAsTyped(file, wantedFile)) ??
-    offered.find(({ file }) => beginsInOtherSpelling(file, wantedFile));
+  const [download] = bestTemplates(wanted, offered);
   const storages = place.storages.filter(({ id }) => !unread.some((storage) => storage.id === id));
   const hasPlace = storages.some(({ active, content }) => active && content.includes('vztmpl'));
   if (unread[0] && !(download && hasPlace)) {

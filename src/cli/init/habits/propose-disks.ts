@@ -1,6 +1,6 @@
 import type { GuestDetail, Storage } from '../../../core/cluster.ts';
+import { bestTemplates, templateOrder } from '../../../core/pve/templates.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { naturalOrder } from '../../../core/text/order.ts';
 import { containersOrVms, rankByCount, shareOfGuests, splitTypedList } from './evidence.ts';
 import type { HabitProposal, HabitProposer, SiteSurvey } from './types.ts';
 
@@ -52,8 +52,7 @@ function ostypeOfTemplate(name: string): string {
 /** Among the templates of a distribution, the plain system is meant and no appliance that is built on it. */
 function newestPlainTemplate(names: readonly string[], ostype?: string): string | undefined {
   const fitting = names.filter((name) => ostype === undefined || ostypeOfTemplate(name) === ostype);
-  const plain = fitting.filter((name) => /-(standard|default|base)(_|$)/.test(name));
-  return (plain.length > 0 ? plain : fitting).toSorted((a, b) => naturalOrder(b, a))[0];
+  return fitting.toSorted(templateOrder)[0];
 }
 
 export const proposeTemplate: HabitProposer = (site) => {
@@ -87,13 +86,8 @@ function proposeTemplateToDownload(site: SiteSurvey, ostype = 'debian'): HabitPr
 /** Says how the nodes get the template, where none has it. */
 export function describeMissingTemplate(site: SiteSurvey, template: string): string | undefined {
   const { nodes, offered } = site;
-  const fits = (name: string) =>
-    name.toLowerCase().startsWith(
-      template
-        .toLowerCase()
-        .replace(/.*\//, '')
-        .replace(/\.tar.*/, ''),
-    );
+  const wanted = template.replace(/\.tar.*/, '');
+  const fits = (name: string) => bestTemplates(wanted, [{ name, file: name }]).length > 0;
   if (nodes.some(({ templates }) => templates.some(fits))) return undefined;
   const storage = nodes.flatMap(({ storages }) => storages).find(({ content }) => content.includes('vztmpl'))?.id;
   const unread = describeUnread(site);

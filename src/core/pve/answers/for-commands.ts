@@ -117,7 +117,7 @@ export const StoragesAnswer = z.array(
 );
 
 /** `location` is where a template is downloaded from. `section` is `system` for plain distributions. */
-export const AppliancesAnswer = z.array(z.object({ template: name, location: maybe(text), section: maybe(text) }));
+export const AppliancesAnswer = z.array(z.object({ template: name, location: maybe(text) }));
 
 /** `filepath` is base64 of the whole path. Only files have a size and an mtime. */
 export const BackupFilesAnswer = z.array(
