@@ -1,5 +1,6 @@
 import type { ApplicationCommandOptionChoiceData, AutocompleteInteraction } from 'discord.js';
 import type { CompletionChoice } from '../../src/core/chat.ts';
+import { withTypedValue } from '../../src/core/form-inputs.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { within } from '../../src/core/within.ts';
 import { FIRST_ANSWER_MS } from './acknowledge.ts';
@@ -31,7 +32,8 @@ async function findChoices(
     warn('completion failed', error);
     return [];
   });
-  return (await within(FIRST_ANSWER_MS, search, clock)) ?? [];
+  const found = (await within(FIRST_ANSWER_MS, search, clock)) ?? [];
+  return withTypedValue(found, focused.value, COMMAND_CHOICES_MAX);
 }
 
 function matchingChoices(values: readonly string[], typed: string): CompletionChoice[] {

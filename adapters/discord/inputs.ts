@@ -6,6 +6,7 @@ import {
   type ModalSubmitInteraction,
 } from 'discord.js';
 import type { Actor, ChatPlace } from '../../src/core/chat.ts';
+import { withPickedPeople } from '../../src/core/form-inputs.ts';
 
 /** Reads an interaction into our own types. Everything in it but the ids is text that a person may have typed. */
 
@@ -55,11 +56,13 @@ export function readSlashCommand(
   return { root: interaction.commandName, verb: subcommand?.name, options, focused };
 }
 
-/** What was typed into a form, by the custom ids of its fields. */
+/** What was typed or picked in a form, by the custom ids of its fields. */
 export function readModalAnswers({ fields }: ModalSubmitInteraction): Readonly<Record<string, string>> {
   const answers = new Map<string, string>();
+  const picked = new Map<string, readonly string[]>();
   for (const [customId, field] of fields.fields) {
     if ('value' in field && typeof field.value === 'string') answers.set(customId, field.value);
+    else if ('values' in field) picked.set(customId, field.values);
   }
-  return Object.fromEntries(answers);
+  return withPickedPeople(Object.fromEntries(answers), picked);
 }

@@ -16,8 +16,9 @@ import { completeOption } from './completion.ts';
 import { cannotViewChannel } from './edit-tokens.ts';
 import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from './inputs.ts';
 import type { InteractionContext, InteractionParts } from './interaction-context.ts';
+import { renderModal } from './modal.ts';
 import { personOfForm, renderPersonForm } from './person-form.ts';
-import { refInCustomId, renderEmbedMessage, renderModal } from './render.ts';
+import { refInCustomId, renderEmbedMessage } from './render.ts';
 import { createClickReply, createCommandReply } from './replies.ts';
 
 /** Acknowledges commands, clicks and forms, and hands them to the core. */

@@ -1,6 +1,6 @@
 import type { CommandForm } from '../../src/core/chat.ts';
 import { MODAL_FIELDS_MAX } from './limits.ts';
-import { renderModal } from './render.ts';
+import { renderModal } from './modal.ts';
 
 /**
  * Discord shows our command in the context menu of a person. It opens a form, whose fields become the command's

@@ -1,17 +1,5 @@
+import { type APIEmbed, type APIMessage, ButtonStyle, ComponentType, type MessageFlags } from 'discord.js';
 import {
-  type APIEmbed,
-  type APILabelComponent,
-  type APIMessage,
-  type APIModalInteractionResponseCallbackData,
-  type APITextInputComponent,
-  ButtonStyle,
-  ComponentType,
-  type MessageFlags,
-  TextInputStyle,
-} from 'discord.js';
-import {
-  type ButtonForm,
-  type ButtonFormField,
   type Card,
   type CardButton,
   type CardFact,
@@ -23,7 +11,7 @@ import {
 import { fail } from '../../src/core/failure.ts';
 import type { Picture } from '../../src/core/picture.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { moreItemsNote, truncate } from '../../src/core/text/untrusted.ts';
+import { moreItemsNote } from '../../src/core/text/untrusted.ts';
 import {
   BUTTON_LABEL_MAX,
   BUTTONS_PER_ROW,
@@ -33,11 +21,6 @@ import {
   EMBED_TITLE_MAX,
   FILE_MAX,
   FOOTER_MAX,
-  MODAL_FIELDS_MAX,
-  MODAL_HINT_MAX,
-  MODAL_INPUT_MAX,
-  MODAL_LABEL_MAX,
-  MODAL_TITLE_MAX,
   ROWS_MAX,
 } from './limits.ts';
 import {
@@ -83,10 +66,10 @@ const VALUE_MAX = 1000;
 const LABEL_MAX = 100;
 const BAR_WIDTH = 12;
 /** What is shown where a text is empty but Discord wants at least one character. */
-const PLACEHOLDER = '…';
+export const PLACEHOLDER = '…';
 
 const BUTTON_PREFIX = 'b:';
-const FORM_PREFIX = 'f:';
+export const FORM_PREFIX = 'f:';
 
 /** A message as Discord's API takes it; only `files` and `picture` are ours. */
 export interface DiscordMessageBody {
@@ -286,7 +269,7 @@ function renderButton(action: CardButton): Button {
   };
 }
 
-function customId(prefix: string, ref: string): string {
+export function customId(prefix: string, ref: string): string {
   const id = prefix + ref;
   if (ref !== '' && id.length <= CUSTOM_ID_MAX) return id;
   return fail('internal', {
@@ -301,41 +284,4 @@ export function refInCustomId(id: string): string | undefined {
   const prefix = [BUTTON_PREFIX, FORM_PREFIX].find((candidate) => id.startsWith(candidate));
   if (prefix === undefined || id === prefix) return undefined;
   return id.slice(prefix.length);
-}
-
-/** Renders the form that a button opens: text fields, whose custom ids are the names of their answers. */
-export function renderModal(ref: string, { title, fields }: ButtonForm) {
-  if (fields.length < 1 || fields.length > MODAL_FIELDS_MAX)
-    return fail('internal', {
-      what: 'The form was not shown',
-      why: `it has ${fields.length} fields, and Discord takes 1 to ${MODAL_FIELDS_MAX}`,
-      next: 'report this with the log',
-    });
-  return {
-    custom_id: customId(FORM_PREFIX, ref),
-    title: unformattedText(title, MODAL_TITLE_MAX) || PLACEHOLDER,
-    components: fields.map(renderField),
-  } satisfies APIModalInteractionResponseCallbackData;
-}
-
-function renderField(field: ButtonFormField): APILabelComponent {
-  const { name, label, hint, optional = false, long = false, most = MODAL_INPUT_MAX, value } = field;
-  const maxLength = Math.min(most, MODAL_INPUT_MAX);
-  const input: APITextInputComponent = {
-    type: ComponentType.TextInput,
-    custom_id: name,
-    style: long ? TextInputStyle.Paragraph : TextInputStyle.Short,
-    required: !optional,
-    max_length: maxLength,
-  };
-  const shownHint = hint?.trim() && unformattedText(hint, MODAL_HINT_MAX);
-  const labelled = {
-    type: ComponentType.Label,
-    label: unformattedText(label, MODAL_LABEL_MAX) || PLACEHOLDER,
-  } as const;
-  if (value) input.value = truncate(value, maxLength);
-  // A placeholder cannot be read once something stands in the field.
-  if (shownHint && value) return { ...labelled, description: shownHint, component: input };
-  if (shownHint) input.placeholder = shownHint;
-  return { ...labelled, component: input };
 }

@@ -1,6 +1,13 @@
 import type { types } from '@slack/bolt';
 import type { ButtonForm, ButtonFormField } from '../../src/core/card.ts';
 import type { CommandForm, CompletionChoice, FormField } from '../../src/core/chat.ts';
+import {
+  BESIDE_PICKER,
+  type PeoplePicker,
+  pickerId,
+  withPickedPeople,
+  withTypedValue,
+} from '../../src/core/form-inputs.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import {
   BUTTON_LABEL_MAX,
@@ -42,8 +49,8 @@ const plainText = (value: string, max: number, otherwise: string): types.PlainTe
 
 /** The form of a command with what was typed already filled in, and a button for its folded fields. */
 export function commandView(form: CommandForm, memory: ModalMetadata): types.ModalView {
-  const blocks: types.AnyBlock[] = form.fields.filter(({ isFolded }) => !isFolded).map(optionInput);
-  const folded = form.fields.length - blocks.length;
+  const blocks: types.AnyBlock[] = form.fields.filter(({ isFolded }) => !isFolded).flatMap(optionInputs);
+  const folded = form.fields.filter(({ isFolded }) => isFolded).length;
   if (folded > 0) {
     const text = plainText(`${folded} more options`, BUTTON_LABEL_MAX, 'More options');
     blocks.push({
@@ -74,11 +81,11 @@ export function unfoldedView(
 ): types.ModalView {
   const kept = open.filter(({ block_id }) => block_id !== MORE_FIELDS);
   const keptIds = new Set(kept.map(({ block_id }) => block_id));
-  const added = form.fields.map(optionInput).filter(({ block_id }) => !keptIds.has(block_id));
+  const added = form.fields.flatMap(optionInputs).filter(({ block_id }) => !keptIds.has(block_id));
   return { ...commandView(form, memory), blocks: [...kept, ...added].slice(0, VIEW_BLOCKS_MAX) };
 }
 
-/** The form of a button, whose fields are all text. */
+/** The form of a button, whose fields have no suggestions. */
 export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.ModalView {
   return {
     type: 'modal',
@@ -87,8 +94,33 @@ export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.Mod
     title: plainText(prompt.title, VIEW_TITLE_MAX, 'Confirm'),
     submit: plainText('OK', VIEW_TITLE_MAX, 'OK'),
     close: plainText('Cancel', VIEW_TITLE_MAX, 'Cancel'),
-    blocks: prompt.fields.slice(0, VIEW_BLOCKS_MAX).map(promptInput),
+    blocks: prompt.fields.flatMap((field) => withPicker(field, promptInput)).slice(0, VIEW_BLOCKS_MAX),
   };
+}
+
+const optionInputs = (field: FormField): types.InputBlock[] => withPicker(field, optionInput);
+
+/** The input of a field, after Slack's picker if it takes people. */
+function withPicker<F extends FormField | ButtonFormField>(
+  field: F,
+  input: (field: F) => types.InputBlock,
+): types.InputBlock[] {
+  const { name, picker } = field;
+  if (!picker) return [input(field)];
+  const block = { ...input(picker.accounts.length > 0 ? { ...field, value: undefined } : field), optional: true };
+  const { label, hint } = BESIDE_PICKER;
+  return [
+    { ...block, block_id: `picker-${name}`, element: pickerElement(name, picker) },
+    { ...block, label: plainText(label, INPUT_TEXT_MAX, label), hint: plainText(hint, INPUT_TEXT_MAX, hint) },
+  ];
+}
+
+function pickerElement(field: string, picker: PeoplePicker): types.UsersSelect | types.MultiUsersSelect {
+  const action_id = pickerId(field, picker);
+  const [first] = picker.accounts;
+  if (picker.isList)
+    return { type: 'multi_users_select', action_id, ...(first && { initial_users: [...picker.accounts] }) };
+  return { type: 'users_select', action_id, ...(first && { initial_user: first }) };
 }
 
 function promptInput(field: ButtonFormField): types.InputBlock {
@@ -128,7 +160,7 @@ function inputElement(field: FormField): types.InputBlock['element'] {
     if (value !== undefined) menu.initial_option = optionOfValue(value);
     return menu;
   }
-  if (field.completes && (value === undefined || fitsOption(value))) {
+  if (field.completes && !field.isText && (value === undefined || fitsOption(value))) {
     const placeholder = plainText('Type to find', PLACEHOLDER_MAX, 'Type to find');
     const search: types.ExternalSelect = { type: 'external_select', action_id, min_query_length: 0, placeholder };
     if (value !== undefined) search.initial_option = optionOfValue(value);
@@ -149,9 +181,9 @@ const renderOption = ({ label, value }: CompletionChoice): types.PlainTextOption
 });
 
 /** Slack takes at most a hundred choices, and each value once. A value too long for Slack cannot be offered. */
-export function renderSelectOptions(choices: readonly CompletionChoice[]): types.PlainTextOption[] {
+export function renderSelectOptions(choices: readonly CompletionChoice[], typed: string): types.PlainTextOption[] {
   const byValue = new Map(choices.filter(({ value }) => fitsOption(value)).map((choice) => [choice.value, choice]));
-  return [...byValue.values()].slice(0, OPTIONS_MAX).map(renderOption);
+  return withTypedValue([...byValue.values()], fitsOption(typed) ? typed : '', OPTIONS_MAX).map(renderOption);
 }
 
 function encodeMetadata(memory: ModalMetadata): string {
@@ -175,6 +207,8 @@ export function readModalMetadata(metadata: string): ModalMetadata | undefined {
 interface FieldState {
   readonly value?: string | null;
   readonly selected_option?: { readonly value: string } | null;
+  readonly selected_user?: string | null;
+  readonly selected_users?: readonly string[];
 }
 
 /** What stands in a form: values of filled fields by option name. */
@@ -182,11 +216,17 @@ export function readFilledFields(
   values: Readonly<Record<string, Readonly<Record<string, FieldState>>>>,
 ): Record<string, string> {
   const filledValues: Record<string, string> = {};
+  const picked = new Map<string, readonly string[]>();
   for (const fields of Object.values(values))
     for (const [action, state] of Object.entries(fields ?? {})) {
+      const accounts = [state?.selected_users ?? state?.selected_user].flat();
+      picked.set(
+        action,
+        accounts.filter((account) => typeof account === 'string'),
+      );
       const value: unknown = state?.selected_option?.value ?? state?.value;
       if (action.startsWith(FIELD_ID_PREFIX) && typeof value === 'string' && value.trim() !== '')
         filledValues[action.slice(FIELD_ID_PREFIX.length)] = value.trim();
     }
-  return filledValues;
+  return withPickedPeople(filledValues, picked);
 }

@@ -186,7 +186,7 @@ function listenToSuggestions(app: App, { receiver, log }: ListenerParts): void {
         log({ level: 'error', says: 'completion failed', reason: redactedReason(error) });
         return [];
       });
-      await ack({ options: renderSelectOptions((await within(ANSWER_WITHIN_MS, search)) ?? []) });
+      await ack({ options: renderSelectOptions((await within(ANSWER_WITHIN_MS, search)) ?? [], query.typed) });
     },
   );
 }

@@ -20,6 +20,7 @@ interface Spec<T> {
   /** The most characters that it takes; by default 500. */
   readonly longest?: number;
   readonly completes?: CompletionSource;
+  readonly isList?: true;
   readonly choices?: readonly string[];
   readonly range?: CommandOption['range'];
   readonly takes?: CommandOption['takes'];
@@ -27,7 +28,7 @@ interface Spec<T> {
 
 /** Defines a required option. */
 export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
-  const { summary, completes, choices, range, takes, example } = spec;
+  const { summary, completes, isList, choices, range, takes, example } = spec;
   const hint = example.endsWith('…') ? '' : `, for example ${example}`;
   const schema = z.string({ error: `${optionName(spec)} is missing${hint}` }).transform((text, context) => {
     const reading = readTyped(text, spec);
@@ -35,7 +36,16 @@ export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
     context.issues.push({ code: 'custom', message: `${reading.problem}${hint}`, input: text });
     return z.NEVER;
   });
-  return { schema: schema as z.ZodType<T, string | undefined>, summary, completes, choices, range, takes, example };
+  return {
+    schema: schema as z.ZodType<T, string | undefined>,
+    summary,
+    completes,
+    isList,
+    choices,
+    range,
+    takes,
+    example,
+  };
 }
 
 const optionName = ({ example }: { readonly example: string }): string => example.split(':')[0]!;

@@ -52,6 +52,7 @@ export const guestsOption = defineOption<readonly string[]>({
   summary: 'Numbers or names of guests, with commas between them',
   example: 'vmid:…',
   completes: 'guest',
+  isList: true,
   longest: 4000,
   read: (text) => {
     const names: string[] = [];

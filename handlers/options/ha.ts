@@ -7,6 +7,7 @@ export const haNodesOption = defineOption<readonly (readonly string[])[]>({
   summary: 'Nodes that may run it, the preferred one first: ovh1,ovh3; equal ones: ovh1+ovh3; any: all nodes',
   example: 'nodes:ovh1,ovh3',
   completes: 'node',
+  isList: true,
   read: (text) => {
     if (/^\W*(any|all|none)\W*$/i.test(text)) return { value: [] };
     const ranks = text

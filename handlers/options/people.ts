@@ -24,6 +24,7 @@ export const peopleOption = defineOption<readonly string[]>({
   summary: 'Who gets SSH access with their GitHub keys: mentions or names, separated by commas',
   example: 'person:…',
   completes: 'person',
+  isList: true,
   read: (text) => {
     const names = text.split(/[,;\s]+/).filter((name) => name !== '');
     if (names.length === 0) return { problem: 'person names nobody' };

@@ -6,20 +6,16 @@ import { formatIsoDateTime } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { isUsableBackup } from '../core/usable-backups.ts';
 
-/**
- * Suggests the times of a guest's backups, the newest first. What was typed comes last, since a form on Slack takes only
- * what is suggested, and `yesterday` or a volume id name a backup too.
- */
+/** Suggests the times of a guest's backups, the newest first. */
 export async function suggestBackups(
-  { options, typed }: CompletionQuery,
+  { options }: CompletionQuery,
   reader: VisibleCluster,
   zone: string,
 ): Promise<readonly CompletionChoice[]> {
   const times = (await backupTimes(options['vmid'], reader)).map((at) =>
     formatIsoDateTime(toMs(at), zone).slice(0, 16),
   );
-  const values = new Set(['latest', ...times, typed.trim()]);
-  values.delete('');
+  const values = new Set(['latest', ...times]);
   return [...values].map((value) => ({ label: value, value }));
 }
 

@@ -19,7 +19,9 @@ import type { StoredOffer } from '../core/store.ts';
 import { withoutSecondFactorCode } from '../requests/forms.ts';
 import { checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
 import { clusterOfChannel, onlyClusterName } from './choose-cluster.ts';
+import type { Completer } from './complete.ts';
 import type { ChatParts } from './dependencies.ts';
+import { withPickers, withTextFields } from './field-inputs.ts';
 import { applyCorrections, correctionForm, FormDrafts } from './form-drafts.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
 import { prefilledOptions } from './prefill.ts';
@@ -36,8 +38,10 @@ export class ChatForms {
   readonly #parts: ChatParts;
   readonly #contexts: HandlerContexts;
   readonly #drafts: FormDrafts;
+  readonly #complete: Completer;
 
-  constructor(parts: ChatParts, contexts: HandlerContexts) {
+  constructor(parts: ChatParts, contexts: HandlerContexts, complete: Completer) {
+    this.#complete = complete;
     this.#parts = parts;
     this.#contexts = contexts;
     this.#drafts = new FormDrafts(parts.clock);
@@ -52,8 +56,18 @@ export class ChatForms {
       if (await this.#isImpossible(parsed, origin.place)) return undefined;
       const entry = menuEntry(parsed.command);
       const values = { ...(await prefilledOptions(parsed.command, origin, this.#parts)), ...parsed.options };
-      const fields = formFields(entry, parsed.command.positional ?? [], values);
-      return { command: entry.name, title: entry.name, fields };
+      const { command } = parsed;
+      const fields = await withTextFields(
+        formFields(entry, command.positional ?? [], values),
+        command,
+        (option, limit) =>
+          this.#complete({ ...origin, command: entry.name, option, typed: '', options: values, limit }),
+      );
+      return {
+        command: entry.name,
+        title: entry.name,
+        fields: withPickers(fields, command, origin.actor, this.#parts.people),
+      };
     } catch (error) {
       // Text that cannot be parsed gets no form. The receiver's `command` answers it and says why.
       if (error instanceof Failed) return undefined;
@@ -80,7 +94,7 @@ export class ChatForms {
       return prompt && withEarlierAnswers(prompt, draft.answers);
     }
     const offer = await this.#parts.store.offer(press.ref);
-    if (offer) return this.#offerPrompt(offer);
+    if (offer) return this.#offerPrompt(offer, press.actor);
     return requestButtonPrompt(press, this.#parts);
   }
 
@@ -89,26 +103,26 @@ export class ChatForms {
     origin: Pick<IncomingCommand, 'actor' | 'place'>,
   ): Promise<ButtonForm | undefined> {
     const command = commandNamed(this.#parts.registry, draft.command);
-    return command && correctionForm(draft, menuEntry(command), await prefilledOptions(command, origin, this.#parts));
+    if (!command) return undefined;
+    const form = correctionForm(draft, menuEntry(command), await prefilledOptions(command, origin, this.#parts));
+    return { ...form, fields: withPickers(form.fields, command, origin.actor, this.#parts.people) };
   }
 
   /** The form for the options that an offer leaves empty. */
-  async #offerPrompt(offer: StoredOffer): Promise<ButtonForm | undefined> {
+  async #offerPrompt(offer: StoredOffer, actor: Actor): Promise<ButtonForm | undefined> {
     const command = commandNamed(this.#parts.registry, offer.command);
     if (!command) return undefined;
     const emptyOptions = menuEntry(command).options.filter(({ name }) => offer.options[name] === '');
     if (emptyOptions.length === 0) return undefined;
     // The button may be from before the set-up changed.
     if (await this.#parts.setups.currentObstacle(offer.cluster, command)) return undefined;
-    return {
-      title: offer.command.slice(0, 24),
-      fields: emptyOptions.map(({ name, summary, required }) => ({
-        name,
-        label: labelOfOption(offer.command, { name, summary }),
-        hint: summary,
-        optional: !required,
-      })),
-    };
+    const fields = emptyOptions.map(({ name, summary, required }) => ({
+      name,
+      label: labelOfOption(offer.command, { name, summary }),
+      hint: summary,
+      optional: !required,
+    }));
+    return { title: offer.command.slice(0, 24), fields: withPickers(fields, command, actor, this.#parts.people) };
   }
 
   /** What a click on a button means, with all that was typed for it. */

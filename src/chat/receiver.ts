@@ -64,7 +64,7 @@ export class ChatReceiver implements ChatListener {
     this.#contexts = new HandlerContexts(parts);
     this.#limits = new RateLimits(parts.config.limits, parts.clock);
     this.#dispatch = new CommandDispatcher(parts, this.#contexts, this.#limits);
-    this.#forms = new ChatForms(parts, this.#contexts);
+    this.#forms = new ChatForms(parts, this.#contexts, (query) => this.complete(query));
     this.#completer = makeCompleter(parts, this.#contexts);
   }
 

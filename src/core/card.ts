@@ -1,4 +1,5 @@
 import type { Claim } from './claims.ts';
+import type { PeoplePicker } from './form-inputs.ts';
 import type { Picture } from './picture.ts';
 
 /**
@@ -267,6 +268,7 @@ export interface ButtonFormField {
   readonly most?: number;
   /** The text with which the field is prefilled. */
   readonly value?: string;
+  readonly picker?: PeoplePicker;
 }
 
 /** Replaces the picture with its `alt` text among the details, for places where no picture can be shown. */

@@ -1,6 +1,7 @@
 import type { ButtonForm, Card } from './card.ts';
 import type { DoctorFinding } from './doctor-finding.ts';
 import type { Failure } from './failure.ts';
+import type { PeoplePicker } from './form-inputs.ts';
 import type { SetupStep } from './init-steps.ts';
 import type { Platform } from './platforms.ts';
 import { toMs, WEEK } from './time-units.ts';
@@ -229,6 +230,9 @@ export interface FormField extends MenuOption {
   readonly value?: string;
   /** It is shown only on demand. Such a field is never required and has no value. */
   readonly isFolded?: boolean;
+  /** No menu can hold its values: it takes a list, or its suggestions depend on another field. */
+  readonly isText?: boolean;
+  readonly picker?: PeoplePicker;
 }
 
 /** The filled form of a command or of a button. */

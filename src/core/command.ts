@@ -57,6 +57,8 @@ export interface CommandOption<T = unknown> {
   readonly schema: z.ZodType<T, string | undefined>;
   readonly summary: string;
   readonly completes?: CompletionSource;
+  /** It takes several of the values that `completes` finds. */
+  readonly isList?: true;
   /** Of the values that `completes` finds, only these are suggested. */
   readonly suggestsOnly?: readonly string[];
   /** Whether the command could work for this person with a value that `completes` has found. By default all could. */

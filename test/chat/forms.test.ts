@@ -96,8 +96,8 @@ test('nobody opens the form of somebody else, nor one that is too old', async ()
 test('a form knows who asks, but nobody is suggested to lose their own access', async () => {
   const { oscar } = await open({ ssh: true });
   const shown = async (text: string) => world.slack.visibleText(await oscar.opens(text));
-  expect(await shown('ssh grant')).toContain('oscar');
-  expect(await shown('person remove')).not.toContain('oscar');
+  expect(await shown('ssh grant')).toContain('U000OSCAR');
+  expect(await shown('person remove')).not.toMatch(/oscar/i);
 });
 
 test('below a card, a command is about the guest of that card', async () => {

@@ -238,13 +238,13 @@ test('a form that comes too late to be opened asks to press again, and nothing i
   expect(room.desk.clicks).toEqual([]);
 });
 
-test('completion that fails offers nothing and holds nobody up', async () => {
+test('completion that fails leaves what was typed, and holds nobody up', async () => {
   room.desk.complete = async () => {
     throw new Error('no cluster');
   };
-  expect(await alice().types('ct show', { vmid: '1' })).toEqual([]);
+  expect(await alice().types('ct show', { vmid: '1' })).toEqual([{ name: '1', value: '1' }]);
   room.desk.complete = () => new Promise(() => {});
-  expect(await alice().types('ct show', { vmid: '1' })).toEqual([]);
+  expect(await alice().types('ct show', { vmid: '1' })).toEqual([{ name: '1', value: '1' }]);
 });
 
 test('completion never offers more than 25 values, nor one that would have to be cut', async () => {

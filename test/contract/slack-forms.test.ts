@@ -71,7 +71,7 @@ describe('forms, buttons and the home tab', () => {
     ]);
   });
 
-  test('completion knows the other fields and the person, and a desk that fails offers nothing', async () => {
+  test('completion knows the other fields and the person, and a desk that fails leaves what was typed', async () => {
     const view = await asks('ct create hostname:robotoff');
     expect((await alice().suggests(view, 'field-node', '')).map(({ value }) => value)).toEqual(NODES);
     expect(desk.completions[0]).toMatchObject({
@@ -81,7 +81,7 @@ describe('forms, buttons and the home tab', () => {
       limit: 100,
     });
     desk.complete = () => Promise.reject(new Error('no cluster'));
-    expect(await alice().suggests(view, 'field-node', 'o')).toEqual([]);
+    expect(await alice().suggests(view, 'field-node', 'o')).toEqual([{ text: 'o', value: 'o' }]);
     expect(driver.log.some(({ says }) => says === 'completion failed')).toBe(true);
   });
 

@@ -110,7 +110,7 @@ describe('a script of the site', () => {
     await open({ discord, config: { scripts: { tidy: { ...SCRIPTS.tidy, options: more } } } });
     const on = atDiscord(discord, world);
     const suggested = await discord.user('oscar').types('script tidy', { vmid: 'nutr' });
-    expect(suggested.map(({ value }) => value)).toEqual(['103']);
+    expect(suggested.map(({ value }) => value)).toEqual(['103', 'nutr']);
     on('oscar').uses('script tidy', { vmid: '103', site: 'a "b"', dry: 'false' });
     expect(await world.nina.reads('Approval needed')).toMatch(/dry \(\$4\): false.*\[Approve\]/s);
     await on('nina').clicks('Approve');

@@ -181,5 +181,5 @@ export async function chooseReplica(
 function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {
   let why = `The config replicates only to ${node} itself (house.ct.replicateTo)`;
   if (configured.length === 0) why = 'The config names no node to replicate to (house.ct.replicateTo)';
-  return fail('bad-input', { what, why, next: 'name one: replicate:ovh3, or choose replicate:no' });
+  return fail('bad-input', { what, why, next: 'name a node with replicate:, or choose replicate:no' });
 }

@@ -20,6 +20,7 @@ export const nodesOption = defineOption<readonly string[]>({
   summary: 'Names of nodes with commas between them, or all',
   example: 'node:ovh1,ovh2',
   completes: 'node',
+  isList: true,
   takes: 'words',
   longest: 4000,
   read(text) {

@@ -143,7 +143,7 @@ async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext):
   return fail('bad-input', {
     what,
     why: 'Neither a guest nor a rule was named',
-    next: cardText`for one guest: ${commandText('rules fix', { vmid: '103' })}; for all guests: ${commandText('rules fix', { rule: GUEST_RULES[1] })}`,
+    next: cardText`for one guest: {root}rules fix vmid:…; for all guests: ${commandText('rules fix', { rule: GUEST_RULES[1] })}`,
   });
 }
 

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { escapeForDiscord } from '../../../adapters/discord/markdown.ts';
-import { renderEmbedMessage, renderModal, renderTextMessage } from '../../../adapters/discord/render.ts';
+import { renderModal } from '../../../adapters/discord/modal.ts';
+import { renderEmbedMessage, renderTextMessage } from '../../../adapters/discord/render.ts';
 import type { Card, Tone } from '../../../src/core/card.ts';
 import { cardFullOf, cards, destroyPrompt, foreign, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
 import { discordApiPresent, schemaProblems, strayFields } from '../../support/oracles/discord-api.ts';

@@ -46,7 +46,7 @@ function field(input: Json, label: string, values: ModalValues, used: Set<string
     return { ...common, values: chosen };
   }
   if (Number(input.type) >= 5) {
-    const chosen = given === undefined ? [] : [given].flat();
+    const chosen = given === undefined ? list(input.default_values).map((one) => one.id) : [given].flat();
     if (chosen.length === 0 && !optional) throw new Error(`"${label}" is required`);
     return { ...common, values: chosen };
   }

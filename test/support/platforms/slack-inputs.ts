@@ -63,7 +63,8 @@ function fill(element: Json, given: Values[string] | undefined, label: string): 
     return { selected_options: selected };
   }
   if (type.endsWith('_select') || type === 'radio_buttons') {
-    if (type === 'users_select') return { selected_user: given ?? element.initial_user ?? null };
+    if (type === 'users_select') return { selected_user: pickedUsers(given ?? element.initial_user, label)[0] ?? null };
+    if (type === 'multi_users_select') return { selected_users: pickedUsers(given ?? element.initial_users, label) };
     if (type === 'conversations_select')
       return { selected_conversation: given ?? element.initial_conversation ?? null };
     if (given === undefined) return { selected_option: element.initial_option ?? null };
@@ -73,6 +74,13 @@ function fill(element: Json, given: Values[string] | undefined, label: string): 
   if (type === 'datepicker') return { selected_date: given ?? element.initial_date ?? null };
   if (type === 'timepicker') return { selected_time: given ?? element.initial_time ?? null };
   return { value: typed(element, given ?? element.initial_value ?? null, label) };
+}
+
+/** A picker sends ids, and never what was typed into it. */
+function pickedUsers(given: unknown, label: string): string[] {
+  const ids = [given || []].flat().map(String);
+  if (ids.some((id) => !/^[UW][A-Z0-9]+$/.test(id))) throw new Error(`"${label}" takes only members of the workspace`);
+  return ids;
 }
 
 function typed(element: Json, value: unknown, label: string): unknown {

@@ -64,7 +64,9 @@ function elementText(value: unknown): string {
   if (element.type === 'image') return String(element.alt_text);
   if (element.type === 'button') return `[${textOf(element.text)}]`;
   const initial = element.initial_option as Json | undefined;
-  const chosen = initial ? textOf(initial.text) : String(element.initial_value ?? '');
+  const chosen = initial
+    ? textOf(initial.text)
+    : String(element.initial_value ?? element.initial_user ?? element.initial_users ?? '');
   const options = list(element.options).map((one) => textOf(one.text));
   return [textOf(element.placeholder), chosen, ...options].filter(Boolean).join(' / ');
 }
