@@ -58,7 +58,7 @@ export const can = defineCommand({
       lines,
       facts: [{ label: 'Policies', value: verdict.policies.join(', ') || 'none allows it' }],
       details,
-      footer: 'For here and now; the plan itself may need more',
+      footer: 'This applies here and now. The plan itself may need more',
       private: true,
     };
   },

@@ -72,10 +72,9 @@ async function goalsCard(
   return {
     title,
     tone: 'plain',
-    lines: names.has('alert list') ? await openAlertLines(context) : [],
+    lines: [...(names.has('alert list') ? await openAlertLines(context) : []), ...howToAllow(allowed)],
     facts: goals.map(({ line, wants }) => ({ label: wants, value: root + line })),
-    details: howToAllow(allowed),
-    footer: `GUEST: name or number. Search by a word: ${root}help disk. All: ${root}help all`,
+    footer: `GUEST is a name or a number. To search: ${root}help disk. For all commands: ${root}help all`,
     offers: [{ label: `All ${commands.length} commands`, command: 'help', options: { command: 'all' } }],
     private: true,
   };
@@ -196,11 +195,11 @@ function commandCard(entry: MenuEntry, { root }: ReadContext): Card {
 }
 
 const RISK_TEXTS: Readonly<Record<string, string>> = {
-  read: 'It only reads.',
+  read: 'This command only reads.',
   routine: 'Routine: you see its plan before anything changes.',
   disruptive: 'Disruptive: you see its plan first, and others may have to approve it.',
-  destructive: 'DESTRUCTIVE: you see its plan first, and others may have to approve it.',
-  control: 'It never changes a cluster.',
+  destructive: 'Destructive: you see its plan first, and others may have to approve it.',
+  control: 'This command never changes a cluster.',
 };
 
 function optionText(option: MenuOption): string {

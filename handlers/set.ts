@@ -61,11 +61,16 @@ async function plan(wanted: SetOptions, context: PlanContext<SetIntent>): Promis
   const what = `${label} was not changed`;
   const { tags, notes, onboot, pool } = wanted;
   if ([tags, notes, onboot, pool].every((value) => value === undefined) && !namesAddress(wanted))
-    fail('bad-input', { what, why: 'It names no setting', next: 'add tags:, notes:, onboot:, pool: or address:' });
+    fail('bad-input', {
+      what,
+      why: 'The command names no setting',
+      next: 'add tags:, notes:, onboot:, pool: or address:',
+    });
   await requireGuestReachable(found, context, what);
   const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);
   const parts = await planParts(wanted, { guest, settings, context, what });
-  if (parts.length === 0) fail('conflict', { what, why: 'It has these settings already', next: 'nothing to do' });
+  if (parts.length === 0)
+    fail('conflict', { what, why: 'The guest has these settings already', next: 'nothing to do' });
   const intent: SetIntent = { node: guest.node };
   for (const part of parts) Object.assign(intent, part.intent);
   return {

@@ -51,7 +51,7 @@ async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const risks: PlanRisk[] = [];
   if (danger) risks.push(danger);
   // The policies let the schedule ask only for a plan with the risk `ended`.
-  else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'Its time has ended.' });
+  else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'The time limit has passed.' });
   const observations: Fact[] = [];
   if (record)
     observations.push({ label: 'Set', value: `until ${fullDateOfStamp(record.until, zone)}, by ${record.by}` });

@@ -109,7 +109,7 @@ export const clusterStatus = defineCommand({
 
 function nodeFact(node: Node): Fact {
   if (!node.online) return { label: node.name, value: 'UNREACHABLE' };
-  if (node.isUnreported) return { label: node.name, value: 'up, but NOT REPORTING' };
+  if (node.isUnreported) return { label: node.name, value: 'up, but not reporting' };
   return { label: node.name, value: `up, memory ${formatUsedOfTotal(node.memoryUsed, node.memoryTotal)}` };
 }
 

@@ -44,15 +44,18 @@ export const ctUnlock = defineCommand({
       ? unlockPreview(plan)
       : previewCard(plan, [], {
           dangers: [
-            { code: 'caution', says: 'Its create was interrupted, so it is incomplete: destroy it afterwards.' },
+            {
+              code: 'caution',
+              says: 'The container is incomplete, because its creation was interrupted. Destroy it afterwards.',
+            },
           ],
-          details: ['Its node first checks again that no task uses it.'],
+          details: ['The node first checks again that no task uses the container.'],
         }),
   result: (plan, run) =>
     plan.intent.run === undefined
       ? unlockResult('lxc', plan, run)
       : resultCard(`CT ${plan.target.id} is unlocked`, run, [
-          'It is incomplete, since its create was interrupted.',
+          'The container is incomplete, since its creation was interrupted.',
           cardText`Next: ${commandText('ct destroy', { vmid: plan.target.id }, 'bare')}`,
         ]),
 });

@@ -51,16 +51,16 @@ export const diskAdd = defineCommand({
   plan,
   preview(plan) {
     const { backup, path, type } = plan.intent;
-    const lines = [type === 'lxc' ? `It is mounted at ${path ?? 'its path'}, and is empty.` : INSIDE_VM_LINE];
+    const lines = [type === 'lxc' ? `The new, empty disk will be mounted at ${path ?? 'its path'}.` : INSIDE_VM_LINE];
     const details = [POWER_UNCHANGED_LINE];
-    if (backup) details.push('Backups of the guest hold it from now on.');
+    if (backup) details.push('Backups of the guest will include the disk.');
     if (plan.steps.length > 1) details.push(LIFTS_PROTECTION_LINE);
     return previewCard(plan, lines, { details });
   },
   result,
 });
 
-const INSIDE_VM_LINE = 'Inside the VM, somebody must then format and mount it.';
+const INSIDE_VM_LINE = 'Inside the VM, somebody must then format and mount the disk.';
 
 async function plan(
   wanted: ParsedOptions<typeof options>,
@@ -90,7 +90,7 @@ function result({ intent, target }: Plan<DiskAddIntent>, run: RunRecord): CardWi
   const { gib, key, path, storage, type } = intent;
   const label = guestLabel({ type, vmid: Number(target.id), name: target.name });
   const title = `Disk added: ${label} has ${key}, ${gib} GiB on ${storage}`;
-  if (path !== undefined) return resultCard(title, run, [`It is mounted at ${path}, and belongs to root.`]);
+  if (path !== undefined) return resultCard(title, run, [`The disk is mounted at ${path}, and belongs to root.`]);
   const inside = 'inside the VM, find the empty disk with lsblk, format it, and mount it by its UUID in /etc/fstab.';
   return (
     restartNeededCard(`${label} gets ${key}`, target.id, run, inside) ?? resultCard(title, run, [`Next: ${inside}`])

@@ -73,7 +73,7 @@ export const diskAttach = defineCommand({
   plan,
   preview(plan) {
     const hasStep = (name: string) => plan.steps.some((step) => step.name === name);
-    const lines = plan.intent.path === undefined ? [] : [`It is mounted at ${plan.intent.path}.`];
+    const lines = plan.intent.path === undefined ? [] : [`The disk is mounted at ${plan.intent.path}.`];
     const dangers = [{ code: 'older-disk', says: OLD_DATA_LINE }];
     const details = hasStep('unprotect') ? [LIFTS_PROTECTION_LINE] : [];
     if (hasStep('shutdown'))
@@ -84,7 +84,7 @@ export const diskAttach = defineCommand({
   result,
 });
 
-const OLD_DATA_LINE = 'The disk is as it was when it was last in use. What was written since is NOT on it.';
+const OLD_DATA_LINE = 'The disk does not contain anything that was written after it was last in use.';
 
 async function plan(wanted: Wanted, context: PlanContext<DiskAttachIntent>): Promise<PlanBody<DiskAttachIntent>> {
   const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was attached to', context);
@@ -188,7 +188,7 @@ function result({ intent, target }: Plan<DiskAttachIntent>, run: RunRecord): Car
       offers: [{ label: 'Change back', command: 'disk attach', options: back }],
     };
   }
-  if (path !== undefined) return resultCard(title, run, [OLD_DATA_LINE, `It is mounted at ${path}.`]);
+  if (path !== undefined) return resultCard(title, run, [OLD_DATA_LINE, `The disk is mounted at ${path}.`]);
   const inside = 'inside the VM, find the disk with lsblk and mount it by its device name. Do not format it.';
   const restart = restartNeededCard(`${label} gets ${key}`, target.id, run, inside);
   return restart ?? resultCard(title, run, [OLD_DATA_LINE, `Next: ${inside}`]);

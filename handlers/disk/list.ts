@@ -79,7 +79,7 @@ async function listDisks(wanted: string, { may, reader }: ReadContext): Promise<
   });
   if (isFailing) {
     const keys = failing.map(({ key }) => key).join(', ');
-    lines.unshift(`Its replication FAILS for all disks, because of ${keys}: only ZFS can be replicated.`);
+    lines.unshift(`Replication fails for all disks, because of ${keys}: only ZFS can be replicated.`);
   }
   return {
     title: `${counts}: ${guestLabel(guest)} on ${guest.node}`,
@@ -115,9 +115,9 @@ async function describeSizeOrKind(guest: GuestDetail, disk: Volume, reader: Read
 
 function describeBackup(disk: Volume, { backupJobs }: Surroundings): string {
   if (isUnusedDisk(disk)) return 'not in backups';
-  if (volumesNotBackedUp([disk]).length > 0) return 'NOT in backups';
+  if (volumesNotBackedUp([disk]).length > 0) return 'not in backups';
   if (!backupJobs) return 'backup job unknown';
-  return backupJobs.length > 0 ? `backup job ${backupJobs.map(({ id }) => id).join(', ')}` : 'NO backup job';
+  return backupJobs.length > 0 ? `backup job ${backupJobs.map(({ id }) => id).join(', ')}` : 'no backup job';
 }
 
 /** It is undefined where it depends on a storage that cannot be read. */
@@ -133,8 +133,8 @@ function describeReplication(disk: Volume, around: Surroundings, isFailing: bool
   if (replication === 'shared') return 'on shared storage';
   if (replicationJobs?.length === 0) return 'not replicated';
   if (!replicationJobs || !replication) return 'replication unknown';
-  if (replication === 'left-out') return 'NOT replicated';
-  if (replication === 'fails-job') return 'NOT replicated: not on ZFS';
-  const targets = replicationJobs.map(({ disabled, target }) => `${target}${disabled ? ' (DISABLED)' : ''}`).join(', ');
-  return isFailing ? `replication FAILS to ${targets}` : `replicated to ${targets}`;
+  if (replication === 'left-out') return 'not replicated';
+  if (replication === 'fails-job') return 'not replicated: not on ZFS';
+  const targets = replicationJobs.map(({ disabled, target }) => `${target}${disabled ? ' (disabled)' : ''}`).join(', ');
+  return isFailing ? `replication fails to ${targets}` : `replicated to ${targets}`;
 }

@@ -15,10 +15,13 @@ import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { describeNodePathKind } from '../../src/core/pve/volumes.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes, formatWholeDuration } from '../../src/core/text/format.ts';
+import { bold } from '../../src/core/text/parts.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
+import { guestName } from '../guest/name.ts';
 import { guestOption, optional, storageOption, timeoutOption, volumeOption } from '../options/index.ts';
 import { describeDiskChoices, disksInUse, findDisk, findGuestWithDisks, requireDiskStorage } from './changes/guest.ts';
 import { whileShutDown } from './changes/shut-down.ts';
@@ -61,11 +64,13 @@ const movesWhileRunning = (type: GuestType, key: string): boolean => type === 'q
 
 function preview(plan: Plan<DiskMoveIntent>): PlanPreview {
   const { from, key, running, type } = plan.intent;
+  const name = guestName(plan.target);
   const details = [`The old disk ${from} stays as an unused one, until somebody removes it.`];
-  if (!running) return previewCard(plan, ['It stays off, and cannot be started until the copy is done.'], { details });
+  if (!running)
+    return previewCard(plan, [`${name} stays off, and cannot be started until the copy is done.`], { details });
   if (movesWhileRunning(type, key))
-    return previewCard(plan, ['It goes on running, and its disk is slower during the copy.'], { details });
-  const says = 'It is DOWN for the whole copy, and then started again.';
+    return previewCard(plan, [`${name} keeps running, but its disk is slower during the copy.`], { details });
+  const says = cardText`${name} will be ${bold('offline')} for the whole copy, and is then started again.`;
   return previewCard(plan, [], { dangers: [{ code: 'interrupts', says }], details });
 }
 
@@ -78,7 +83,7 @@ async function plan(
   const target = requireDiskStorage(guest, await context.reader.storages(guest.node), wanted.storage, what);
   const storage = target.id;
   if (disk.storage === storage)
-    fail('conflict', { what, why: `Its ${disk.key} is on ${storage} already`, next: 'nothing to do' });
+    fail('conflict', { what, why: `Disk ${disk.key} is on ${storage} already`, next: 'nothing to do' });
   const running = guest.status !== 'stopped';
   const move = { risks: [], steps: [moveDiskStep(guest, disk, target)] };
   // Protection forbids no move (pve-container 6.1, source).
@@ -116,11 +121,11 @@ function chooseDiskToMove(guest: GuestDetail, wanted: string | undefined, what: 
   const disk = wanted === undefined ? only : findDisk(guest, wanted);
   if (disk && movable.includes(disk)) return disk;
   if (movable.length === 0)
-    fail('not-found', { what, why: 'It has no disk that can be moved', next: 'check its disks in Proxmox' });
-  let why = wanted === undefined ? `It has ${movable.length} disks` : `It has no disk ${wanted}`;
-  if (disk) why = `Its ${disk.key} is not a disk in use`;
+    fail('not-found', { what, why: 'The guest has no disk that can be moved', next: 'check its disks in Proxmox' });
+  let why = wanted === undefined ? `The guest has ${movable.length} disks` : `The guest has no disk ${wanted}`;
+  if (disk) why = `The entry ${disk.key} is not a disk in use`;
   if (disk?.volid.startsWith('/'))
-    why = `Its ${disk.key} is a ${describeNodePathKind(guest.type, disk.volid)}, which Proxmox does not move`;
+    why = `The entry ${disk.key} is a ${describeNodePathKind(guest.type, disk.volid)}, which Proxmox does not move`;
   return fail('bad-input', { what, why, next: `say which one: ${describeDiskChoices(movable)}` });
 }
 
@@ -128,7 +133,7 @@ function result({ intent, target }: Plan<DiskMoveIntent>, run: RunRecord): CardW
   const { from, key, storage, type } = intent;
   const label = guestLabel({ type, vmid: Number(target.id), name: target.name });
   const lines = [
-    `The old disk ${from} still takes its space. It has the data of before the move.`,
+    `The old disk ${from} still takes its space. It holds the data from before the move.`,
     'Next: check that the guest works, then remove the old disk.',
   ];
   // The key of an unused disk may later belong to another one, so the buttons name the volume.

@@ -28,7 +28,7 @@ export const diskRemove = defineCommand({
   plan,
   preview(plan) {
     const says =
-      'Deletes all data on it, with its ZFS snapshots. This CANNOT be undone: backups leave out unused disks.';
+      'All data on the disk will be deleted, including its ZFS snapshots. This cannot be undone, because backups leave out unused disks.';
     const details = plan.steps.length > 1 ? [LIFTS_PROTECTION_LINE, POWER_UNCHANGED_LINE] : [POWER_UNCHANGED_LINE];
     return previewCard(plan, [], { dangers: [{ code: 'destroys-data', says }], details });
   },

@@ -41,9 +41,9 @@ async function findAddressByAgent(
   vm: GuestDetail,
   context: Pick<PlanContext, 'everything' | 'nodes'>,
 ): Promise<CurrentAddress> {
-  if (vm.status !== 'running') return { none: 'tells its address only while it runs' };
+  if (vm.status !== 'running') return { none: 'reports its address only while it runs' };
   const reported = await readAgentAddresses(vm, context.nodes);
-  if ('failed' in reported) return { none: `has no fixed address by cloud-init, and tells none: ${reported.failed}` };
+  if ('failed' in reported) return { none: `has no fixed address by cloud-init, and reports none: ${reported.failed}` };
   const [ip] = reported.value;
   return ip === undefined
     ? { none: 'reports no usable IPv4 address on its network cards' }

@@ -23,5 +23,5 @@ export const findHaService = haServiceFor;
 export function productionTagRisks(guest: Pick<Guest, 'tags'>): readonly PlanRisk[] {
   const tag = guest.tags.find(isProductionTag);
   if (tag === undefined) return [];
-  return [{ code: PRODUCTION_RISK, says: `Tagged ${tag}: people depend on it.` }];
+  return [{ code: PRODUCTION_RISK, says: `This guest is tagged ${tag}, so people depend on it.` }];
 }

@@ -99,7 +99,7 @@ function emptyListCard(
     which += ` on ${name}`;
   }
   if (tag !== undefined) which += ` with the tag ${tag}`;
-  return { title: `No ${GUEST_WORD[type]}${which} that you may see: cluster ${reader.name}`, tone: 'plain' };
+  return { title: `No ${GUEST_WORD[type]}${which} was found: cluster ${reader.name}`, tone: 'plain' };
 }
 
 function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
@@ -161,7 +161,7 @@ export async function showGuest(
       { label: 'Replication', value: describeAttempt(jobs, (all) => replicationText(all, states, guest, now)) },
     );
   if (zfsCopy) {
-    const late = zfsCopy.state === 'old' ? 'LATE: ' : '';
+    const late = zfsCopy.state === 'old' ? 'late: ' : '';
     facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
   }
   facts.push(lastBackupFact('Backup', lastBackup, toSeconds(context.clock.now())));
@@ -220,7 +220,7 @@ function volumeFact(volume: Volume): Fact {
   const words = [volume.volid];
   if (volume.size) words.push(volume.size);
   if (!volume.replicate) words.push('not replicated');
-  if (volumesNotBackedUp([volume]).length > 0) words.push('NOT in backups');
+  if (volumesNotBackedUp([volume]).length > 0) words.push('not in backups');
   return { label: volume.key, value: words.join(', ') };
 }
 
@@ -245,7 +245,7 @@ const onOrOff = (isOn: boolean | undefined): string => (isOn ? 'on' : 'off');
 
 function optionsText(detail: GuestDetail): string {
   const options = [`protection ${onOrOff(detail.protection)}`, `onboot ${onOrOff(detail.onboot)}`];
-  if (detail.type === 'lxc') options.push(detail.unprivileged ? 'unprivileged' : 'PRIVILEGED');
+  if (detail.type === 'lxc') options.push(detail.unprivileged ? 'unprivileged' : 'privileged');
   if (detail.features) options.push(detail.features);
   return options.join(', ');
 }
@@ -270,7 +270,7 @@ function replicationText(
     .map((job) => {
       const state = answerOf(states)?.find(({ id }) => id === job.id);
       const age = state && state.lastSync > 0 ? `synced ${formatAge(now - state.lastSync)} ago` : 'last sync unknown';
-      const disabled = job.disabled ? 'DISABLED, ' : '';
+      const disabled = job.disabled ? 'disabled, ' : '';
       return `${job.id} to ${job.target} ${describeSchedule(job.schedule)}, ${disabled}${age}`;
     })
     .join('; ');

@@ -91,7 +91,7 @@ export async function assertDiskExists(
     });
   fail('not-found', {
     what,
-    why: `Its ${disk.key} names ${disk.volid}, which is not on ${detail.node}`,
+    why: `The entry ${disk.key} names ${disk.volid}, which is not on ${detail.node}`,
     next: `see what is there: {root}storage space node:${detail.node} storage:${storage.id}`,
   });
 }

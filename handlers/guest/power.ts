@@ -1,3 +1,4 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import {
   type ChangeCommand,
@@ -16,12 +17,14 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { formatAge, formatWholeDuration } from '../../src/core/text/format.ts';
+import { formatAge, formatDurationInWords } from '../../src/core/text/format.ts';
+import { bold } from '../../src/core/text/parts.ts';
 import { guestTarget, type PreviewParts, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
+import { guestName } from './name.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
@@ -38,16 +41,19 @@ interface VerbRow {
   /** The state that the guest must be in. */
   readonly needs: Guest['status'];
   /** What will happen, for the preview. */
-  readonly effect: (seconds: number, type: GuestType, managed: boolean) => PreviewParts;
+  readonly effect: (name: string, seconds: number, type: GuestType, managed: boolean) => PreviewParts;
   readonly result: string;
   readonly step: (guest: Guest, seconds: number) => PlannedStep;
 }
 
 /** `ifLate` says what happens to a guest that is not off in time, unless it simply runs on. */
-function shutdownEffect(asks: string, down: string, seconds: number, ifLate: string | undefined): PreviewParts {
+function shutdownEffect(asks: string, down: CardText, seconds: number, ifLate: string | undefined): PreviewParts {
   const interrupts = { code: 'interrupts', says: down };
-  if (ifLate === undefined) return { dangers: [interrupts], details: [`${asks} It is not forced off.`] };
-  const late = { code: 'may-force-off', says: `If not off after ${formatWholeDuration(seconds)}, ${ifLate}` };
+  if (ifLate === undefined) return { dangers: [interrupts], details: [`${asks} The guest is never stopped by force.`] };
+  const late = {
+    code: 'may-force-off',
+    says: `If it has not shut down after ${formatDurationInWords(seconds)}, ${ifLate}`,
+  };
   return { dangers: [interrupts, late], details: [asks] };
 }
 
@@ -58,7 +64,7 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     done: 'started',
     summary: { lxc: 'and wait until it runs', qemu: 'or resume a halted one, and wait until it runs' },
     needs: 'stopped',
-    effect: () => ({ summary: 'Starts it and waits until it runs.' }),
+    effect: (name) => ({ summary: `Bascule starts ${name} and waits until it runs.` }),
     result: 'runs',
     step: (guest) => startStep(guest),
   },
@@ -71,10 +77,15 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
       qemu: 'cleanly; only where HA manages it, it may be forced off',
     },
     needs: 'running',
-    effect: (seconds, type, managed) => {
-      const asks = `Asks it to shut down and waits ${formatWholeDuration(seconds)}.`;
+    effect: (name, seconds, type, managed) => {
+      const asks = `Bascule asks ${name} to shut down and waits ${formatDurationInWords(seconds)}.`;
       const ifLate = managed ? IF_LATE_UNDER_HA[type] : undefined;
-      return shutdownEffect(asks, 'It stays DOWN until somebody starts it.', seconds, ifLate);
+      return shutdownEffect(
+        asks,
+        cardText`${name} will be ${bold('offline')} until somebody starts it.`,
+        seconds,
+        ifLate,
+      );
     },
     result: 'is shut down',
     step: shutdownStep,
@@ -85,7 +96,11 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     done: 'stopped',
     summary: 'by force: unsaved data is lost',
     needs: 'running',
-    effect: () => ({ dangers: [{ code: 'interrupts', says: 'Forces it off: unsaved data is lost.' }] }),
+    effect: (name) => ({
+      dangers: [
+        { code: 'interrupts', says: cardText`${name} will be stopped by force and ${bold('loses unsaved data')}.` },
+      ],
+    }),
     result: 'is stopped',
     step: stopStep,
   },
@@ -99,9 +114,14 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     },
     needs: 'running',
     // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
-    effect: (seconds, type) => {
-      const asks = `Asks it to shut down, waits up to ${formatWholeDuration(seconds)}, then starts it again.`;
-      return shutdownEffect(asks, 'It is DOWN meanwhile.', seconds, type === 'lxc' ? FORCED_OFF : undefined);
+    effect: (name, seconds, type) => {
+      const asks = `Bascule asks ${name} to shut down, waits up to ${formatDurationInWords(seconds)}, then starts it again.`;
+      return shutdownEffect(
+        asks,
+        cardText`${name} will be ${bold('offline')} while it reboots.`,
+        seconds,
+        type === 'lxc' ? FORCED_OFF : undefined,
+      );
     },
     result: 'was rebooted and runs',
     step: rebootStep,
@@ -112,8 +132,8 @@ const RESUME: VerbRow = {
   ...VERBS.start,
   order: 'Resume',
   needs: 'paused',
-  effect: () => ({
-    summary: `Lets it go on where it halted, and checks that it still runs ${STAYS_RUNNING_SECONDS} s later.`,
+  effect: (name) => ({
+    summary: `Bascule resumes ${name}, and checks that it still runs ${STAYS_RUNNING_SECONDS} s later.`,
   }),
   step: resumeStep,
 };
@@ -228,7 +248,7 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
   if (VERBS[verb].needs === 'stopped' && running) {
     fail('conflict', {
       what,
-      why: `It is already ${guest.status}`,
+      why: `The guest is already ${guest.status}`,
       next: 'nothing to do',
     });
   }
@@ -237,12 +257,12 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
   if (haIsStarting(service))
     fail('conflict', {
       what,
-      why: 'It is stopped just now, but HA is about to start it',
+      why: 'The guest is stopped just now, but HA is about to start it',
       next: cardText`to keep it off: ${commandText('ha set', { vmid: guest.vmid, state: 'stopped' })}`,
     });
   fail('conflict', {
     what,
-    why: 'It is already stopped',
+    why: 'The guest is already stopped',
     next: verb === 'reboot' ? 'start it instead' : 'nothing to do',
   });
 }
@@ -252,8 +272,8 @@ function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Pla
   const codes = plan.risks.map(({ code }) => code);
   const managed = plan.intent.managed ?? (codes.includes('ha-managed') && !codes.includes('ha-disarmed'));
   const row = plan.intent.resumes ? RESUME : VERBS[verb];
-  const lines = verb === 'start' && managed ? ['HA starts it: its wanted state becomes "started".'] : [];
-  return previewCard(plan, lines, row.effect(plan.intent.seconds ?? 0, type, managed));
+  const lines = verb === 'start' && managed ? ['HA starts the guest, and its requested state becomes "started".'] : [];
+  return previewCard(plan, lines, row.effect(guestName(plan.target), plan.intent.seconds ?? 0, type, managed));
 }
 
 function label(type: GuestType, plan: Plan): string {

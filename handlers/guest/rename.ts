@@ -17,11 +17,11 @@ import { assertHostnameFree } from './hostname-and-vmid.ts';
 
 type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
 
-const INSIDE_CONTAINER = 'Inside it, the name changes at its next start.';
-const INSIDE_VM = 'Inside it, the name stays, unless cloud-init sets it at its next start.';
+const INSIDE_CONTAINER = 'Inside the container, the name changes at its next start.';
+const INSIDE_VM = 'Inside the VM, the name stays, unless cloud-init sets it at its next start.';
 const OLD_NAME_ELSEWHERE = 'DNS, backups and monitoring elsewhere may still use the old name.';
 
-const newNameOption = { ...hostnameOption, summary: 'Its new name: letters, digits, hyphens' };
+const newNameOption = { ...hostnameOption, summary: 'The guest’s new name: letters, digits, hyphens' };
 
 const SHARED = { positional: ['vmid', 'hostname'], risk: 'routine', version: 1 } as const;
 
@@ -62,7 +62,8 @@ async function cloudInitRisks(guest: Guest, { reader }: PlanContext): Promise<re
   if (guest.type === 'lxc') return [];
   const settings = [...(await reader.settings(guest)).values()];
   if (!settings.some(({ now, next }) => /^[^,]*[:-]cloudinit\b/.test(next ?? now ?? ''))) return [];
-  const says = 'At its next start cloud-init takes it for a new machine: it gets new SSH host keys, and ssh will warn.';
+  const says =
+    'At the next start, cloud-init treats the VM as a new machine. The VM gets new SSH host keys, and ssh will warn.';
   return [{ code: 'cloud-init-runs-again', says }];
 }
 
@@ -76,7 +77,8 @@ async function planRename(
   const guest = await reader.findGuest(wanted, type);
   const { node, vmid, name } = guest;
   const what = `${vmid} ${name} was not renamed`;
-  if (name === hostname) fail('conflict', { what, why: `It is already called ${hostname}`, next: 'nothing to do' });
+  if (name === hostname)
+    fail('conflict', { what, why: `The guest is already called ${hostname}`, next: 'nothing to do' });
   await requireGuestReachable(guest, context, what);
   await assertHostnameFree(hostname, context, what, vmid);
   const { mac, protection } = await reader.guestDetail(guest);

@@ -8,14 +8,14 @@ import { MINUTE } from '../../src/core/time-units.ts';
 
 export const DEFAULT_SHUTDOWN_SECONDS = { lxc: MINUTE, qemu: 3 * MINUTE } as const;
 
-export const FORCED_OFF = 'it is FORCED OFF: unsaved data is lost.';
+export const FORCED_OFF = 'it is stopped by force and loses unsaved data.';
 
 /**
  * What happens to a guest that is not off in time. HA shuts a VM down with forceStop, and a container without
  * (pve-ha-manager 5, source).
  */
 export const IF_LATE_UNDER_HA = {
-  lxc: 'it runs on, but HA gives up on it (state "error").',
+  lxc: 'it keeps running, but HA gives up on it (state "error").',
   qemu: FORCED_OFF,
 } as const;
 
@@ -24,12 +24,12 @@ export function assertNotPaused({ status, hasCrashed, type, vmid }: Guest, what:
   if (status !== 'paused') return;
   const [start, stop] = [commandText('vm start', { vmid }), commandText(`${GUEST_NOUN[type]} stop`, { vmid })];
   if (hasCrashed) {
-    const why = 'It has crashed, and can neither go on nor shut down';
+    const why = 'The guest has crashed, and can neither resume nor shut down';
     fail('conflict', { what, why, next: cardText`force it off: ${stop}, then ${start}` });
   }
   fail('conflict', {
     what,
-    why: 'It is paused, and cannot shut down by itself',
+    why: 'The guest is paused, and cannot shut down by itself',
     next: cardText`first ${start}, or force it off: ${stop}`,
   });
 }

@@ -34,7 +34,9 @@ export async function findLockedGuest(wanted: string, type: GuestType, context: 
   await requireGuestReachable(guest, context, what);
   // The list of guests may not have the lock yet, nor the name of a guest that was just being created.
   const { lock, name } = await context.reader.guestDetail(guest);
-  return lock ? { ...guest, lock, name } : fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
+  return lock
+    ? { ...guest, lock, name }
+    : fail('conflict', { what, why: 'The guest is not locked', next: 'nothing to do' });
 }
 
 export async function planUnlock(guest: LockedGuest, context: PlanContext): Promise<PlanBody<UnlockIntent>> {
@@ -43,7 +45,11 @@ export async function planUnlock(guest: LockedGuest, context: PlanContext): Prom
   const what = notUnlocked(guest);
   const halfDone = HALF_DONE[lock];
   if (halfDone === undefined)
-    return fail('conflict', { what, why: `Its lock (${lock}) is not that of a task`, next: howToUnlock(guest, lock) });
+    return fail('conflict', {
+      what,
+      why: `The lock (${lock}) does not belong to a task`,
+      next: howToUnlock(guest, lock),
+    });
   const byHand = `if no task still uses it, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
   await assertNoTaskHoldsLock(guest, byHand, context);
   const call = nodeCall({ cluster, node }, 'guest.unlock', { vmid, type, lock });
@@ -84,7 +90,7 @@ async function assertNoTaskHoldsLock(guest: LockedGuest, byHand: string, context
 }
 
 export const unlockPreview = (plan: Plan): Card =>
-  previewCard(plan, ['Only the lock is removed. Its node first checks again that no task uses it.']);
+  previewCard(plan, ['Only the lock is removed. The node first checks again that no task uses it.']);
 
 export function unlockResult(type: GuestType, { intent, target, risks }: Plan<UnlockIntent>, run: RunRecord): Card {
   const { vmid } = intent;

@@ -14,6 +14,7 @@ import {
   failoverCandidates,
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
+import { guestName } from '../guest/name.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
 import { assertHaKeepsNewerData, failoverFact, haViewAfter, predictHaMove } from './settings/consequences.ts';
@@ -47,12 +48,14 @@ export const haAdd = defineCommand({
   plan,
   preview: (plan) => {
     const stays = plan.intent.state === 'stopped' ? 'stopped' : 'as it is, without a restart';
-    return previewCard(plan, [`HA may run it on: ${plan.intent.home}.`], { details: [`It stays ${stays}.`] });
+    return previewCard(plan, [`HA may run the guest on ${plan.intent.home}.`], {
+      details: [`${guestName(plan.target)} stays ${stays}.`],
+    });
   },
   result: (plan, run) =>
     resultCard(`Under HA: ${plan.target.id} ${plan.target.name}`, run, [
       ...plan.observations.slice(0, 1).map(({ label, value }) => `${label}: ${value}.`),
-      `HA may run it on: ${plan.intent.home}.`,
+      `HA may run the guest on ${plan.intent.home}.`,
     ]),
 });
 
@@ -74,7 +77,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   if (services.some((service) => service.sid === sid))
     fail('conflict', {
       what,
-      why: 'It is under HA already',
+      why: 'The guest is under HA already',
       next: cardText`change it: ${commandText('ha set', { vmid: found.vmid, nodes: '…' })}`,
     });
   const [[detail, facts], setup] = await Promise.all([
@@ -123,22 +126,26 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
 function initialHaState({ status }: GuestDetail, what: string): string {
   if (status === 'stopped') return 'stopped';
   if (status !== 'unknown') return 'started';
-  return fail('unavailable', { what, why: 'Its node does not report whether it runs', next: 'try again in a minute' });
+  return fail('unavailable', {
+    what,
+    why: 'The node does not report whether the guest runs',
+    next: 'try again in a minute',
+  });
 }
 
 function describeStart(guest: GuestDetail, targets: readonly string[], facts: FailoverFacts): string {
   const lack = failoverCandidates(guest, facts).find(({ node, lacks }) => lacks && targets.includes(node))?.lacks;
-  if (lack) return `HA takes it to ${targets.join(' or ')}, but ${lack.why}`;
-  let value = `starts on ${targets.join(' or ')} after about 2 min`;
+  if (lack) return `HA moves the guest to ${targets.join(' or ')}, but ${lack.why}`;
+  let value = `the guest starts on ${targets.join(' or ')} after about 2 min`;
   const job = facts.jobs.find(
     ({ guest: vmid, target, removing }) => vmid === guest.vmid && targets.includes(target) && !removing,
   );
-  if (job) value += `; changes since the last replication (${describeSchedule(job.schedule)}) are lost`;
+  if (job) value += `, and changes since the last replication (${describeSchedule(job.schedule)}) are lost`;
   return value;
 }
 
 /** HA arms the watchdog of a node with its first guest there. */
 const firstOnNodeRisk = (node: string): PlanRisk => ({
   code: 'ha-first-on-node',
-  says: `It is the first guest under HA on ${node}: from now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
+  says: `This is the first guest under HA on ${node}. From now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
 });

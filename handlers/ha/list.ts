@@ -46,7 +46,7 @@ export const haList = defineCommand({
     const problems = clusterProblems(manager, membership.quorate);
     if (services.length === 0) {
       return {
-        title: `No guest under HA that you may see: cluster ${reader.name}`,
+        title: `No guest under HA was found: cluster ${reader.name}`,
         tone: problems.length > 0 ? 'warning' : 'plain',
         lines: [...problems, 'If a node fails, its guests stay down until somebody starts them elsewhere.'],
         hints: [cardText`${commandText('ha add', { vmid: '…' })} puts a guest under HA`],
@@ -84,11 +84,11 @@ export const haList = defineCommand({
 /** These problems keep HA from helping any guest. */
 function clusterProblems({ master, nodes, arming }: HaManager, quorate: boolean): readonly string[] {
   const lines: string[] = [];
-  if (!quorate) lines.push('The cluster has NO quorum: HA starts nothing until it has.');
+  if (!quorate) lines.push('The cluster has no quorum, so HA cannot start any guest.');
   if (isHaDisarmed({ arming }))
-    lines.push('HA is switched OFF for the whole cluster: nothing is restarted when a node fails.');
+    lines.push('HA is switched off for the whole cluster: nothing is restarted when a node fails.');
   if (master?.state.startsWith('old timestamp'))
-    lines.push(`Its master ${master.node} does not answer. Another node takes over within 2 min.`);
+    lines.push(`The HA master ${master.node} does not answer. Another node takes over within 2 min.`);
   const unreachable = nodes.filter(({ state }) => state.startsWith('old timestamp')).map(({ node }) => node);
   if (unreachable.length > 0) lines.push(`HA on ${unreachable.join(' and ')} does not answer.`);
   return lines;
@@ -175,7 +175,7 @@ const notUnderstoodCell = (why: string): Cell => ({
 function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: FailoverFacts): Cell {
   if (crmState === 'error' || state === 'error') {
     const next = cardText`find out why ${sid} does not start, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, which stops it if it runs, and after that state:started`;
-    return { rank: 1, says: 'ERROR: HA gave up on it', next };
+    return { rank: 1, says: 'error: HA gave up on it', next };
   }
   if (crmState === 'fence' || crmState === 'recovery') return { rank: 2, says: 'its node failed, HA moves it' };
   if (requested === 'ignored') return { rank: 3, says: 'HA ignores it' };
@@ -215,7 +215,7 @@ function failoverCell(
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
   const lack = wouldNotStart[0]?.lacks;
   if (lack && wouldNotStart.length === to.length) {
-    const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'does NOT start';
+    const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'does not start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
@@ -228,7 +228,7 @@ function failoverCell(
       home && whyNodesAreFixed(home)
         ? `in Proxmox, Datacenter → HA, allow it only on ${[guest.node, ...workingNodes].join(' and ')}`
         : commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
-    const outcome = mayHaveOldDisks(lack) ? 'start with OLD data' : 'NOT start';
+    const outcome = mayHaveOldDisks(lack) ? 'start with old data' : 'not start';
     return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
   }
   let says = `starts on ${to.join(' or ')}`;

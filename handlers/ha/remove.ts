@@ -6,6 +6,7 @@ import type { PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { ANY_NODE, describePreference } from '../failover/ha-forecast.ts';
+import { guestName } from '../guest/name.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption } from '../options/index.ts';
 import { currentHaRule } from './settings/node-preference.ts';
@@ -27,12 +28,14 @@ export const haRemove = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, ['It stays as it is, without a restart.'], {
-      dangers: [{ code: 'caution', says: `If ${plan.intent.node} fails, it stays down until somebody starts it.` }],
+    previewCard(plan, [`${guestName(plan.target)} stays as it is, without a restart.`], {
+      dangers: [
+        { code: 'caution', says: `If ${plan.intent.node} fails, the guest stays down until somebody starts it.` },
+      ],
     }),
   result: (plan, run) =>
     resultCard(`Not under HA any more: ${plan.target.id} ${plan.target.name}`, run, [
-      `If ${plan.intent.node} fails, it stays down until somebody starts it.`,
+      `If ${plan.intent.node} fails, the guest stays down until somebody starts it.`,
     ]),
 });
 
@@ -48,7 +51,7 @@ async function plan(
   await requireGuestReachable(found, context, what);
   const [services, setup] = await Promise.all([everything.haServices(), everything.haSetup()]);
   const service = services.find((entry) => entry.sid === sid);
-  if (!service) return fail('conflict', { what, why: 'It is not under HA', next: 'nothing to do' });
+  if (!service) return fail('conflict', { what, why: 'The guest is not under HA', next: 'nothing to do' });
   const manualCommand = `ha-manager remove ${sid}`;
   const channel = await chooseHaChannel(context, found, what, manualCommand);
   const rule = currentHaRule(setup, sid);
@@ -67,7 +70,7 @@ async function plan(
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations: [
       { label: 'State', value: found.status },
-      { label: 'HA may run it on', value: describePreference(rule ?? ANY_NODE) },
+      { label: 'Allowed nodes', value: describePreference(rule ?? ANY_NODE) },
     ],
     risks: [],
     steps,

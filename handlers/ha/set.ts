@@ -45,7 +45,7 @@ import { rebalanceSteps } from './settings/rebalance.ts';
 
 export const haSet = defineCommand({
   name: 'ha set',
-  summary: 'Change on which nodes HA may run a guest, or whether HA keeps it started',
+  summary: 'Change on which nodes HA may run a guest, or whether HA keeps the guest started',
   examples: ['ha set vmid:103 nodes:ovh1,ovh3 strict:yes', 'ha set vmid:103 state:started'],
   options: {
     vmid: guestOption,
@@ -82,21 +82,23 @@ function preview(plan: Plan<HaIntent>): PlanPreview {
 
 function settingLines({ intent }: Plan<HaIntent>): readonly [home: string, state: string, ...moves: string[]] {
   return [
-    `HA may run it on: ${intent.home}.`,
+    `HA may run the guest on ${intent.home}.`,
     STATE_LINES[intent.state] ?? '',
     intent.onReturn ?? describeFailback(intent.failback),
-    ...(intent.rebalance === undefined ? [] : [`The load balancer ${intent.rebalance ? 'may' : 'does not'} move it.`]),
+    ...(intent.rebalance === undefined
+      ? []
+      : [`The load balancer ${intent.rebalance ? 'may' : 'does not'} move the guest.`]),
   ];
 }
 
 const describeFailback = (isOn: boolean): string =>
-  `When a node that it prefers is back, ${isOn ? 'HA moves it there again' : 'it stays where it is'}.`;
+  `When a preferred node is back, ${isOn ? 'HA moves the guest there again' : 'the guest stays where it is'}.`;
 
 const STATE_LINES: Readonly<Record<string, string | undefined>> = {
-  started: 'HA keeps it running.',
-  stopped: 'HA keeps it stopped.',
-  disabled: 'HA stops it and forgets its errors.',
-  ignored: 'HA leaves it alone: if its node fails, it stays down.',
+  started: 'HA keeps the guest running.',
+  stopped: 'HA keeps the guest stopped.',
+  disabled: 'HA stops the guest and clears its errors.',
+  ignored: 'HA ignores the guest. If its node fails, it stays down.',
 };
 
 const WHY_EQUAL_PRIORITY =
@@ -127,12 +129,16 @@ async function plan(
   const service = services.find((entry) => entry.sid === sid);
   const current = homes.find((entry) => entry.sid === sid);
   if (!service || !current)
-    return fail('conflict', { what, why: 'It is not under HA', next: commandText('ha add', { vmid: found.vmid }) });
+    return fail('conflict', {
+      what,
+      why: 'The guest is not under HA',
+      next: commandText('ha add', { vmid: found.vmid }),
+    });
   assertHaGroupsMigrated(setup, what);
   if ([failback, rebalance, state, request.nodes, request.strict].every((value) => value === undefined))
     fail('bad-input', {
       what,
-      why: 'Nothing to change was named',
+      why: 'The command names no setting',
       next: 'give nodes:, strict:, failback:, rebalance: or state:',
     });
   const states = resolveState(service, state, what);
@@ -159,11 +165,11 @@ async function plan(
     ...(await rebalanceSteps({ guest: found, rebalance, current: current.autoRebalance }, channel, context, what)),
   ];
   const oldNodes = failback === false || rebalance === false ? notRun.map((job) => otherNodeOfJob(job, found)) : [];
-  if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
+  if (steps.length === 0) fail('conflict', { what, why: 'HA has these settings already', next: 'nothing to do' });
   await dryRunFirstHaStep(steps, context, what, manualCommand);
   const observations: Fact[] = [
     { label: 'So far', value: `${states.before}; ${describePreference(current)}` },
-    failoverFact(detail, after, (targets) => `HA takes it to ${targets.join(' or ')}`),
+    failoverFact(detail, after, (targets) => `HA moves the guest to ${targets.join(' or ')}`),
   ];
   if (needsEqualPriorities(current) && (request.nodes?.length ?? 0) > 1)
     observations.push({ label: 'No node is preferred', value: WHY_EQUAL_PRIORITY });
@@ -261,7 +267,7 @@ function resolveState(
   if ((crmState === 'error' || shownState === 'error') && state !== 'disabled')
     fail('conflict', {
       what,
-      why: 'HA gave up on it (state "error") and ignores every other command',
+      why: 'HA gave up on the guest (state "error") and ignores every other command',
       next: cardText`find the cause, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, which stops it if it runs, and after that state:started`,
     });
   return { before, after: state ?? before };
@@ -270,13 +276,13 @@ function resolveState(
 function stateRisks(after: string, before: string, status: string): readonly PlanRisk[] {
   if (after === before) return [];
   if ((after === 'stopped' || after === 'disabled') && status !== 'stopped')
-    return [{ code: 'ha-stops', says: 'HA shuts it down now.' }];
-  if (after === 'started' && status === 'stopped') return [{ code: 'ha-starts', says: 'HA starts it now.' }];
-  if (after === 'ignored') return [{ code: 'ha-ignores', says: 'If its node fails, it stays down.' }];
+    return [{ code: 'ha-stops', says: 'HA shuts the guest down now.' }];
+  if (after === 'started' && status === 'stopped') return [{ code: 'ha-starts', says: 'HA starts the guest now.' }];
+  if (after === 'ignored') return [{ code: 'ha-ignores', says: 'The guest stays down if its node fails.' }];
   return [];
 }
 
 function togetherRisks({ together }: HaPlacement): readonly PlanRisk[] {
   if (together.length === 0) return [];
-  return [{ code: 'ha-together', says: 'HA moves along with it the guests that a rule keeps together with it.' }];
+  return [{ code: 'ha-together', says: 'HA also moves the guests that a rule keeps together with this one.' }];
 }

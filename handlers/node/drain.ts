@@ -101,7 +101,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
     expectedSeconds: MINUTE * (1 + stuck.length) + Math.ceil(estimateMovingSeconds([...moves, ...stoppedMoves])),
     guards,
     observations: [
-      ...interruptionFacts(moves, guests, 'DOWN'),
+      ...interruptionFacts(moves, guests, 'Offline'),
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),

@@ -49,10 +49,10 @@ function preview(plan: Plan<ReturnIntent>) {
   const haMoves = (plan.intent.byHa ?? []).length > 0;
   if (!botMoves && !haMoves) return previewCard(plan, ['No guest has to move.']);
   const lines: string[] = [];
-  if (botMoves) lines.push(...describeConcurrency(plan, 'Moves its guests home'));
+  if (botMoves) lines.push(...describeConcurrency(plan, 'Bascule moves the guests back'));
   if (haMoves) lines.push('HA moves its own guests home as soon as the maintenance ends.');
-  const details = botMoves ? ['You can stop it at any time.'] : [];
-  const dangers = [{ code: 'interrupts', says: 'Containers are down while they move, VMs go on running.' }];
+  const details = botMoves ? ['You can stop the run at any time.'] : [];
+  const dangers = [{ code: 'interrupts', says: 'Containers are offline while they move. VMs keep running.' }];
   return previewCard(plan, lines, { dangers, details });
 }
 
@@ -67,7 +67,7 @@ function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {
   const lines: string[] = [];
   if (movedCount > 0) lines.push(`${countOf(movedCount, 'guest')} moved home.`);
   if (arrived) lines.push(`HA moved home: ${arrived}.`);
-  if (stayed) lines.push(`HA did NOT move home: ${stayed}. Its rules may be against it: {root}ha list`);
+  if (stayed) lines.push(`HA did not move home: ${stayed}. An HA rule may prevent that: {root}ha list`);
   if (movedCount + byHa.length === 0) lines.push('Bascule moved no guest.');
   return resultCard(`Returned: ${intent.node} takes guests again`, run, lines);
 }

@@ -52,7 +52,10 @@ export const nodeShow = defineCommand({
 
 function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadContext): Card {
   const lines: CardText[] = [];
-  if (guests.length > 0) lines.push(`Its guests may still run: do not start them elsewhere. ${joinGuestNames(guests)}`);
+  if (guests.length > 0)
+    lines.push(
+      `The guests of this node may still be running, so do not start them elsewhere. ${joinGuestNames(guests)}`,
+    );
   lines.push(nextStep({ id: 'check-power', says: `check power and network of ${name}`, needs: [name] }));
   return {
     title: `Node UNREACHABLE: ${name}`,
@@ -84,7 +87,7 @@ function storageFacts(storages: Attempt<readonly Storage[]>): readonly Fact[] {
 }
 
 function spaceText({ active, free, total }: Storage): string {
-  if (!active) return 'NOT ACTIVE';
+  if (!active) return 'not active';
   if (free === undefined) return 'free unknown';
   if (!total) return `${formatBytes(free)} free`;
   return `${formatBytes(free)} free of ${formatBytes(total)}`;

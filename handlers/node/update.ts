@@ -58,10 +58,12 @@ async function plan(
     return fail('conflict', {
       what: `Nothing to update: ${upToDate.join(', ')}`,
       why: [
-        wanted.reboot === false ? 'No package waits' : 'No package waits, and no reboot is known to be due',
+        wanted.reboot === false
+          ? 'No updates are available'
+          : 'No updates are available, and no reboot is known to be due',
         ...gaps.map(({ says }) => says),
       ].join('\n'),
-      next: 'to reboot all the same, add reboot:yes',
+      next: 'to reboot anyway, add reboot:yes',
     });
   const settled = await readSettledProbe(context, what);
   const stages: UpdateStage[] = [];

@@ -7,7 +7,7 @@ export async function rehearseOnNode(call: NodeCall, what: string, byHand: strin
   const { node, verb } = call;
   const refuse = (why: string, remedy: string) =>
     fail('unavailable', { what, why, needs: [], next: `${byHand}; to allow it in chat: ${remedy}` });
-  if (!nodes.has(node)) refuse(`This takes root, and the bot has no SSH access to ${node}`, 'bascule init --ssh');
+  if (!nodes.has(node)) refuse(`This needs root, and the bot has no SSH access to ${node}`, 'bascule init --ssh');
   const { known, verbs } = await nodes.hello(node);
   const allow = `bascule setup node --verbs ${verb} | ssh root@${node} sh`;
   if (!known.includes(verb)) refuse(`The program on ${node} is too old for this`, `bascule node update, then ${allow}`);

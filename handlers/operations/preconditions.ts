@@ -47,7 +47,7 @@ export async function requireGuestReachable(
   if (node?.online) return { code: `node-online:${node.name}`, says: `${node.name} is online` };
   return fail('unavailable', {
     what,
-    why: `Its node ${guest.node} is offline, so its state is unknown`,
+    why: `Node ${guest.node} is offline, so the state of the guest is unknown`,
     next: 'wait until the node is back, or until HA has moved the guest',
     nodes: [guest.node],
   });
@@ -60,7 +60,7 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
   if (harmlessLocks.includes(lock)) return { code: 'unlocked', says: `its lock (${lock}) is not in the way` };
   return fail('conflict', {
     what,
-    why: `It is locked (${lock})`,
+    why: `The guest is locked (${lock})`,
     next: howToUnlock(guest, lock),
     passesWithin: secondsToWaitFor(guest),
   });

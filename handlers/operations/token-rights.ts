@@ -59,7 +59,7 @@ export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, wh
 export const checkStartRight: RightCheck = (context, { vmid, pool }, what) =>
   requirePrivilege(context, 'VM.PowerMgmt', `/vms/${vmid}`, pool, () => ({
     what,
-    why: `It could not be started afterwards: the bot's token lacks VM.PowerMgmt on /vms/${vmid}`,
+    why: `The guest could not be started afterwards: the bot's token lacks VM.PowerMgmt on /vms/${vmid}`,
     next: 'an admin runs bascule doctor, which says how to grant it; or leave it stopped: add start:no',
   }));
 

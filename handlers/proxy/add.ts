@@ -41,7 +41,7 @@ export const proxyAdd = defineCommand({
           says: `Everybody who can reach the proxy${plan.intent.password ? ' and has the password' : ''} can then open port ${plan.intent.port} of ${upstreamLabel(plan)}.`,
         },
       ],
-      details: [`nginx in ${plan.intent.proxy} gets one new file. Its other sites go on without a break.`],
+      details: [`nginx in ${plan.intent.proxy} gets one new file. Its other sites are not interrupted.`],
     });
   },
   result: (plan, run) => {
@@ -49,7 +49,7 @@ export const proxyAdd = defineCommand({
     const { aliases, domain, https, ownCertificate, password } = plan.intent;
     const lines = [describeRenewal(plan.intent)];
     if (aliases) lines.push(`Also under ${aliases.join(', ')}.`);
-    if (password) lines.push('It asks for a password, which is kept in the proxy.');
+    if (password) lines.push('The site asks for a password, which is kept in the proxy.');
     const url = `${https || ownCertificate ? 'https' : 'http'}://${domain}`;
     return resultCard(`Published: ${url} is ${upstreamLabel(plan)}`, run, [
       ...lines,
@@ -62,6 +62,6 @@ const upstreamLabel = ({ intent, target }: Plan<PublishIntent>): string =>
   intent.vmid === null ? intent.address : `${target.id} ${target.name}`;
 
 function describeRenewal({ https, ownCertificate }: PublishIntent): string {
-  if (https) return 'Its certificate renews by itself.';
-  return ownCertificate ? 'Bascule does not renew the certificate of its template.' : 'It has no certificate.';
+  if (https) return 'The site’s certificate renews by itself.';
+  return ownCertificate ? 'Bascule does not renew the certificate of its template.' : 'The site has no certificate.';
 }

@@ -91,8 +91,8 @@ async function siteRow(
   if (!guest) return row('its guest is not found', cardText`if ${vmid} is gone: ${remove}`);
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
-  if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
-  const unknown = row('UNKNOWN: its guest cannot be read', `${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`);
+  if ('value' in detail && detail.value.mac !== owner) return row('another guest has this number now', remove);
+  const unknown = row('unknown: its guest cannot be read', `${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`);
   if (guest.status === 'unknown') return unknown;
   if (guest.status !== 'running')
     return row(`guest ${guest.status}`, commandText(`${GUEST_NOUN[guest.type]} start`, { vmid }));

@@ -103,7 +103,7 @@ function refuseUnknownSite(name: string, { nginx, label }: WebProxy, what: strin
   if (other)
     fail('forbidden', {
       what,
-      why: `It is in ${other.file}, which Bascule did not make`,
+      why: `The site is in ${other.file}, which Bascule did not make`,
       next: `remove it there by hand, in ${label}`,
     });
   return fail('not-found', {

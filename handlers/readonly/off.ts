@@ -19,7 +19,7 @@ export const readonlyOff = defineCommand({
       if (remainingHold?.by !== undefined) next = `it is on for every cluster: ${root}readonly off cluster:all`;
       fail('conflict', {
         what: 'Read-only mode was not ended',
-        why: remainingHold?.says ?? `It was not on for ${where}`,
+        why: remainingHold?.says ?? `Read-only mode was not on for ${where}`,
         next,
       });
     }

@@ -33,7 +33,7 @@ export const readonlyOn = defineCommand({
       });
     const reason = parsedReason.text;
     if (reason === '')
-      fail('bad-input', { what, why: 'It has no reason', next: `type {root}readonly on reason:… ${typed}` });
+      fail('bad-input', { what, why: 'No reason was given', next: `type {root}readonly on reason:… ${typed}` });
     if (seconds !== undefined && until !== undefined)
       fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });
     const parsedUntil = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });

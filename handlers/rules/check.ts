@@ -112,11 +112,12 @@ function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, systems: 
   const wrong: string[] = [];
   if (guests > 0) wrong.push(`${guests} of ${countOf(allGuests, 'guest')}`);
   if (nodes > 0) wrong.push(`${nodes} of ${countOf(allNodes, 'node')}`);
-  if (wrong.length > 0) return `${wrong.join(' and ')} NOT as the house rules say: cluster ${cluster}`;
+  const verb = guests + nodes === 1 ? 'breaks' : 'break';
+  if (wrong.length > 0) return `${wrong.join(' and ')} ${verb} the house rules: cluster ${cluster}`;
   if (systems > 0) return `House rules followed, ${countOf(systems, 'system')} to improve: cluster ${cluster}`;
   let all = countOf(allGuests, 'guest');
   if (allNodes > 0) all += ` and ${countOf(allNodes, 'node')}`;
-  return `${all} checked, all as the house rules say: cluster ${cluster}`;
+  return `${all} checked, no house rule is broken: cluster ${cluster}`;
 }
 
 function obstacleLines(broken: readonly CheckedGuest[]): readonly string[] {

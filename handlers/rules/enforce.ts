@@ -17,7 +17,8 @@ export const rulesEnforce = defineCommand({
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<ExceptionIntent>) => planRuleException(wanted, undefined, context),
-  preview: (plan) => previewCard(plan, ['The guest itself is not changed: its tag and the reason in its notes go.']),
+  preview: (plan) =>
+    previewCard(plan, ['The guest itself is not changed. Only the tag and the reason in its notes are removed.']),
   result: (plan, run) =>
     resultCard(`Exception ended: house rule ${plan.intent.rule} holds for ${plan.target.id} ${plan.target.name}`, run, [
       cardText`Next, to follow it: ${commandText('rules fix', { vmid: plan.target.id })}`,

@@ -31,7 +31,7 @@ export const rulesExcept = defineCommand({
   preview: (plan) =>
     previewCard(plan, [
       `${describeEnd(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
-      `Its notes then say why: ${plan.intent.reason ?? 'no reason given'}`,
+      `The reason is saved in the guest’s notes: ${plan.intent.reason ?? 'no reason given'}`,
     ]),
   result: (plan, run) =>
     resultCard(
@@ -43,7 +43,8 @@ export const rulesExcept = defineCommand({
     ),
 });
 
-const describeEnd = (until: string | null): string => (until === null ? 'It has no end.' : `It ends after ${until}.`);
+const describeEnd = (until: string | null): string =>
+  until === null ? 'The exception has no end.' : `The exception ends after ${until}.`;
 
 /** When the plan is made again after midnight, it keeps the day that people approved. */
 function lastDay(

@@ -27,7 +27,7 @@ export const rulesFix = defineCommand({
   version: 1,
   plan: (wanted, context: PlanContext<RuleFixIntent>) => planRuleFixes(wanted, context),
   preview: (plan) => ({
-    ...previewCard(plan, ['Every guest goes on as it is: none is stopped or restarted.']),
+    ...previewCard(plan, ['No guest is stopped or restarted.']),
     ...changesTable(plan),
   }),
   result: (plan, run) => ({

@@ -35,13 +35,13 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
   stopping(plan) {
     let line = 'The step that runs now ends first, and no other starts. What was done cannot be undone.';
     if (hasUndoSteps(plan))
-      line = 'The step that runs now ends first, then everything is undone. Its card shows how it ends.';
+      line = 'The step that runs now ends first, then everything is undone. The card of the run shows how it ends.';
     return { title: `Stopping: ${titleInSentence(plan)}`, tone: 'busy', lines: [line] };
   },
   'stopping-script': (plan) => ({
     title: `Stopping: ${titleInSentence(plan)}`,
     tone: 'busy',
-    lines: [SCRIPT_IS_BEING_STOPPED, 'Its card shows whether that worked.'],
+    lines: [SCRIPT_IS_BEING_STOPPED, 'The card of the run shows whether that worked.'],
   }),
   'needs-second-person': (plan) => ({
     title: `Approval needed to stop: ${titleInSentence(plan)}`,
@@ -59,7 +59,7 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
   'already-over': (plan, state, { root }) => ({
     title: `Not cancelled, it has already ended: ${titleInSentence(plan)}`,
     tone: 'warning',
-    lines: [`It is ${state}.`, `Next: ${root}approval list shows what still waits or runs`],
+    lines: [`The request is ${state}.`, `Next: ${root}approval list shows what still waits or runs`],
     private: true,
   }),
 };

@@ -48,7 +48,7 @@ async function run(context: ScheduleContext): Promise<void> {
   await context.remember({ until, triedAt: clock.now() });
   const { request, refused } = await context.requestCommand('ceph unset', {});
   if (request) return;
-  const lines = [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'It tries again in 30 min.'];
+  const lines = [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'Bascule tries again in 30 min.'];
   await context.postNotice(decisionNotice(noout, lines, context));
 }
 
@@ -74,9 +74,9 @@ const decisionNotice = (
 function resolvedNotice(until: string, extended: NooutRecord | undefined, { cluster, zone }: ScheduleContext): Notice {
   const key = `${NOOUT}/${until}`;
   if (extended) {
-    const lines = [`It is set until ${fullDateOfStamp(extended.until, zone)}.`];
+    const lines = [`The flag is set until ${fullDateOfStamp(extended.until, zone)}.`];
     return { key, card: { title: `Ceph noout extended on cluster ${cluster}`, tone: 'good', lines } };
   }
-  const lines = [`It was set until ${fullDateOfStamp(until, zone)}.`];
+  const lines = [`The flag was set until ${fullDateOfStamp(until, zone)}.`];
   return { key, card: { title: `Ceph noout has ended on cluster ${cluster}`, tone: 'good', lines } };
 }

@@ -45,7 +45,7 @@ export const serviceLog = defineCommand({
     });
     const title = `Log of ${unit} in ${guestLabel(guest)}`;
     const { page, hasEarlier } = pageFromEnd(log.lines, back);
-    if (page.length === 0) return { title, tone: 'plain', lines: ['Its journal is empty.'], private: true };
+    if (page.length === 0) return { title, tone: 'plain', lines: ['The journal is empty.'], private: true };
     const options = { vmid: String(guest.vmid), unit, lines: String(count), back: String(back + 1) };
     const lines: string[] = [];
     if (page.length < log.lines.length)

@@ -71,7 +71,7 @@ const fullness = ({ free = 0, total }: Storage): number => (total ? 1 - free / t
 
 /** Where several storages fit what was typed, the fullest is meant. */
 async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Promise<NodeStorage> {
-  const what = 'No storage was looked at';
+  const what = 'No storage was checked';
   const nodes = await reader.nodes();
   const named = wanted.node === undefined ? undefined : requireNode(nodes, wanted.node, what);
   if (named) requireNodeOnline(named, nodes, what);
@@ -120,7 +120,7 @@ async function bindMountLines({ node: name, storage: found }: NodeStorage, { rea
 
 async function unlistedBackupLines({ storage: found }: NodeStorage, { reader, root }: ReadContext) {
   if (!takesBackups(found) || !(await tokenCannotSeeBackups(reader, found.id))) return [];
-  return [`Backups are NOT counted: the bot's token may not see their sizes. Their names: ${root}backup list`];
+  return [`Backups are not counted: the bot's token may not see their sizes. Their names: ${root}backup list`];
 }
 
 const TIGHT = 0.85;
@@ -137,7 +137,7 @@ const unreadCard = (place: NodeStorage, { failure }: Failed): CardWithOffers => 
   title: titleOf(place),
   tone: 'warning',
   lines: [
-    `That is what Proxmox last reported. What fills it is UNKNOWN: ${failure.why}.`,
+    `That is what Proxmox last reported. What fills it is unknown: ${failure.why}.`,
     'Next: to look into another storage, name it with storage:',
   ],
 });
@@ -174,9 +174,10 @@ function doubtLines(holders: readonly UsageRow[]): readonly string[] {
 function advice(holders: readonly UsageRow[], commands: readonly string[], nodeName: string): readonly string[] {
   if (holders.length === 0) return ['The bot sees no disks, backups or templates there.'];
   const largest = holders.find(({ go }) => go);
-  if (!largest?.go) return ['Nothing here can simply go.'];
-  const lines = [`Could go first: ${largest.what}, ${sizeOf(largest)}: ${largest.go.why}.`];
-  if (commands.length > 0) lines.push(`Next: look at what you delete, then type on ${nodeName}. It CANNOT be undone.`);
+  if (!largest?.go) return ['Nothing here is clearly safe to delete.'];
+  const lines = [`Consider deleting first: ${largest.what}, ${sizeOf(largest)}: ${largest.go.why}.`];
+  if (commands.length > 0)
+    lines.push(`Next: look at what you delete, then type on ${nodeName}. Deleting cannot be undone.`);
   return lines;
 }
 

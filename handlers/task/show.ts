@@ -44,7 +44,7 @@ export const taskShow = defineCommand({
     const mayReadLog = context.may('file.contents', guest);
     const tail = mayReadLog && task.lines.length > 0 ? logTail(task) : [];
     const details = [upid];
-    if (!mayReadLog) details.unshift('Its log is shown only to those who may read files.');
+    if (!mayReadLog) details.unshift('The log is shown only to those who may read files.');
     else if (tail.length < task.lines.length)
       details.unshift(`These are the last ${countOf(tail.length, 'line')}. All: pvenode task log UPID on ${task.node}`);
     const offers: CommandOffer[] = [];

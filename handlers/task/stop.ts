@@ -40,7 +40,7 @@ export const taskStop = defineCommand({
     }),
   result: ({ intent, target }, run) =>
     resultCard(`Task ended: ${intent.task}`, run, [
-      'Its work may be half done.',
+      'The task’s work may be half done.',
       aside`If the guest stays locked: ${commandText(`${intent.noun} unlock`, { vmid: target.id })}`,
     ]),
 });
@@ -50,12 +50,12 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<StopInte
   const task = await findTaskById(id, what, context);
   const { node, upid } = task;
   if (task.exit !== undefined)
-    fail('conflict', { what, why: 'It has ended already', next: `{root}task show id:${id}` });
+    fail('conflict', { what, why: 'The task has ended already', next: `{root}task show id:${id}` });
   const byHand = `stop it in Proxmox, ${node} → Task History`;
   const guest = (await reader.guests()).find((candidate) => worksOn(task, candidate));
   // A task that hands a disk over names two guests, and the node program takes only that of one.
   if (!guest || ![`${guest.vmid}`, ''].includes(task.id))
-    return fail('conflict', { what, why: 'It is not at work on a single guest that you see', next: byHand });
+    return fail('conflict', { what, why: 'The task does not belong to a single guest that you may see', next: byHand });
 
   let step = stopTaskStep(node, upid, guest.vmid);
   // For the tasks of others the API wants Sys.Modify on the node, which allows far more.
@@ -90,9 +90,9 @@ const worksOn = (task: ProxmoxTask, guest: Guest): boolean =>
 function risksOf({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly PlanRisk[] {
   const risks: PlanRisk[] = [];
   if (taskRewritesDisks(type))
-    risks.push({ code: 'half-written', says: 'Its disks may be UNUSABLE afterwards, or be deleted.' });
+    risks.push({ code: 'half-written', says: 'The guest’s disks may be unusable afterwards, or be deleted.' });
   if (id === '')
-    risks.push({ code: 'ends-whole-backup', says: 'The guests that come later in this run get NO backup either.' });
+    risks.push({ code: 'ends-whole-backup', says: 'The guests that come later in this run get no backup either.' });
   const halfDone = HALF_DONE[lock];
   if (halfDone) risks.push({ code: 'half-done', says: halfDone });
   return risks;

@@ -51,7 +51,11 @@ function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
     return {
       title: `Check NOT finished: ${checker} on ${node}`,
       tone: 'warning',
-      lines: [`It may have missed problems: ${unfinished}`, `Next: run ${checker} --full on ${node}.`, ...findings],
+      lines: [
+        `The checker may have missed problems: ${unfinished}`,
+        `Next: run ${checker} --full on ${node}.`,
+        ...findings,
+      ],
       details,
     };
   if (failures.length > 0)

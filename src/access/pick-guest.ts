@@ -1,6 +1,7 @@
 import { distance } from 'fastest-levenshtein';
 import type { Guest, GuestType } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
+import { GUEST_WORD } from '../core/pve/type-words.ts';
 import { listFirstNames } from '../core/text/format.ts';
 
 const TYPE_LABELS = { lxc: 'CT', qemu: 'VM' } as const;
@@ -11,6 +12,10 @@ const NUMBER_AND_NAME = /^(?:(?:ct|vm|lxc)[\s:-]?|#)?(\d+)(?: (\S+))?$/;
 
 const MAX_SUGGESTIONS = 3;
 const MAX_NAMELESS = 8;
+
+/** The sentence is the same for what does not exist and for what is hidden from the person. */
+export const describeNotFound = (kind: string, wanted: string): string =>
+  `No ${kind} ${/^\d+$/.test(wanted) ? 'with the number' : 'named'} ${wanted} was found`;
 
 /** The guests that somebody may mean by a number or a name. */
 export function guestsCalled<G extends Guest>(guests: readonly G[], wanted: string): readonly G[] {
@@ -63,7 +68,7 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
     });
   return fail('not-found', {
     what: `There is no ${label} ${wanted}`,
-    why: 'You see nothing by that number or name',
+    why: describeNotFound(type ? GUEST_WORD[type] : 'guest', wanted),
     next,
   });
 }
@@ -106,7 +111,7 @@ export function failAsAmbiguous(found: readonly Guest[], wanted: string): never 
     });
   }
   return fail('conflict', {
-    what: `Several are called ${wanted}`,
+    what: `Several guests are called ${wanted}`,
     why: `${vmids.join(', ')} have that name`,
     next: `use the number: vmid:${first}`,
   });

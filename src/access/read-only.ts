@@ -85,7 +85,7 @@ export class ReadOnlyMode {
     const { until: end = Number.POSITIVE_INFINITY } = hold;
     // NaN is neither before nor after any time, so it would stop nothing and would replace what is on.
     if (Number.isNaN(end))
-      fail('bad-input', { what: 'Read-only mode NOT changed', why: 'Its end is not a time', next: 'correct it' });
+      fail('bad-input', { what: 'Read-only mode NOT changed', why: 'The end is not a time', next: 'correct it' });
     const before = this.#byCommand.get(key);
     if (before && end < (before.until ?? Number.POSITIVE_INFINITY))
       fail('conflict', {
@@ -114,7 +114,7 @@ export class ReadOnlyMode {
   }
 
   #describe({ by, reason, at, until, cluster }: ReadOnlyHold): string {
-    if (by === undefined) return `It is ${reason}.`;
+    if (by === undefined) return `The cause is ${reason}.`;
     const { config, nameOf } = this.#parts;
     const settings = cluster === undefined ? Object.values(config.clusters)[0] : config.clusters[cluster];
     const zone = settings?.zone ?? 'UTC';

@@ -322,7 +322,7 @@ function vmidOfAnyBackup(volid: string): number {
 function failAsMissing(thing: string): never {
   return fail('not-found', {
     what: `There is no ${thing}`,
-    why: 'You see nothing by that name',
+    why: 'Nothing with that name was found',
     next: 'check the spelling, or ask an admin for the right to see it',
   });
 }

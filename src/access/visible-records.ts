@@ -71,7 +71,7 @@ export function visibleRecords(
 export function failAsUnknownRequest(id: string): never {
   return fail('not-found', {
     what: `There is no request ${id}`,
-    why: 'You see no request by that id',
+    why: 'No request with that id was found',
     next: '{root}approval list shows the open ones',
   });
 }

@@ -29,7 +29,7 @@ export function visibleTaskReads(reader: ClusterReader, viewer: TaskViewer) {
       if (!wanted || !seesTask(wanted, sight, viewer))
         return fail('not-found', {
           what: 'There is no such task',
-          why: 'You see no task by that id',
+          why: 'No task with that id was found',
           next: '{root}task list shows the latest ones',
         });
       const task = withVisibleExit(await reader.taskWithLog(upid), sight);

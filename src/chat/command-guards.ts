@@ -16,14 +16,14 @@ export function failRolesUnknown(command: Command, doubt: string): never {
   return fail('unavailable', {
     what: `${shownCommandName(command)} was not run: your roles are unknown`,
     why: doubt,
-    next: 'try again in a minute; if it stays, ask an admin to check the groups of these roles in the config',
+    next: 'try again in a minute; if the problem persists, ask an admin to check the groups of these roles in the config',
   });
 }
 
 export function failReasonMissing(command: Command): never {
   return fail('bad-input', {
     what: `${shownCommandName(command)} was not run: it needs a reason`,
-    why: 'A policy asks for one',
+    why: 'A policy requires a reason for this command',
     next: 'add reason:"…"',
     parameters: { reason: 'A policy asks for a reason' },
   });
@@ -32,7 +32,7 @@ export function failReasonMissing(command: Command): never {
 export function failAlertCoversHiddenGuests(command: Command): never {
   return fail('forbidden', {
     what: `${shownCommandName(command)} was not run: this alert is not only about your guests`,
-    why: 'It would also stop the reminders for what you may not see',
+    why: 'This would also stop the reminders for what you may not see',
     next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
   });
 }

@@ -19,7 +19,7 @@ interface ChoiceInCluster extends CompletionChoice {
 }
 
 const placeOf = ({ cluster, source }: ClusterContents): string =>
-  source === 'answer' ? `cluster ${cluster}` : `cluster ${cluster}, NO answer`;
+  source === 'answer' ? `cluster ${cluster}` : `cluster ${cluster}, no answer`;
 
 export function guestChoicesAcross(contents: readonly ClusterContents[], source: CompletionSource): ChoiceInCluster[] {
   const guests = contents.flatMap((one) => one.guests.map((guest) => ({ ...guest, one })));

@@ -99,7 +99,7 @@ async function summarize(
 ): Promise<ClusterSummary> {
   try {
     const card = await within(toMs(TIMEOUT), answer(), clock);
-    if (!card) return { cluster, tone: 'bad', text: `NO answer. It took longer than ${TIMEOUT} s` };
+    if (!card) return { cluster, tone: 'bad', text: `No answer. It took longer than ${TIMEOUT} s` };
     const { title, tone, table } = card;
     return { cluster, tone, table, private: card.private, text: withoutClusterName(title, cluster) };
   } catch (error) {
@@ -107,8 +107,8 @@ async function summarize(
     const { kind, sent, why } = error.failure;
     // A cluster that lacks what was asked for, such as a proxy or that storage, has no problem.
     if (sent === undefined && kind === 'not-found') return { cluster, tone: 'plain', text: why };
-    if (kind === 'unavailable') return { cluster, tone: 'bad', text: `NO answer. ${why}` };
-    return { cluster, tone: 'warning', text: `NOT read. ${why}` };
+    if (kind === 'unavailable') return { cluster, tone: 'bad', text: `No answer. ${why}` };
+    return { cluster, tone: 'warning', text: `Not read. ${why}` };
   }
 }
 

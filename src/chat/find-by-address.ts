@@ -57,7 +57,7 @@ export async function findGuestByAddress(
   if (!first) {
     return fail('not-found', {
       what: `No guest was found with the address ${address}`,
-      why: ['No guest that you see is known to have it', ...unsearched].join('\n'),
+      why: ['None of your guests is known to have this address', ...unsearched].join('\n'),
       next: 'name the guest by its number or name',
     });
   }
@@ -84,7 +84,8 @@ async function searchIn(view: VisibleCluster, { address, find }: AddressSearch, 
   const { found, unread } = (await withDeadline(() => find(address, guests, sources))).value;
   return {
     holders: found.map((guest): Holder => ({ cluster, guest })),
-    gaps: unread > 0 ? [`Not searched: ${countOf(unread, 'guest')} of cluster ${cluster} that told no address`] : [],
+    gaps:
+      unread > 0 ? [`Not searched: ${countOf(unread, 'guest')} of cluster ${cluster} that reported no address`] : [],
   };
 }
 

@@ -1,4 +1,4 @@
-import { pickGuest } from '../access/pick-guest.ts';
+import { describeNotFound, pickGuest } from '../access/pick-guest.ts';
 import type { ParsedCommand } from '../commands/parse.ts';
 import { withDeadline } from '../core/bystanders.ts';
 import { shownCommandName } from '../core/command.ts';
@@ -69,7 +69,7 @@ export async function findClusterOutsideChannel(
   if ('plan' in parsed.command) {
     fail('bad-input', {
       what: `${shownCommandName(parsed.command)} was not run: wrong channel`,
-      why: [`This channel belongs to cluster ${own}, where you see no ${target.name}`, ...lines].join('\n'),
+      why: [`This channel belongs to cluster ${own}, where ${target.name} was not found`, ...lines].join('\n'),
       next: `ask in a channel of ${having.map(nameOf).join(' or ')}`,
     });
   }
@@ -99,16 +99,16 @@ const nameOf = ({ cluster }: ClusterContents): string => cluster;
 function foundLine(contents: ClusterContents, targets: readonly NamedTarget[]): string {
   const found = targets.flatMap((target) => matchesIn(contents, { ...target, type: undefined })).join(', ');
   if (contents.source === 'answer') return `Cluster ${contents.cluster}: ${found}`;
-  return `Cluster ${contents.cluster}: NO answer. Last seen there: ${found}`;
+  return `Cluster ${contents.cluster} does not answer. Last seen there: ${found}`;
 }
 
 function unsearchedLine({ cluster, source }: ClusterContents): string {
-  if (source !== 'answer') return `Cluster ${cluster}: NO answer, and it may have that name too`;
+  if (source !== 'answer') return `Cluster ${cluster} does not answer, and it may have that name too`;
   return `Cluster ${cluster} may have that name too: Proxmox does not report the names of some of its guests`;
 }
 
 const lastSeenWithoutLine = ({ cluster }: ClusterContents): string =>
-  `Cluster ${cluster}: NO answer. It did not have that name when it was last seen`;
+  `Cluster ${cluster} does not answer. It did not have that name when it was last seen`;
 
 function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonly ClusterContents[]): never {
   const [target] = targets;
@@ -117,7 +117,7 @@ function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonl
   const unknown = contents.filter((one) => mayHaveUnseen(one, targets));
   const where = silent.length > 0 ? 'any cluster that answers' : 'any cluster';
   const lines = [
-    `You see no ${target.is} ${target.name} in ${where}`,
+    `${describeNotFound(target.is, target.name)} in ${where}`,
     ...silent.filter((one) => !unknown.includes(one)).map(lastSeenWithoutLine),
     ...unknown.map(unsearchedLine),
   ];

@@ -204,7 +204,7 @@ export class HandlerContexts {
     if (command) return command;
     return fail('not-found', {
       what: `There is no command ${name}`,
-      why: 'So the policies were not asked',
+      why: 'The policies can only be checked for a command that exists',
       next: '{root}help all lists all commands',
     });
   }
@@ -214,7 +214,7 @@ export class HandlerContexts {
     const { person, doubt } = await this.#parts.people.lookUp(id, place.platform);
     if (!doubt) return person;
     return fail('unavailable', {
-      what: 'Not known right now: somebody’s roles',
+      what: 'The roles of this person cannot be read right now',
       why: doubt,
       next: 'try again in a minute',
     });

@@ -144,7 +144,7 @@ function askWhich(line: ShortLine, guests: readonly Guest[], node: string | unde
     why: kinds.join('\n'),
     next: lines.join(' or '),
     parameters: {
-      vmid: `Several are called ${target}. Give the number: ${guests.map(({ vmid }) => vmid).join(' or ')}`,
+      vmid: `Several guests are called ${target}. Give the number: ${guests.map(({ vmid }) => vmid).join(' or ')}`,
     },
   });
 }

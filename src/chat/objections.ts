@@ -41,7 +41,7 @@ const CHECKS: readonly Check[] = [
 export const UNKNOWN_BUTTON: Objection = {
   failure: failure('not-found', {
     what: 'Nothing done: this button is no longer known',
-    why: 'Its message is from an earlier time',
+    why: 'The button belongs to an old message',
     next: 'send the command again',
   }),
   auditReason: 'there is no such button',
@@ -69,7 +69,7 @@ const STOPPING_VERBS: readonly ButtonVerb[] = ['deny', 'withdraw', 'stop'];
 /** This check comes first, since the other objections name the plan. */
 function changesWhatTheyMayNotSee({ button: { verb }, changesHiddenGuests }: ClickFacts): Objection | undefined {
   if (!changesHiddenGuests) return undefined;
-  const why = 'This request changes what you may not see (guest.see)';
+  const why = 'This request changes something that you may not see (guest.see)';
   const next = 'leave it to somebody who sees all that it changes';
   return { failure: failure('forbidden', { what: `${BUTTON_LABELS[verb]} NOT ALLOWED`, why, next }), auditReason: why };
 }
@@ -96,7 +96,8 @@ const lacksOnlyReason = ({ answer, needs }: PolicyVerdict): boolean =>
 function rolesAreUnknown({ button: { verb }, doubt, verdict }: ClickFacts): Objection | undefined {
   const mayStop = verdict.answer === 'allowed' || (verb === 'deny' && lacksOnlyReason(verdict));
   if (!doubt || (STOPPING_VERBS.includes(verb) && mayStop)) return undefined;
-  const next = 'press it again in a minute; if it stays, ask an admin to check the groups of these roles in the config';
+  const next =
+    'press it again in a minute; if the problem persists, ask an admin to check the groups of these roles in the config';
   return {
     failure: failure('unavailable', { what: 'Not counted: your roles are unknown', why: doubt, next }),
     auditReason: doubt,

@@ -51,7 +51,7 @@ export class RateLimits {
     const limit = this.#limits[kind];
     return this.#take(`${kind} ${person}`, limit, toMs(MINUTE), (wait) => ({
       what: `Too many ${kind} from your account: wait ${wait}`,
-      why: `At most ${limit} a minute are taken. This one was not`,
+      why: `The limit is ${limit} a minute, so this one was ignored`,
       next: 'if it was not you, call an admin now: somebody else uses your account',
     }));
   }

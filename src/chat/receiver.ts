@@ -150,7 +150,7 @@ export class ChatReceiver implements ChatListener {
     if (offer && !(await this.#isStillOffered(offer)))
       fail('changed', {
         what: 'Nothing done: this button is outdated',
-        why: 'Its message has changed since',
+        why: 'The message has changed in the meantime',
         next: 'use the buttons the message shows now',
       });
     if (offer && selftests.owns(offer)) return selftests.pressed(offer, click, person, doubt);

@@ -53,7 +53,7 @@ async function assertBelowWaitingLimit({ id }: Person, { config, store }: ChatPa
   if (waiting.length >= limit)
     fail('conflict', {
       what: `Not planned: ${limit} of your requests are still waiting`,
-      why: 'What waits keeps its numbers and addresses from others',
+      why: 'Waiting requests reserve guest numbers and addresses, which others then cannot use',
       next: 'cancel some of them: {root}approval list',
     });
 }

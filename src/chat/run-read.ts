@@ -84,7 +84,7 @@ async function getAnswerAmongOthers(
     const seen = await visibleLastSeen(cluster, { person, place: ask.place }, tools.parts);
     if (seen && command.answerFromMemory) return getAnswer(command, { ...asked, seen }, tools, onLongWait);
     const age = seen ? ` Last seen ${formatAge(toSeconds(clock.now()) - seen.at)} ago` : '';
-    return { title: `NO answer.${age}`, tone: 'bad' };
+    return { title: `No answer.${age}`, tone: 'bad' };
   }
   const obstacle = await setups.obstacle(cluster, command);
   if (obstacle) return { title: `Not asked. ${obstacle.reasons.join(' ')}`, tone: 'plain' };

@@ -84,8 +84,8 @@ export async function readOrRemember<T>(
   const age = formatAge(toSeconds(parts.clock.now()) - seen.at);
   return fail('unavailable', {
     what: `NO ANSWER, last seen ${age} ago: cluster ${cluster}`,
-    why: [cause?.failure.why ?? [], `Monitoring remembers nothing for ${shownCommandName(command)}`].flat().join('\n'),
-    next: 'see what it does remember with {root}node list or {root}recovery plan',
+    why: [cause?.failure.why ?? [], `Monitoring has no saved data for ${shownCommandName(command)}`].flat().join('\n'),
+    next: 'see the last known state with {root}node list or {root}recovery plan',
   });
 }
 

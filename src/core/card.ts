@@ -173,7 +173,7 @@ export interface WholePlan {
 
 export function pointToWholePlan({ file, command }: WholePlan): string {
   const ways = file ? `in ${file.name}, or with ${command}` : `with ${command}`;
-  return `This card is SHORTENED. Read the whole plan ${ways}`;
+  return `This card is shortened. Read the whole plan ${ways}`;
 }
 
 /** Where its file does not arrive, a card must not send people to it. */

@@ -39,7 +39,7 @@ export type CephDaemonCounts = { readonly [kind in (typeof DAEMON_NAMES)[number]
 /** Clean placement groups prove little: Ceph makes them clean also without the daemons of a node. */
 export function describeMissingCephDaemons(before: CephDaemonCounts, now: CephSummary | undefined): readonly string[] {
   // After a reboot another node may answer the bot, and one without Ceph's programs says that there is no Ceph.
-  if (!now) return ['The state of Ceph is UNKNOWN: the node that answers Bascule has no Ceph'];
+  if (!now) return ['The state of Ceph is unknown: the node that answers Bascule has no Ceph'];
   return DAEMON_NAMES.flatMap(([kind, names]) => {
     const wanted = before[kind];
     const up = now.up?.[kind];

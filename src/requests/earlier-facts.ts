@@ -5,6 +5,7 @@ import type { Plan } from '../core/plan.ts';
 const EARLIER_LABELS: readonly (readonly [RegExp, Fact['stands'], command?: string])[] = [
   [/^(Takes|Restarted by each move)$/, 'in-summary', 'node update'],
   [/^Packages of /, 'in-details', 'node update'],
+  [/^If \S+ fails$/, 'in-summary', 'ha add'],
   [/^\d{3,} /, 'among-guests'],
 ];
 

@@ -99,7 +99,7 @@ export function fitFailureToCard<C extends Card>(card: C, id: string, root: stri
   const text = [card.title, ...lines.map((line) => withRoot(line, root)), ...code].map(visibleBlock).join('\n');
   return {
     ...card,
-    lines: [...first, `… This card is SHORTENED. Every step: ${root}run show ${id}`, ...last],
+    lines: [...first, `… This card is shortened. Every step: ${root}run show ${id}`, ...last],
     code: card.code && [firstCodeLines(code.join('\n'))],
     files: [{ name: `run-${id}.txt`, type: 'text/plain', text: `${text}\n` }],
   };

@@ -34,7 +34,7 @@ attack(
     expect(refusals(got)[0]).toMatchObject({
       title: expect.stringMatching(/^Too many commands from your account: wait \d s$/),
       lines: [
-        'At most 10 a minute are taken. This one was not',
+        'The limit is 10 a minute, so this one was ignored',
         [{ says: 'Next: ' }, expect.stringContaining('call an admin now')],
       ],
       private: true,

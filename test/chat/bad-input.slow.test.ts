@@ -60,7 +60,7 @@ const rows: readonly Row[] = [
   { name: 'a file that is not there', says: 'file show 103 /etc/nope', options: { ssh: true }, reads: ['/etc/nope was not shown', '/pve file versions vmid:103 path:/etc/nope'] },
   { name: 'a snapshot that is not there', says: 'file show 103 /etc/hosts from:earlier', options: { ssh: true }, reads: ['has no snapshot earlier', '/pve file versions vmid:103 path:/etc/hosts'] },
   { name: 'a destroy with another number', says: 'ct destroy 115 confirm:116', who: 'alice', reads: ['CT 115 matomo was not destroyed', 'confirm:116 is not its number'] },
-  { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'Its protection is on', 'ct unprotect vmid:101'] },
+  { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'The guest is protected', 'ct unprotect vmid:101'] },
   { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: ['replication add was not run', 'schedule'] },
   { name: 'a replication to its own node', says: 'replication add 120 ovh4', reads: ['The guest is on ovh4 itself'] },
   { name: 'a request nobody made', says: 'approval show id:zzzzzzzz', reads: ['There is no request zzzzzzzz', 'approval list'] },

@@ -29,7 +29,7 @@ describe('a question to every cluster', () => {
     expect(answer.title).toBe('Problems on 3 of 4 clusters: cellar, den, barn');
     expect(answer.tone).toBe('bad');
     expect(answer.lines).toEqual([
-      'Cluster cellar: NO answer. connection refused',
+      'Cluster cellar: No answer. connection refused',
       'Cluster den: NO quorum',
       'Cluster barn: Quorum OK, can lose NO more nodes',
       'Cluster attic: Quorum OK, can lose 1 more node',
@@ -49,7 +49,7 @@ describe('a question to every cluster', () => {
       { attic: card('Quorum OK', 'good'), barn: () => new Promise(() => undefined) },
       impatient,
     );
-    expect(answer.lines).toEqual(['Cluster barn: NO answer. It took longer than 6 s', 'Cluster attic: Quorum OK']);
+    expect(answer.lines).toEqual(['Cluster barn: No answer. It took longer than 6 s', 'Cluster attic: Quorum OK']);
   });
 
   test('gives one line to many clusters that say the same', async () => {

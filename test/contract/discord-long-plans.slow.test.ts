@@ -43,14 +43,14 @@ function shown() {
 }
 
 const POINTER =
-  'This card is SHORTENED. Read the whole plan in plan-k3f2bqsj-f1.txt, or with /pve approval show k3f2bqsj';
+  'This card is shortened. Read the whole plan in plan-k3f2bqsj-f1.txt, or with /pve approval show k3f2bqsj';
 const post = (card: Card) => room.chat.post(room.place, card, 'request/1', false);
 
 test('a plan that fits an embed has neither a file nor a word about one', async () => {
   const lines = linesOf(35);
   await post(waitingCard({ lines }));
   expect(shown()).toEqual({ card: expect.stringContaining(lines.join('\n')), file: undefined });
-  expect(shown().card).not.toContain('SHORTENED');
+  expect(shown().card).not.toContain('shortened');
 });
 
 test.each<[string, Partial<Card>, string]>([
@@ -85,7 +85,7 @@ describe.each(['posted', 'posted with a mention', 'edited'])('without Embed Link
     await show(waitingCard({ lines: linesOf(count), details: linesOf(17) }));
     const { card, file } = shown();
     expect(file).toBeUndefined();
-    expect(card).toMatch(/This card is SHORTENED.* with \/pve approval show k3f2bqsj/);
+    expect(card).toMatch(/This card is shortened.* with \/pve approval show k3f2bqsj/);
     expect(card).toContain('plan-k3f2bqsj-f1.txt is missing: the bot lacks Attach Files in this channel.');
     expect(card).toContain('[Approve]');
   });

@@ -38,7 +38,7 @@ test('what is pending does not count for a running VM, nor for a backup', async 
   config(201, { hostpci0: 'mapping=gpu' });
   world.guest(201)!.pending = { hostpci0: null };
   await world.oscar.says('vm migrate 201 ovh2');
-  await world.oscar.reads('VM 201 docker-prod was not moved', 'With hostpci0 it cannot move while it runs');
+  await world.oscar.reads('VM 201 docker-prod was not moved', 'With hostpci0 the VM cannot move while it runs');
 });
 
 test('a VM with a mapped device is shut down by a drain, unless its mapping can move alive', async () => {
@@ -48,7 +48,7 @@ test('a VM with a mapped device is shut down by a drain, unless its mapping can 
   await world.alice.says('node drain ovh4');
   await world.alice.reads('ovh4 was not emptied', 'cannot move while it runs', 'down:yes');
   await world.alice.says('node drain ovh4 down:yes');
-  await world.alice.reads('empty node ovh4', 'DOWN until it returns: 200 docker-staging');
+  await world.alice.reads('empty node ovh4', 'These guests will be offline until the node returns: 200 docker-staging');
   await world.alice.clicks('Cancel request', 'empty node ovh4');
 
   mapping.live = true;
@@ -60,9 +60,9 @@ test('a VM with a mapped device is shut down by a drain, unless its mapping can 
 test('the raw lines of a container are read through the API, and from another node when its own is off', async () => {
   config(104, { lxc: 'lxc.environment: TOKEN=secret\nlxc.mount.entry: /srv/dumps dumps none bind' });
   await world.oscar.says('ct migrate 104');
-  await world.oscar.reads('move CT 104', 'It uses /srv/dumps of ovh2');
+  await world.oscar.reads('move CT 104', 'The guest uses /srv/dumps of ovh2');
   await world.oscar.clicks('Cancel request', 'move CT 104');
   await world.simulator.unplug('ovh2');
   await world.oscar.says('ct recover 104 seen:"power is off in the panel"');
-  await world.oscar.reads('instead of ovh2', 'It uses /srv/dumps of ovh2');
+  await world.oscar.reads('instead of ovh2', 'The guest uses /srv/dumps of ovh2');
 });

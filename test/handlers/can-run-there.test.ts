@@ -56,7 +56,9 @@ describe('a bridge', () => {
     const given = withBridge(having(103, ON_7, { net1: 'name=eth1,bridge=vmbr0' }), 'ovh1');
     expect(says(await planOf('ct migrate', CT, given))).toBe('');
     const machine = withBridge(having(200, {}, { net1: 'virtio,bridge=vmbr7' }), 'ovh3');
-    expect(says(await planOf('vm migrate', VM, machine))).toContain('its next start there FAILS: ovh2 has no bridge');
+    expect(says(await planOf('vm migrate', VM, machine))).toContain(
+      'the guest will fail to start there: ovh2 has no bridge',
+    );
   });
 
   test('that its replica lacks keeps a guest out of HA, and the recovery plan says so', async () => {
@@ -88,14 +90,16 @@ describe('a snippet', () => {
 
 test('a VM goes to no node with fewer cores than its sockets have together; a container does', async () => {
   const many = { sockets: '4', cores: '16' };
-  expect((await refusalOf('vm migrate', VM, having(200, many))).why).toMatch(/^It has 64 cores, and ovh2 has only \d+/);
+  expect((await refusalOf('vm migrate', VM, having(200, many))).why).toMatch(
+    /^The guest has 64 cores, and ovh2 has only \d+/,
+  );
   expect(says(await planOf('ct migrate', CT, having(103, { cores: '64' })))).toBe('');
 });
 
 test.each([
   ['lxc.mount.entry: /srv/media media none bind,create=dir', '/srv/media of ovh1: without the same on ovh2'],
   ['lxc.mount.entry = /dev/dri dev/dri none bind,optional', '/dev/dri of ovh1: on ovh2 it may have to run without'],
-  ['lxc.hook.pre-start: /root/mount.sh --password secret', 'It uses /root/mount.sh of ovh1:'],
+  ['lxc.hook.pre-start: /root/mount.sh --password secret', 'The guest uses /root/mount.sh of ovh1:'],
   ['lxc.idmap: u 1000 1000 1', 'its own id map'],
   ['lxc.mount.entry: /dev/net/tun dev/net/tun none bind\nlxc.apparmor.profile: unconfined', /^$/],
 ])('a move names what a raw line takes from the node: %s', async (lxc, said) => {
@@ -116,15 +120,15 @@ describe('a disk', () => {
   test('without a limit counts with what it holds', async () => {
     const world = having(103, { rootfs: 'local-zfs:subvol-103-disk-0,size=0T' });
     changeGuest(world, 103, { disk: 600 * GIB });
-    expect((await refusalOf('ct migrate', CT, world)).why).toContain('Its disks need 600 GiB');
+    expect((await refusalOf('ct migrate', CT, world)).why).toContain('The disks need 600 GiB');
   });
 
   test('without a size counts with what its storage lists, or nothing is promised', async () => {
     const volid = 'local-zfs:subvol-103-disk-1';
     const world = having(103, { mp0: `${volid},mp=/data` });
     const unknown = await planOf('ct migrate', CT, world);
-    expect(unknown.observations[0]?.value).toContain('How long that takes cannot be told');
-    expect(says(unknown)).toContain('The size of mp0 is UNKNOWN');
+    expect(unknown.observations[0]?.value).toContain('The time for that cannot be estimated');
+    expect(says(unknown)).toContain('The size of mp0 is unknown');
     world.contents = { 'ovh1/local-zfs': [{ volid, content: 'rootdir', size: 92 * GIB, at: 0, protected: false }] };
     expect((await planOf('ct migrate', CT, world)).observations[0]?.value).toContain('up to 100 GiB');
   });
@@ -150,7 +154,9 @@ describe('a recovery', () => {
   };
 
   test('goes to its one replica although that lacks the bridge, and says so', async () => {
-    expect(says(await recovered(having(103, ON_7)))).toContain('It may NOT start on ovh3. ovh3 has no bridge vmbr7');
+    expect(says(await recovered(having(103, ON_7)))).toContain(
+      'The guest may fail to start on ovh3. ovh3 has no bridge vmbr7',
+    );
   });
 
   test('says what the program of an earlier release cannot tell', async () => {
@@ -186,7 +192,7 @@ describe('a restore', () => {
 
   test('brings back the data where no node has that bridge, but starts nothing', async () => {
     const world = backedUp(having(103, ON_7));
-    expect(says(await planOf('ct restore', { vmid: '103' }, world))).toContain('It may NOT start on ovh1');
+    expect(says(await planOf('ct restore', { vmid: '103' }, world))).toContain('The guest may fail to start on ovh1');
     expect((await refusalOf('ct restore', { vmid: '103', start: 'yes' }, world)).why).toContain('no bridge vmbr7');
   });
 

@@ -35,7 +35,7 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
     await openWithStorages(pve, { ssh: true });
     const asked = await run('disk add 117 50G /srv/new', 'add a disk to CT 117');
     await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs');
-    expect(asked).toContain('The plan sets it again');
+    expect(asked).toContain('and then on again');
     expect(asked).not.toContain('NOT known');
     expect(config(117)).toMatchObject({
       protection: 1,
@@ -56,7 +56,11 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
     await world.oscar.says('disk move 117 tank');
     await world.nina.clicks('Approve', 'move rootfs of CT 117');
     await world.oscar.clicks('Go back to the old disk', 'Disk moved');
-    await world.nina.reads('in place of its rootfs', 'What was written since is NOT on it', 'is shut down');
+    await world.nina.reads(
+      'in place of its rootfs',
+      'does not contain anything that was written after',
+      'is shut down',
+    );
     await world.nina.clicks('Approve', 'in place of its rootfs');
     await world.oscar.reads('Disk attached: rootfs of CT 117 wiki is local-zfs:subvol-117-disk-0');
     expect(world.guest(117)).toMatchObject({
@@ -259,7 +263,7 @@ test('the old disk of a VM takes the place of the new one with its settings, whi
   const list = await world.vera.reads('1 disk, 1 unused: VM 200');
   expect(list).toContain('/pve disk remove vmid:200 volume:tank:vm-200-disk-0');
   await world.oscar.says('disk attach vmid:200 volume:tank:vm-200-disk-0 backup:no');
-  await world.nina.reads('as scsi1', 'the same UUIDs', 'NO backup will hold');
+  await world.nina.reads('as scsi1', 'the same UUIDs', 'No backup will hold');
   await world.nina.clicks('Approve', 'as scsi1');
   await world.oscar.reads('Disk attached: scsi1', 'Do not format it');
   expect(config(200)['scsi1']).toMatch(/^tank:vm-200-disk-0,backup=0/);

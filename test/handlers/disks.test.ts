@@ -26,8 +26,8 @@ describe('disk list', () => {
     expect(card.table).toBeUndefined();
     expect(card.facts?.map(({ label, value }) => [label, value])).toEqual([
       ['rootfs', '8 GiB at / · backup job nightly · replicated to ovh3 · local-zfs:subvol-103-disk-0'],
-      ['mp0', '20 GiB at /srv/cache · NOT in backups · NOT replicated · local-zfs:subvol-103-disk-1'],
-      ['mp1', 'bind mount at /photos · NOT in backups · NOT replicated · /tank/photos'],
+      ['mp0', '20 GiB at /srv/cache · not in backups · not replicated · local-zfs:subvol-103-disk-1'],
+      ['mp1', 'bind mount at /photos · not in backups · not replicated · /tank/photos'],
       ['unused0', '4 GiB · not in backups · replicated to ovh3 · local-zfs:subvol-103-disk-2'],
     ]);
     expect(card.lines?.[0]).toMatch(/disk remove vmid:103 volume:local-zfs:subvol-103-disk-2$/);
@@ -42,20 +42,20 @@ describe('disk list', () => {
       { vmid: '103' },
       worldWith({ mp1: `${DISKS.mp1},replicate=0`, [key]: line }),
     );
-    expect(card.lines?.[0]).toBe(`Its replication FAILS for all disks, because of ${key}: only ZFS can be replicated.`);
-    expect(card.facts?.[0]?.value).toContain('replication FAILS');
+    expect(card.lines?.[0]).toBe(`Replication fails for all disks, because of ${key}: only ZFS can be replicated.`);
+    expect(card.facts?.[0]?.value).toContain('replication fails');
   });
 
   test('does not call a disk backed up whose guest has no job', async () => {
     const card = await answerOf('disk list', { vmid: '103' }, { ...worldWith(), backupJobs: [] });
-    expect(card.facts?.[0]?.value).toContain('NO backup job');
+    expect(card.facts?.[0]?.value).toContain('no backup job');
   });
 
   test('does not call a disk backed up whose job has no storage on that node', async () => {
     const world = worldWith();
     const backupJobs = world.backupJobs.map((job) => ({ ...job, storage: 'elsewhere' }));
     const card = await answerOf('disk list', { vmid: '103' }, { ...world, backupJobs });
-    expect(card.facts?.[0]?.value).toContain('NO backup job');
+    expect(card.facts?.[0]?.value).toContain('no backup job');
   });
 
   test.each([
@@ -118,13 +118,13 @@ describe('disk attach', () => {
 
   test('refuses to exchange a disk of a paused VM, which cannot shut down', async () => {
     const { why } = await refusalOf('disk attach', { vmid: '200', instead: 'scsi0' }, worldWithVm('paused'));
-    expect(why).toBe('It is paused, and cannot shut down by itself');
+    expect(why).toBe('The guest is paused, and cannot shut down by itself');
   });
 
   test('refuses a volume that is gone, which Proxmox would take as a root disk', async () => {
     const world = { ...worldWith(), contents: { 'ovh1/local-zfs': [] } };
     const { why } = await refusalOf('disk attach', { vmid: '103', instead: 'rootfs' }, world);
-    expect(why).toBe('Its unused0 names local-zfs:subvol-103-disk-2, which is not on ovh1');
+    expect(why).toBe('The entry unused0 names local-zfs:subvol-103-disk-2, which is not on ovh1');
   });
 });
 

@@ -20,9 +20,7 @@ describe('lists', () => {
     const card = await answerOf('ct list', {}, fourNodes(), { sees: (vmid) => vmid === 110 });
     expect(card.table?.rows.map((row) => row[0])).toEqual(['110 metabase']);
     expect(JSON.stringify(card)).not.toContain('robotoff');
-    expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain(
-      'No VM that you may see',
-    );
+    expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain('No VM was found');
   });
 
   test('lists narrow by node and tag', async () => {
@@ -38,7 +36,9 @@ describe('lists', () => {
     expect(card.table?.rows[1]).toEqual(['ovh2', 'UNREACHABLE', '', '', '', '1 unknown']);
     const node = await answerOf('node show', { node: 'ovh2' }, off(fourNodes(), 'ovh2'));
     expect(node.title).toBe('Node UNREACHABLE: ovh2');
-    expect(text(node)).toContain('Its guests may still run: do not start them elsewhere. 117 wiki');
+    expect(text(node)).toContain(
+      'The guests of this node may still be running, so do not start them elsewhere. 117 wiki',
+    );
   });
 
   test('one part that cannot be read does not hide the rest, and says so', async () => {

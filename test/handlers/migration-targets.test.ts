@@ -65,7 +65,7 @@ describe('where a guest can go', () => {
     expect(all.at(-1)).not.toHaveProperty('replica');
     world.broken = { replicationState: 'timeout' };
     expect(why(await places(103, {}, world), 'ovh3')).toEqual([
-      'ovh1 does not tell whether 103-0 has run from there, so ovh3 may have data that is nowhere else',
+      'ovh1 does not report whether 103-0 has run from there, so ovh3 may have data that is nowhere else',
     ]);
   });
 
@@ -84,7 +84,7 @@ describe('where a guest can go', () => {
     expect(possible(all)).toEqual([]);
     expect(why(all, 'ovh2')).toEqual(['ovh2 is offline']);
     expect(why(all, 'ovh3')).toEqual(['ovh3 has no storage local-zfs, where its rootfs is']);
-    expect(why(all, 'ovh4')).toEqual(['Its disks need 8 GiB, and local-zfs of ovh4 has 5 GiB free']);
+    expect(why(all, 'ovh4')).toEqual(['The disks need 8 GiB, and local-zfs of ovh4 has 5 GiB free']);
   });
 
   test('a node that does not tell its storages is not chosen', async () => {
@@ -131,7 +131,7 @@ describe('where a guest can go', () => {
       'hostpci0 is hardware of ovh3',
     ]);
     const devices = [{ key: 'hostpci0', mapping: 'gpu' }];
-    expect(why(await places(200, { devices }), 'ovh1')).toEqual(['With hostpci0 it cannot move while it runs']);
+    expect(why(await places(200, { devices }), 'ovh1')).toEqual(['With hostpci0 the VM cannot move while it runs']);
     expect(possible(await places(200, { devices, status: 'stopped' }))).toHaveLength(3);
   });
 
@@ -141,10 +141,10 @@ describe('where a guest can go', () => {
     const all = await places(200, { cpuType: 'host' }, world);
     expect(possible(all)).toEqual(['ovh1', 'ovh4']);
     expect(why(all, 'ovh2')).toEqual([
-      'Its CPU type is "host", and ovh2 has another processor (EPYC 4344P, not Xeon E-2386G): running, it may crash there',
+      'The VM’s CPU type is "host", and ovh2 has another processor (EPYC 4344P, not Xeon E-2386G), so the running VM may crash there',
     ]);
     expect(risks(all, 'ovh4')).toEqual([
-      'Its CPU type is "host". If ovh4 has another processor than ovh3, it may crash.',
+      'The VM’s CPU type is "host". If ovh4 has another processor than ovh3, the VM may crash.',
     ]);
     expect(possible(await places(200, { cpuType: 'host', status: 'stopped' }, world))).toHaveLength(3);
   });
@@ -156,7 +156,7 @@ describe('where a guest can go', () => {
     const all = await places(200, {}, world);
     expect(possible(all)).toEqual(['ovh4']);
     expect(all.find(({ node }) => node === 'ovh1')!.against[0]).toMatchObject({
-      why: 'While it runs, it can move only to its replica on ovh4',
+      why: 'While the guest runs, it can move only to its replica on ovh4',
       next: ['replicate it first: ', { says: '{root}replication add vmid:200 target:ovh1' }],
     });
     expect(possible(await places(200, { status: 'stopped' }, world))).toHaveLength(3);
@@ -167,13 +167,13 @@ describe('where a guest can go', () => {
     const own = disk({ volid: 'local-zfs:vm-200-disk-0' });
     world.snapshotVolumes = { 200: [own], 110: [disk({ storage: 'thin', volid: 'thin:vm-110-disk-0' })] };
     expect(why(await places(200, { volumes: [own] }, world), 'ovh1')).toEqual([
-      'It has snapshots. While it runs, it can take them along only to a replica',
+      'The guest has snapshots. While it runs, it can take them along only to a replica',
     ]);
     expect(possible(await places(200, { volumes: [own], status: 'stopped' }, world))).toHaveLength(3);
     const thin: Storage = { ...world.storages['ovh1']![0]!, id: 'thin', type: 'lvmthin' };
     for (const all of Object.values(world.storages)) all.push(thin);
     expect(why(await places(110, { volumes: world.snapshotVolumes[110]! }, world), 'ovh2')).toEqual([
-      'It has snapshots on thin, which cannot be moved',
+      'The guest has snapshots on thin, which cannot be moved',
     ]);
   });
 
@@ -181,7 +181,7 @@ describe('where a guest can go', () => {
     const world = fourNodes();
     world.nodes = world.nodes.map((node) => ({ ...node, memoryUsed: node.memoryTotal! - 4 * GIB }));
     expect(why(await places(200, { memoryTotal: 8 * GIB }, world), 'ovh1')).toEqual([
-      'It needs 8 GiB of memory, and ovh1 has 4 GiB free',
+      'The guest needs 8 GiB of memory, and ovh1 has 4 GiB free',
     ]);
     expect(risks(await places(103, { memoryTotal: 8 * GIB, memoryUsed: GIB }, world), 'ovh2')).toEqual([
       'ovh2 has 4 GiB of memory free, and it may use up to 8 GiB.',
@@ -203,14 +203,14 @@ describe('where HA lets a guest go', () => {
     const all = await places(103, {}, under({ strict: true }));
     expect(possible(all)).toEqual(['ovh3']);
     expect(why(all, 'ovh2')).toEqual([
-      'HA rule home allows only ovh1 and ovh3: HA would carry it back, two interruptions',
+      'HA rule home allows only ovh1 and ovh3: HA would move the guest back, interrupting it twice',
     ]);
   });
 
   test('not away from the node that HA prefers, unless failback is off or that node is down', async () => {
     const prefers = { nodes: [node('ovh1', 2), node('ovh3', 1)] };
     expect(why(await places(103, {}, under(prefers)), 'ovh3')).toEqual([
-      'HA rule home prefers ovh1: HA would carry it back there at once, two interruptions',
+      'HA rule home prefers ovh1: HA would move the guest back there at once, interrupting it twice',
     ]);
     expect(possible(await places(103, {}, under({ ...prefers, failback: false })))).toHaveLength(3);
     const world = under({ nodes: [node('ovh4', 2)] });
@@ -218,7 +218,7 @@ describe('where HA lets a guest go', () => {
     const all = await places(103, {}, world);
     expect(possible(all)).toEqual(['ovh3', 'ovh2']);
     expect(why(all, 'ovh4')).toEqual(['HA starts nothing on ovh4 now (state "maintenance")']);
-    expect(risks(all, 'ovh2')).toEqual(['When ovh4 is back, HA moves it there again.']);
+    expect(risks(all, 'ovh2')).toEqual(['When ovh4 is back, HA moves the guest there again.']);
   });
 
   test('not beside a guest that a rule keeps apart; another that belongs to it comes along', async () => {
@@ -226,7 +226,7 @@ describe('where HA lets a guest go', () => {
     world.services.push({ sid: 'ct:117', node: 'ovh2' }, { sid: 'vm:200', node: 'ovh1' });
     const all = await places(103, {}, world);
     expect(why(all, 'ovh2')).toEqual(['An HA rule keeps it apart from ct:117, which is on ovh2']);
-    expect(risks(all, 'ovh3')).toEqual(['HA moves vm:200 along with it.']);
+    expect(risks(all, 'ovh3')).toEqual(['HA moves vm:200 along with this guest.']);
   });
 
   test('a guest that the asker may not see counts, and is not named', async () => {
@@ -244,7 +244,7 @@ describe('where HA lets a guest go', () => {
     const [service] = world.services;
     world.services = [{ ...service!, crmState: 'error' }];
     expect(why(await places(103, {}, world), 'ovh3')).toEqual([
-      'HA gave up on it (state "error") and ignores every command',
+      'HA gave up on the guest (state "error") and ignores every command',
     ]);
     world.services = [{ ...service!, requested: 'ignored' }];
     expect(possible(await places(103, {}, world))).toHaveLength(3);

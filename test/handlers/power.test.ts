@@ -14,17 +14,17 @@ async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined):
   return cardTextAsString(dangers.find(({ code }) => code === 'may-force-off')?.says ?? details[0]!);
 }
 
-const FORCED = 'it is FORCED OFF: unsaved data is lost.';
+const FORCED = 'it is stopped by force and loses unsaved data.';
 
 test.each([
-  ['ct shutdown', undefined, 'It is not forced off.'],
-  ['ct shutdown', 'started', 'it runs on, but HA gives up on it (state "error").'],
-  ['ct shutdown', 'ignored', 'It is not forced off.'],
-  ['vm shutdown', undefined, 'It is not forced off.'],
+  ['ct shutdown', undefined, 'The guest is never stopped by force.'],
+  ['ct shutdown', 'started', 'it keeps running, but HA gives up on it (state "error").'],
+  ['ct shutdown', 'ignored', 'The guest is never stopped by force.'],
+  ['vm shutdown', undefined, 'The guest is never stopped by force.'],
   ['vm shutdown', 'started', FORCED],
-  ['vm shutdown', 'ignored', 'It is not forced off.'],
+  ['vm shutdown', 'ignored', 'The guest is never stopped by force.'],
   ['ct reboot', undefined, FORCED],
-  ['vm reboot', undefined, 'It is not forced off.'],
+  ['vm reboot', undefined, 'The guest is never stopped by force.'],
 ] as const)('%s with HA %s says: %s', async (command, ha, says) => {
   expect((await atTheEnd(command, ha)).endsWith(says)).toBe(true);
 });

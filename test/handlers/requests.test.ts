@@ -102,7 +102,7 @@ describe('requests', () => {
   test('a request shows its calls, its risks, and which votes do not count any more', async () => {
     const card = await answerOf('approval show', { id: 'r-1' }, fourNodes(), { records: await records() });
     expect(card.lines).toEqual([
-      'Risk: Tagged prod: people depend on it.',
+      'Risk: This guest is tagged prod, so people depend on it.',
       '2026-11-15 14:01:11 bob approved (an older plan: does not count)',
       '2026-11-15 14:02:11 carol denied: not now',
     ]);

@@ -25,7 +25,7 @@ describe('risks', () => {
     expect(reboot.risks[0]?.says).toContain('HA manages it, and may be the one that starts it again.');
     world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
     const start = await planOf('ct start', { vmid: '103' }, world);
-    expect((commandNamed('ct start') as ChangeCommand).preview(start).lines?.join()).toContain('HA starts it');
+    expect((commandNamed('ct start') as ChangeCommand).preview(start).lines?.join()).toContain('HA starts the guest');
   });
 
   test('a production tag and a cluster without a spare node are dangers of a stop', async () => {
@@ -42,8 +42,8 @@ describe('risks', () => {
     world.backups = [];
     const plan = await planOf('ct destroy', { vmid: '110', confirm: '110' }, world);
     expect(codes(plan)).toEqual(['ha-managed', 'replicated', 'no-recent-backup']);
-    expect(plan.risks[1]?.says).toBe('Its replica on ovh3 and ovh4 is deleted first, which takes a few minutes.');
-    expect(plan.risks[2]?.says).toBe('NO backup was found.');
+    expect(plan.risks[1]?.says).toBe('The replica on ovh3 and ovh4 is deleted first, which takes a few minutes.');
+    expect(plan.risks[2]?.says).toBe('No backup was found.');
     expect(plan.observations.map(({ label }) => label)).not.toContain('Last successful backup');
     expect(plan.target.identity).toBe('BC:24:11:00:01:10');
   });
@@ -59,7 +59,7 @@ describe('risks', () => {
       { code: 'no-recent-backup', says: 'The last successful backup is 1 d 3 h old.' },
     ]);
     world.backups = [{ ...world.backups[0]!, at: NOW / 1000, verified: 'failed' }];
-    expect((await destroy()).risks[0]?.says).toBe('NO usable backup was found.');
+    expect((await destroy()).risks[0]?.says).toBe('No usable backup was found.');
     world.broken.backups = 'no right to see them';
     expect((await destroy()).risks[0]?.says).toBe('Whether there is a backup is unknown.');
   });

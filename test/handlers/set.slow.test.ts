@@ -75,7 +75,7 @@ test('a new address takes a site down, and a button points the site to it with i
 
   await world.alice.says('set 117 address:10.1.0.217');
   const asked = await world.oscar.reads('address of CT 117', '10.1.0.117/24 → 10.1.0.217/24');
-  expect(asked).toContain('DOWN until the proxy gets the new address: wiki.example.org');
+  expect(asked).toContain('These sites will be offline until the proxy gets the new address: wiki.example.org');
   await world.oscar.clicks('Approve', 'address of CT 117');
   await world.becomes('done', 'set');
   expect(world.guest(117)?.config.net0).toContain('ip=10.1.0.217/24');

@@ -45,10 +45,10 @@ test('several settings make one plan, in which each step has its undo and the po
 });
 
 test('nothing is planned without a setting, or for what the guest has already', async () => {
-  expect((await refusal({})).why).toBe('It names no setting');
+  expect((await refusal({})).why).toBe('The command names no setting');
   const same = { tags: 'Web', notes: 'none', onboot: 'yes', pool: 'WEB', address: '10.1.0.103' };
   const world = worldWith({ tags: ['web'], pool: 'web', onboot: true });
-  expect((await refusal(same, world)).why).toBe('It has these settings already');
+  expect((await refusal(same, world)).why).toBe('The guest has these settings already');
 });
 
 describe('tags', () => {
@@ -78,7 +78,7 @@ describe('tags', () => {
     const tagRules = { registered: ['paid'], allowed: ['web', 'db'] };
     const world = worldWith({ tags: ['except-swap', 'paid', 'web'] }, { tagRules });
     const words = async (tags: string) => JSON.stringify(await refusal({ tags }, world));
-    expect(await words('-wbe')).toContain('It has no tag wbe');
+    expect(await words('-wbe')).toContain('The guest has no tag wbe');
     expect(await words('except-onboot')).toContain('rules except vmid:103 rule:onboot');
     expect(await words('-except-swap')).toContain('rules enforce vmid:103 rule:swap');
     expect(await words('-paid')).toContain('Registered Tags');
@@ -123,7 +123,7 @@ describe('notes', () => {
   test('replace what people wrote, with a warning that does not repeat it, and keep the lines of the bot', async () => {
     const made = await plan({ notes: 'New' }, world());
     expect(sent(made)).toEqual([{ description: `${OWN}\nexcept-swap: it needs it\n\nNew` }]);
-    expect(made.risks).toEqual([{ code: 'notes-replaced', says: 'DELETES its present notes (1 line).' }]);
+    expect(made.risks).toEqual([{ code: 'notes-replaced', says: 'The current notes (1 line) will be deleted.' }]);
     expect(JSON.stringify((commandNamed('set') as ChangeCommand).preview(made))).not.toContain('hunter2');
     expect(sent(await plan({ notes: 'none' }, world()))).toEqual([{ description: `${OWN}\nexcept-swap: it needs it` }]);
   });
@@ -238,7 +238,7 @@ describe('an address', () => {
 
   test('the result of a switch to DHCP says that a reboot is still needed', async () => {
     const { lines } = setResult((await plan({ address: 'dhcp' })) as never, { steps: [] } as never);
-    expect(lines).toContain('It has NO address until it is rebooted.');
+    expect(lines).toContain('The container has no address until it is rebooted.');
   });
 
   test('names what still leads to the old one, and says so if the proxy cannot be read', async () => {

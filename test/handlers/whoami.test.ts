@@ -5,7 +5,9 @@ import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 describe('whoami', () => {
   test('tells the person, the roles, the accounts and what may be done', async () => {
     const card = await answerOf('whoami', {}, fourNodes());
-    expect(card.lines).toEqual([expect.stringMatching(/^You may look, and ask for changes \(\d+ commands\)\.$/)]);
+    expect(card.lines).toEqual([
+      expect.stringMatching(/^You have read access, and can request changes \(\d+ commands\)\.$/),
+    ]);
     expect(card.facts).toEqual([
       { label: 'Roles', value: 'operator' },
       { label: 'Clusters', value: 'off' },

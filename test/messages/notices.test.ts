@@ -72,7 +72,7 @@ test('a look is answered to whoever pressed, and to nobody else', async () => {
 
 test('what cannot be done says why, as when it is typed', async () => {
   await world.oscar.clicks('Nonsense');
-  await world.oscar.reads('You see nothing by that number or name');
+  await world.oscar.reads('No container named x was found');
 });
 
 test('the same notice again changes nothing, a restart makes the same buttons, another state edits the message', async () => {

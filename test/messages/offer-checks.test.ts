@@ -9,7 +9,7 @@ import { commandNamed } from '../support/views/call-command.ts';
 const offer = { label: 'Start 103', command: 'ct start', options: { vmid: '103' } };
 const step = nextStep({ id: 'start', says: commandText(offer.command, offer.options), needs: [] });
 const card = { title: 'Guest DOWN', tone: 'bad' as const, lines: [step], offers: [offer] };
-const locked = { what: 'not started', why: 'It is locked', next: 'wait' };
+const locked = { what: 'not started', why: 'The guest is locked', next: 'wait' };
 
 function checksWith(plan: () => Promise<unknown>, now = () => 0) {
   const commands = new Map([[offer.command, commandNamed(offer.command)]]);
@@ -27,7 +27,7 @@ test('an alert is drawn at once, loses a command that would be refused, and gets
   expect(draw()).toBe(card);
   await checks.settled();
   expect(draw().offers).toEqual([]);
-  expect(draw().lines.map(cardTextAsString)).toEqual(['Next: (ct start 103 is not possible now: It is locked)']);
+  expect(draw().lines.map(cardTextAsString)).toEqual(['Next: (ct start 103 is not possible now: The guest is locked)']);
   now = 15_000;
   draw();
   await checks.settled();

@@ -66,7 +66,7 @@ test('backups in files are listed with the reading token, and one that is delete
   await answerTo('backup list 102', 'NO backup found: CT 102');
   await answerTo('ct show 103', 'running on ovh2', 'ago on backups');
   await answerTo('backup calendar', 'No backup job: 5 guests');
-  await answerTo('storage space storage:backups', 'Backups are NOT counted');
+  await answerTo('storage space storage:backups', 'Backups are not counted');
 });
 
 test('a renamed archive is listed too, although Proxmox gives its vmid as text', async () => {

@@ -47,7 +47,7 @@ test('the bot is killed while dpkg runs, and the next one installs, reboots and 
   const first = await stage.bot(store);
   await stage.says('oscar', `node update ${NODE}`);
   expect(await reads(`Approval needed: update node ${NODE}`)).toContain(
-    `${NODE}: 2 updates, REBOOT for intel-microcode, moves 2 guests away and back.`,
+    `${NODE}: 2 updates, reboot for intel-microcode, moves 2 guests away and back.`,
   );
   await stage.clicks('nina', 'Approve', `update node ${NODE}`);
   await node.passOnMaintenance('enable');
@@ -85,7 +85,7 @@ test('the bot is killed while dpkg runs, and the next one installs, reboots and 
   expect(card).toContain(`${NODE}: 2 packages updated, rebooted`);
   expect(card).toContain(`${NODE} keeps its own /etc/app.conf`);
   expect(card).toContain('All guests that moved are home again.');
-  expect(card).not.toContain('went DOWN');
+  expect(card).not.toContain('went down');
   for (const vmid of [103, 104]) expect(simulator.world.guest(vmid)).toMatchObject({ node: NODE, running: true });
   expect(await machine.sh('dpkg-query -W app intel-microcode; cat /var/log/app-installs')).toBe(
     'app\t2\nintel-microcode\t2\n1\n2\n',

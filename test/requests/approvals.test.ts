@@ -269,7 +269,7 @@ describe('saying no', () => {
     await oscar.reads('Waiting for 1 approval');
     const { id } = await world.request();
     await nina.says(`deny ${id}`);
-    await nina.reads('deny was not run: it needs a reason', 'A policy asks for one');
+    await nina.reads('deny was not run: it needs a reason', 'A policy requires a reason for this command');
     expect((await world.request()).state).toBe('waiting');
     await nina.denies('the backup still runs');
     await oscar.reads('DENIED by nina', '"the backup still runs"');

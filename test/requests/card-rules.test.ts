@@ -102,7 +102,7 @@ describe('waiting', () => test.each<Case>([
   ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', detailsRef: 'r1.details', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
   ['with a hundred lines', previews({ code: [Array(100).fill('x').join('\n')] }), { files: undefined }],
   ['with one more', previews({ code: [Array(101).fill('x').join('\n')] }), { files: [expect.anything()] }],
-  ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/SHORTENED/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
+  ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/shortened/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
 
@@ -220,7 +220,7 @@ describe('failed', () => test.each<Case>([
   ['after a reboot, with one started and one off before', rebooted([], row('reboot', 'done'), row('start 103', 'done'), row('start 104', 'pending', { result: LEFT_ALONE })), { lines: ['It broke', CLEAN] }],
   ['after a reboot that was not needed', rebooted([], row('reboot', 'done', { sent: 0 })), { lines: ['It broke', CLEAN] }],
   ['at the reboot', rebooted([], row('reboot', 'failed')), { lines: ['It broke', CLEAN] }],
-  ['with more than a chat shows', { request: { note: Array.from({ length: 40 }, (_, n) => `${n + 10}`.repeat(200)).join('\n') } }, { lines: [/^10/, /^11/, /SHORTENED.*run show r1/, /^48/, /^49/], files: [expect.objectContaining({ name: 'run-r1.txt', text: expect.stringMatching(/^FAILED.*\n(\d{400}\n){40}$/) })] }],
+  ['with more than a chat shows', { request: { note: Array.from({ length: 40 }, (_, n) => `${n + 10}`.repeat(200)).join('\n') } }, { lines: [/^10/, /^11/, /shortened.*run show r1/, /^48/, /^49/], files: [expect.objectContaining({ name: 'run-r1.txt', text: expect.stringMatching(/^FAILED.*\n(\d{400}\n){40}$/) })] }],
 ])('%s', shows('failed')));
 
 // biome-ignore format: this is a table

@@ -88,7 +88,7 @@ describe('readonly on', () => {
     await alice.clicks('Approve', 'stop CT 120');
     await oscar.reads('CT 120 staging is stopped');
     await alice.says('readonly off');
-    await alice.reads('Read-only mode was not ended', 'It was not on for off');
+    await alice.reads('Read-only mode was not ended', 'Read-only mode was not on for off');
   });
 
   test('without a reason, or with an end that is over or said twice, it is refused', async () => {

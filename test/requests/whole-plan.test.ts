@@ -52,7 +52,7 @@ describe('a plan', () => {
 
   test('that is shortened points to its file before all else', () => {
     expect(fit({ lines: long, askedAgain: ['again'], details: ['b'] })).toEqual({
-      lines: [expect.stringMatching(/SHORTENED.*plan-r1-01234567\.txt.*\/pve approval show r1$/), 'again', ...long],
+      lines: [expect.stringMatching(/shortened.*plan-r1-01234567\.txt.*\/pve approval show r1$/), 'again', ...long],
       details: ['b'],
       files: [fileWith(`Start CT 103 web\n\nagain\n\n${long[0]}\n\nb\n`)],
       wholePlan: { ...ways, isShortened: true },
@@ -62,7 +62,7 @@ describe('a plan', () => {
   test('of which only the details are too long points to its file there, also when the file does not arrive', () => {
     const card = { title: '', tone: 'plain', ...fit({ lines: ['a'], details: lines(6, 299) }) } as const;
     const rest = [...lines(4, 299), '… 2 more lines'];
-    expect(card).toMatchObject({ lines: ['a'], details: [expect.stringMatching(/SHORTENED.*\.txt/), ...rest] });
+    expect(card).toMatchObject({ lines: ['a'], details: [expect.stringMatching(/shortened.*\.txt/), ...rest] });
     expect(withoutPlanFile(card).details).toEqual([expect.stringMatching(/whole plan with \/pve approval/), ...rest]);
   });
 
@@ -89,7 +89,7 @@ describe('a plan', () => {
 
 describe('the card of a failed run', () => {
   const fitted = (parts: Partial<Card>) => fitFailureToCard({ title: 'FAILED', ...parts } as Card, 'r1', '/pve ');
-  const POINTER = expect.stringMatching(/SHORTENED.*\/pve run show r1$/);
+  const POINTER = expect.stringMatching(/shortened.*\/pve run show r1$/);
 
   // biome-ignore format: this is a table
   test.each<[string, (more: number) => Partial<Card>]>([

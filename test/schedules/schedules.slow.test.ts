@@ -115,10 +115,10 @@ test('what nobody permits it does not do, whatever it asks for; it hears why', a
   const before = await world.asItStands();
   await world.runs('morning');
   expect(heard).toEqual([
-    'It is running',
+    'The guest is running',
     'No policy permits ct.create for Automation::"morning" here.',
-    'You see nothing by that number or name',
-    'It is already running',
+    'No container with the number 999 was found',
+    'The guest is already running',
     'ct start was not run: it has no option force:',
   ]);
   expect(await world.asItStands()).toEqual(before);

@@ -274,7 +274,7 @@ describe('a silent cluster', () => {
       expect(await answer('alice', `${command} cluster:s6`)).toMatch(/NO ANSWER, last seen 3\d min ago/);
     expect(await answer('alice', 'storage space s6a nas')).toMatch(/3\d min ago with nas 33 % full.*58\.6 TiB/s);
     expect(await answer('alice', 'update list s6a')).toMatch(/3\d min ago with 1 update known.*had 1 update \d h/s);
-    expect(await answer('alice', 'task list s6-g2')).toMatch(/3\d min ago.*remembers nothing for task list/s);
+    expect(await answer('alice', 'task list s6-g2')).toMatch(/3\d min ago.*has no saved data for task list/s);
     const list = await answer('oscar', 'ct list');
     expect(list).toContain('Problems on 1 of 3 clusters: s6');
     expect(list).toContain('100 s6-g0 | was running');
@@ -282,7 +282,9 @@ describe('a silent cluster', () => {
   });
 
   test('still counts for the names that it had, and no plan rests on them', async () => {
-    expect(await answer('alice', 'shutdown 102')).toContain('Cluster s6: NO answer. Last seen there: CT 102 s6-g2');
+    expect(await answer('alice', 'shutdown 102')).toContain(
+      'Cluster s6 does not answer. Last seen there: CT 102 s6-g2',
+    );
     expect(await answer('alice', 'shutdown s6-g2')).toContain('could not be read: cluster s6');
     expect(await answer('alice', 'shutdown s1-g2')).toContain('shut down CT 102 s1-g2');
   });

@@ -164,9 +164,9 @@ test.each(['guest-panicked', 'internal-error'] as const)(
     vm.halted = state;
     await goesOn(120, 40);
     await world.oscar.says('start 200');
-    await world.oscar.reads('was not started', 'It has crashed', '/pve vm stop vmid:200');
+    await world.oscar.reads('was not started', 'The guest has crashed', '/pve vm stop vmid:200');
     await world.oscar.says('reboot 200');
-    await world.oscar.reads('was not rebooted', 'It has crashed', '/pve vm stop vmid:200');
+    await world.oscar.reads('was not rebooted', 'The guest has crashed', '/pve vm stop vmid:200');
     await world.oscar.says('vm show 200');
     await world.oscar.reads('docker-staging: crashed on');
     await world.oscar.clicks('Stop 200');
@@ -196,7 +196,7 @@ test('on a grey node a guest is what the node itself says, or else unknown, and 
   world.simulator.world.node('ovh3').hasNoReports = true;
   world.guest(200)!.halted = 'paused';
   for (const [line, ...answer] of [
-    ['start 110', 'It is already running'],
+    ['start 110', 'The guest is already running'],
     ['start 115', 'State: stopped'],
     ['ct show 110', 'metabase: running on ovh3'],
     ['ct show 115', 'matomo: stopped on ovh3'],
@@ -257,7 +257,7 @@ test('a VM is unlocked only once root’s hanging backup has been stopped', asyn
   await world.oscar.says('unlock 200');
   const [stop = ''] = /task stop id:\w+/.exec(await world.oscar.reads('was not unlocked')) ?? [];
   await world.oscar.says(stop);
-  await world.oscar.reads('get NO backup either');
+  await world.oscar.reads('get no backup either');
   await approve('task stop');
   expect(world.simulator.tasks.find(upid)?.status).toBe('stopped');
   await world.oscar.says('unlock 200');

@@ -37,13 +37,13 @@ describe('a bot with two clusters', () => {
     await other.close();
     lab = undefined;
     await vera.says('quorum');
-    const card = await vera.reads('Problems on 2 of 2 clusters: lab, off', 'Cluster lab: NO answer.');
+    const card = await vera.reads('Problems on 2 of 2 clusters: lab, off', 'Cluster lab: No answer.');
     expect(card).toContain('Cluster off: Quorum OK');
 
     // Monitoring has never seen lab, so it may have any name.
     await vera.says('show 103');
-    await vera.reads('CT 103', 'cluster off', 'Cluster lab: NO answer, and it may have that name too');
+    await vera.reads('CT 103', 'cluster off', 'Cluster lab does not answer, and it may have that name too');
     await world.oscar.says('shutdown 103');
-    await world.oscar.reads('shutdown was not run: which cluster?', 'Cluster lab: NO answer');
+    await world.oscar.reads('shutdown was not run: which cluster?', 'Cluster lab does not answer');
   });
 });

@@ -99,7 +99,7 @@ test('a cluster that hangs as a whole is shown as last seen, before monitoring h
   await world.oscar.says('show 120');
   await world.nina.says('task list');
   await world.oscar.reads('NO ANSWER, last seen', 'CT 120 staging running on ovh4');
-  await world.nina.reads('NO ANSWER, last seen', 'Monitoring remembers nothing for task list');
+  await world.nina.reads('NO ANSWER, last seen', 'Monitoring has no saved data for task list');
 });
 
 describe('between a plan and its approval', () => {

@@ -45,7 +45,7 @@ test('cards come with what the other storages hold, and name the one that was no
     world.alice.says('ct destroy 115'),
     world.alice.reads('matomo', 'Whether there is a recent backup is unknown: backups could not be read'),
     answer('ct migrate 120 ovh3', 'Approval needed', 'staging'),
-    answer('storage space', '% full: backups', 'What fills it is UNKNOWN'),
+    answer('storage space', '% full: backups', 'What fills it is unknown'),
   ]);
   expect(shown + list).not.toMatch(/OVERDUE|none found/);
 });

@@ -75,7 +75,7 @@ unless { principal in Role::"admin" };
     const { oscar } = await hiding();
     for (const [says, reads] of [
       ['ct list', '7 containers'],
-      ['ct list tag:db', 'No container with the tag db that you may see'],
+      ['ct list tag:db', 'No container with the tag db was found'],
       ['ct show 104', 'There is no CT 104'],
       ['ct show mongodbb', 'There is no CT mongodbb'],
       ['ct stop 104', 'There is no CT 104'],
@@ -310,7 +310,7 @@ describe('changes end to end', () => {
   test('destroying: refused while it runs and with a wrong number, then approved and gone', async () => {
     const { alice, oscar } = await open(FAST);
     await alice.says('ct destroy 120 confirm:120');
-    await alice.reads('CT 120 staging was not destroyed', 'It is running', 'ct shutdown 120');
+    await alice.reads('CT 120 staging was not destroyed', 'The guest is running', 'ct shutdown 120');
     await ask('ct shutdown 120', 'alice', 'oscar');
     await alice.reads('CT 120 staging is shut down');
     await alice.says('ct destroy 120 confirm:121');

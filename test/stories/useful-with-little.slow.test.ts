@@ -105,7 +105,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
       'on any node that is up:\nha-manager set ct:103 --failback 0',
       [
         '# Start 104 elsewhere, as root on ovh1:',
-        '# ONLY if you have seen that ovh2 is off. If it still runs, 104 runs twice.',
+        '# Do this only if you have seen that ovh2 is off. If it still runs, 104 runs twice.',
         "! pvecm nodes | grep ' ovh2$' &&",
         'pvesh set /cluster/replication/104-0 --disable 1 &&',
         'mv /etc/pve/nodes/ovh2/lxc/104.conf /etc/pve/nodes/ovh1/lxc/ &&',

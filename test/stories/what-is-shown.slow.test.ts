@@ -74,7 +74,7 @@ test('a script and its arguments are shown letter for letter, also where a numbe
   for (const text of chats) {
     expect(text).toContain(SHORT);
     expect(text).toContain("note ($1): 'slack:U000OSCAR token=abc'");
-    expect(text).not.toContain('SHORTENED');
+    expect(text).not.toContain('shortened');
   }
   await world.vera.says(`approval show ${id}`);
   await world.vera.reads(...SHORT.split('\n').map((line) => `| ${line}`), '- slack:U000OSCAR token=abc');
@@ -82,7 +82,7 @@ test('a script and its arguments are shown letter for letter, also where a numbe
 
 test('a long script comes whole as a file, less its literal secret', async () => {
   for (const text of (await ask('script long 103')).chats) {
-    expect(text.match(/SHORTENED. Read the whole plan in plan-/g)).toHaveLength(1);
+    expect(text.match(/shortened. Read the whole plan in plan-/g)).toHaveLength(1);
     expect(text).toContain(LONG.replace('hunter2', '***secret-1***'));
     expect(text).not.toContain('hunter2');
   }
@@ -92,7 +92,7 @@ test('a card does not send people to a file that the chat has refused', async ()
   world.slack.failNext('files.getUploadURLExternal', { kind: 'error', error: 'missing_scope' });
   discord.deny('ops', 'AttachFiles');
   for (const text of (await ask('script long 103 note:again')).chats) {
-    expect(text).toMatch(/SHORTENED. Read the whole plan with \/.*approval show/);
+    expect(text).toMatch(/shortened. Read the whole plan with \/.*approval show/);
     expect(text).toMatch(/missing/i);
     expect(text).toContain('[Approve]');
   }

@@ -57,7 +57,7 @@ test('a bot that is killed between noting a reboot and sending it reboots nothin
     beginAt(Date.now() + toMs(5 * MINUTE));
     await stage.bot(store);
     const card = await until('the card', () => stage.seen().find((text) => text.includes('FAILED: reboot node ovh4')));
-    expect(card).toContain('ovh4 was NOT rebooted');
+    expect(card).toContain('ovh4 was not rebooted');
     expect(stage.simulator.effects.count('node.reboot')).toBe(0);
   } finally {
     await stage.close();

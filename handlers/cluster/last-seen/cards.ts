@@ -25,7 +25,7 @@ function lastSeenCard(seen: LastSeenCluster, scene: Scene, summary: string, body
     ...body,
     title: `NO ANSWER, last seen ${ageOf(seen.at, scene)} with ${summary}: cluster ${seen.name}`,
     tone: 'bad',
-    lines: [cardText`This is how it was at ${time}. It may have changed since.`, ...(body.lines ?? [])],
+    lines: [cardText`This is the state at ${time}. It may have changed since.`, ...(body.lines ?? [])],
   };
 }
 
@@ -71,7 +71,7 @@ export function lastSeenNodeList(seen: LastSeenCluster, scene: Scene): Card {
   const guestsByNode = Map.groupBy(seen.guests, ({ node }) => node);
   const rows = seen.nodes.map(({ name, online }) => {
     const guests = guestsByNode.get(name) ?? [];
-    return [name, online ? 'was up' : 'was UNREACHABLE', '', '', '', `${countRunning(guests)}/${guests.length} ran`];
+    return [name, online ? 'was up' : 'was unreachable', '', '', '', `${countRunning(guests)}/${guests.length} ran`];
   });
   const up = seen.nodes.filter(({ online }) => online).length;
   return lastSeenCard(seen, scene, `${up} of ${countOf(seen.nodes.length, 'node')} up`, {
@@ -84,7 +84,7 @@ export function requireLastSeenNode({ nodes }: LastSeenCluster, wanted: string):
     findByName(nodes, wanted, ({ name }) => name) ??
     fail('not-found', {
       what: `There is no node ${wanted}`,
-      why: 'You see none by that name',
+      why: `No node named ${wanted} was found`,
       next: 'see {root}node list',
     })
   );

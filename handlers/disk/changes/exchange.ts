@@ -13,7 +13,7 @@ export function chooseDiskToReplace(guest: GuestDetail, wanted: string, what: st
   const disk = findDisk(guest, wanted);
   if (!disk || !disks.includes(disk)) {
     const next = disks.length > 0 ? `say which one: ${describeDiskChoices(disks, 'instead')}` : 'leave out instead:';
-    return fail('bad-input', { what, why: `It has no disk ${wanted} in use on a storage`, next });
+    return fail('bad-input', { what, why: `The guest has no disk ${wanted} in use on a storage`, next });
   }
   assertOwnDisk(guest, disk, 'Proxmox would not keep it as an unused disk', what);
   return disk;

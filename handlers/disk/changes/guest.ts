@@ -54,9 +54,11 @@ export function chooseUnusedDisk(
   const unused = guest.volumes.filter(isUnusedDisk);
   const [only] = unused.length === 1 ? unused : [];
   const disk = wanted === undefined ? only : (findDisk(guest, wanted) ?? findDisk(guest, wanted.toLowerCase()));
-  if (!disk && unused.length === 0) fail('not-found', { what, why: 'It has no unused disk', next: 'nothing to do' });
+  if (!disk && unused.length === 0)
+    fail('not-found', { what, why: 'The guest has no unused disk', next: 'nothing to do' });
   if (!disk) {
-    const why = wanted === undefined ? `It has ${unused.length} unused disks` : `It has no disk ${wanted}`;
+    const why =
+      wanted === undefined ? `The guest has ${unused.length} unused disks` : `The guest has no disk ${wanted}`;
     return fail('bad-input', { what, why, next: `say which one: ${describeDiskChoices(unused)}` });
   }
   const attached = [...guest.volumes, ...(guest.next?.volumes ?? [])].filter((volume) => !isUnusedDisk(volume));
@@ -74,7 +76,7 @@ export function assertOwnDisk({ vmid }: GuestDetail, { key, owner, volid }: Volu
   if (owner === undefined || owner === vmid) return;
   fail('conflict', {
     what,
-    why: `Its ${key} has another number in its name (${volid}), and ${rule}`,
+    why: `Disk ${key} has another number in its name (${volid}), and ${rule}`,
     next: 'check in Proxmox whose disk it is',
   });
 }
@@ -90,7 +92,7 @@ export function requireDiskStorage(
   const storage = wanted === undefined ? undefined : findByName(storages, wanted, ({ id }) => id);
   if (storage && takesDisks(storage)) return storage;
   const choices = storages.filter(takesDisks).map(({ id }) => `storage:${id}`);
-  let why = 'It has no disk whose storage could be taken';
+  let why = 'The guest has no disk whose storage could serve as the default';
   if (wanted !== undefined) why = `${node} has no storage ${wanted}`;
   if (storage) why = `Storage ${storage.id} takes no disks of ${type === 'lxc' ? 'containers' : 'VMs'}`;
   if (storage && !storage.active) why = `Storage ${storage.id} is not active on ${node}`;
@@ -98,9 +100,10 @@ export function requireDiskStorage(
   return fail('bad-input', { what, why, next });
 }
 
-export const LIFTS_PROTECTION_LINE = 'Proxmox demands that its protection is lifted for this. The plan sets it again.';
+export const LIFTS_PROTECTION_LINE =
+  'The guest’s protection is switched off for this change, as Proxmox requires, and then on again.';
 
 export const NOT_BACKED_UP_RISK: PlanRisk = {
   code: 'not-backed-up',
-  says: 'NO backup will hold what is on this disk.',
+  says: 'No backup will hold what is on this disk.',
 };

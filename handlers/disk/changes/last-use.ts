@@ -19,7 +19,7 @@ export async function describeLastUse(
     const { at, change, run } = last;
     const when = `${formatDayNear(at, context.clock.now(), context.zone)} (run ${run})`;
     if (change.kind === 'attach-disk' && change.replaces === volid) {
-      const says = `This disk was in use until ${when}, when another took its place as ${change.disk}. Apart from backups, it has the ONLY copy of what was written in its time.`;
+      const says = `This disk was in use until ${when}, when another took its place as ${change.disk}. Apart from backups, it has the only copy of what was written until then.`;
       return { observations: [], risks: [{ code: 'newer-disk', says }] };
     }
     if (change.kind === 'move-disk' && usesCopy(guest, change))

@@ -57,7 +57,7 @@ export function restartNeededCard(
 ): CardWithOffers | undefined {
   if (!run.steps.some(({ result }) => result === 'pending')) return undefined;
   const lines = [
-    'The VM cannot take it while it runs. A reboot from inside the VM is not enough.',
+    'The VM cannot take the disk while it runs. A reboot from inside the VM is not enough.',
     cardText`Next: ${commandText('vm reboot', { vmid })}`,
     `Then, ${inside}`,
   ];

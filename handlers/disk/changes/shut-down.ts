@@ -17,7 +17,7 @@ export async function whileShutDown(
 ): Promise<DiskWork> {
   assertNotPaused(guest, what);
   const seconds = timeout ?? DEFAULT_SHUTDOWN_SECONDS[guest.type];
-  const waits = `HA waits ${formatWholeDuration(seconds)} for it to shut down. If that takes longer, ${IF_LATE_UNDER_HA[guest.type]}`;
+  const waits = `HA waits ${formatWholeDuration(seconds)} for the guest to shut down. If that takes longer, ${IF_LATE_UNDER_HA[guest.type]}`;
   const haRisks = (await readHaService(context, guest)) ? [{ code: 'ha-shutdown-late', says: waits }] : [];
   const start = startStep(guest);
   const { call, probe, says, settle } = start;

@@ -13,6 +13,7 @@ import type { RunRecord } from '../../../src/core/request.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
 import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
+import { bold } from '../../../src/core/text/parts.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
 import { newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { type GuestBackups, nameStorages, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
@@ -26,6 +27,7 @@ import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { leftJumpAccessFacts } from '../../ssh/grants/jump-address.ts';
 import { volumesNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
+import { guestName } from '../name.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
 
 /** This file defines `ct destroy` and `vm destroy`. */
@@ -56,7 +58,12 @@ const SHARED = {
   version: 1,
   preview: (plan: Plan<DestroyIntent>) =>
     previewCard(plan, [], {
-      dangers: [{ code: 'destroys-data', says: 'Deletes its disks. Only a backup can bring it back.' }],
+      dangers: [
+        {
+          code: 'destroys-data',
+          says: cardText`The disks of ${guestName(plan.target)} will be ${bold('deleted')}. Only a backup can bring it back.`,
+        },
+      ],
     }),
 } as const;
 
@@ -90,7 +97,7 @@ function destroyResult(kind: 'CT' | 'VM', plan: Plan<DestroyIntent>, run: RunRec
   const { id, name } = plan.target;
   let aboutVmid = `The number ${id} is free again.`;
   if (plan.intent.backupsStay)
-    aboutVmid = `Its backups stay. As long as there are any, new guests pass over the number ${id}.`;
+    aboutVmid = `The backups are kept. As long as there are any, new guests skip the number ${id}.`;
   return resultCard(`${kind} ${id} ${name} is destroyed`, run, [aboutVmid, ...leftReplicaLines(plan)]);
 }
 
@@ -101,7 +108,7 @@ function leftReplicaLines({ intent: { leaves = [], vmid, volumes } }: Plan<Destr
   let command = `{root}storage space node:${leaves[0] ?? 'NODE'}`;
   if (storage) command += ` storage:${storage}`;
   return [
-    `Its replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
+    `The replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
     `Next, to delete it: ${command}`,
   ];
 }
@@ -150,7 +157,7 @@ async function planDestroy(
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
   const risks: PlanRisk[] = [];
-  if (service) risks.push({ code: 'ha-managed', says: 'It is removed from HA as well.' });
+  if (service) risks.push({ code: 'ha-managed', says: 'The guest is removed from HA as well.' });
   risks.push(
     ...replicaRisks(ownJobs, leavesReplicas),
     ...notInBackupRisks(detail),
@@ -193,15 +200,15 @@ function assertStoppedAndUnprotected(detail: GuestDetail, what: string): void {
   if (detail.status !== 'stopped') {
     fail('conflict', {
       what,
-      why: `It is ${detail.status}`,
+      why: `The guest is ${detail.status}`,
       next: cardText`shut it down first: ${commandText(`${GUEST_NOUN[detail.type]} shutdown`, { vmid: detail.vmid }, 'bare')}`,
     });
   }
   if (detail.protection) {
     fail('conflict', {
       what,
-      why: 'Its protection is on',
-      next: cardText`if you are sure, lift it first: ${commandText(`${GUEST_NOUN[detail.type]} unprotect`, { vmid: detail.vmid })}`,
+      why: 'The guest is protected',
+      next: cardText`if you are sure, lift the protection first: ${commandText(`${GUEST_NOUN[detail.type]} unprotect`, { vmid: detail.vmid })}`,
     });
   }
 }
@@ -211,12 +218,12 @@ function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
   const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
   if (strays.whyUnknown) facts.push({ label: 'Other disks with its number', value: `unknown: ${strays.whyUnknown}` });
   if (strays.kept.length > 0)
-    facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
+    facts.push({ label: 'not deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
   const foreign = detail.volumes.filter(
     (volume) => volume.storage !== undefined && !volume.volid.includes(':iso/') && !deleted.includes(volume),
   );
   for (const { key, volid } of foreign)
-    facts.push({ label: `${key} is NOT deleted`, value: `${volid} has another number` });
+    facts.push({ label: `${key} is not deleted`, value: `${volid} has another number` });
   return facts;
 }
 
@@ -266,7 +273,7 @@ function assertReplicasReachable(
   if (!unreachableJob) return;
   fail('unavailable', {
     what,
-    why: `Its replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
+    why: `The replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
     next: cardText`wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
     nodes: [unreachableJob.target],
   });
@@ -275,8 +282,8 @@ function assertReplicasReachable(
 function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly PlanRisk[] {
   if (jobs.length === 0) return [];
   const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
-  if (leavesReplicas) return [{ code: 'replica-stays', says: `Its replica on ${targets} stays: delete it by hand.` }];
-  return [{ code: 'replicated', says: `Its replica on ${targets} is deleted first, which takes a few minutes.` }];
+  if (leavesReplicas) return [{ code: 'replica-stays', says: `The replica on ${targets} stays: delete it by hand.` }];
+  return [{ code: 'replicated', says: `The replica on ${targets} is deleted first, which takes a few minutes.` }];
 }
 
 function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
@@ -300,7 +307,7 @@ function backupAgeRisks(read: GuestBackups | undefined, now: number): readonly P
   const doubtful = findNewerOfUnknownOwner(backups);
   if (doubtful && now - doubtful.at <= RECENT_SECONDS)
     return [{ code, says: `Whether there is a recent backup is unknown: ${describeUnknownOwner(doubtful)}.` }];
-  if (hasNone(read)) return [{ code, says: 'NO backup was found.' }];
-  if (!newest) return [{ code, says: 'NO usable backup was found.' }];
+  if (hasNone(read)) return [{ code, says: 'No backup was found.' }];
+  if (!newest) return [{ code, says: 'No usable backup was found.' }];
   return [{ code, says: `The last successful backup is ${formatAge(now - newest.at)} old.` }];
 }

@@ -84,7 +84,7 @@ function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): C
   if (running) lines.push(...downtimeLines(type, run.steps[0]));
   if (replica !== null) {
     const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
-    lines.push(`Its replication turned round: ${replica} ${copying}.`);
+    lines.push(`Replication changed direction: ${replica} ${copying}.`);
   }
   return resultCard(title, run, lines);
 }
@@ -93,11 +93,11 @@ function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): C
 function downtimeLines(type: GuestType, step: StepRecord | undefined): readonly string[] {
   const { away } = asMigrationResult(step?.result);
   if (type === 'qemu') {
-    if (away === undefined) return ['It went on running.'];
-    return [`It went on running, and paused for ${toMs(away).toFixed(0)} ms.`];
+    if (away === undefined) return ['The VM kept running.'];
+    return [`The VM kept running, and paused for ${toMs(away).toFixed(0)} ms.`];
   }
-  if (away !== undefined) return [`It was down for ${formatDuration(away)}.`];
+  if (away !== undefined) return [`The container was offline for ${formatDuration(away)}.`];
   const { startedAt, endedAt } = step ?? {};
   if (startedAt === undefined || endedAt === undefined) return [];
-  return [`It was down for less than ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
+  return [`The container was offline for less than ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
 }

@@ -107,7 +107,7 @@ function checkCopyable(
     );
   }
   if (owner === undefined || owner === guest.vmid) return NO_OBJECTION;
-  const why = `Its ${key} is ${volid}, which belongs to the number ${owner}: Proxmox moves only a guest's own disks`;
+  const why = `Disk ${key} is ${volid}, which belongs to the number ${owner}: Proxmox moves only a guest's own disks`;
   return obstacleVerdict('foreign-disk', why, 'move that disk to shared storage, or take it out, in Proxmox');
 }
 
@@ -123,7 +123,7 @@ function newerDataObstacles(
   const { id, target } = job;
   let why = `${id} has not run from ${node} yet, so moving it there deletes what only ${target} has`;
   if (states === undefined) {
-    why = `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`;
+    why = `${node} does not report whether ${id} has run from there, so ${target} may have data that is nowhere else`;
   }
   return [
     {
@@ -143,7 +143,7 @@ function replicationObstacles(
   const ownJobs = jobs.filter(({ guest }) => guest === vmid);
   if (type === 'lxc' || ownJobs.length === 0) return [];
   if (ownJobs.some(({ target, removing }) => target === node && removing)) {
-    const why = `Its replication to ${node} is being removed`;
+    const why = `Replication to ${node} is being removed`;
     return [{ code: 'replica-going', why, next: 'try again in a few minutes' }];
   }
   if (status === 'stopped' || ownJobs.some(({ target }) => target === node)) return [];
@@ -151,7 +151,7 @@ function replicationObstacles(
   return [
     {
       code: 'replicated-elsewhere',
-      why: `While it runs, it can move only to its replica on ${replicas.join(' or ')}`,
+      why: `While the guest runs, it can move only to its replica on ${replicas.join(' or ')}`,
       next: cardText`replicate it first: ${commandText('replication add', { vmid, target: node })}`,
     },
   ];
@@ -168,7 +168,7 @@ function snapshotObstacles(
   if (withSnapshots.length === 0) return [];
   const next = `delete its snapshots first: {root}snapshot list vmid:${vmid}`;
   if (type === 'qemu' && status !== 'stopped') {
-    const why = 'It has snapshots. While it runs, it can take them along only to a replica';
+    const why = 'The guest has snapshots. While it runs, it can take them along only to a replica';
     return [{ code: 'snapshots', why, next: `${next}, or shut it down` }];
   }
   const unmovable = withSnapshots.find(({ storage, volid }) => {
@@ -179,7 +179,7 @@ function snapshotObstacles(
   return [
     {
       code: 'snapshots',
-      why: `It has snapshots on ${unmovable.storage ?? 'its storage'}, which cannot be moved`,
+      why: `The guest has snapshots on ${unmovable.storage ?? 'its storage'}, which cannot be moved`,
       next,
     },
   ];

@@ -5,6 +5,7 @@ import type { ParallelLimit, Plan } from '../../../src/core/plan.ts';
 import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
 import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE } from '../../../src/core/time-units.ts';
+import { guestName } from '../name.ts';
 import type { MigrationTarget } from './facts.ts';
 
 /** This file estimates how long a guest is down while it moves, and says why. */
@@ -104,14 +105,14 @@ export function describeConcurrency({ steps }: Plan, opening: string): readonly 
   if (possible > most) pace = `up to ${most} at once (max_workers in Proxmox)`;
   else if (possible === concurrent.length) pace = 'all at once';
   const lines = [`${opening}, ${pace}.`];
-  if (heavyCount > 1) lines.push('Those with much to copy go one after the other, since they share the network.');
+  if (heavyCount > 1) lines.push('Guests with much to copy move one after the other, since they share the network.');
   return lines;
 }
 
 /** Lists have room for a few words only. */
 export function summarizeDowntime(guest: GuestDetail, target: MigrationTarget): string {
   if (guest.status === 'stopped') return 'stays off';
-  if (guest.type === 'qemu') return 'goes on running';
+  if (guest.type === 'qemu') return 'keeps running';
   return `down for ${describeLongestDowntime([{ guest, place: target }])}`;
 }
 
@@ -119,7 +120,7 @@ export function summarizeDowntime(guest: GuestDetail, target: MigrationTarget): 
 export function describeLongestDowntime(
   moves: readonly { readonly guest: GuestDetail; readonly place: MigrationTarget }[],
 ): string {
-  if (moves.some(({ place }) => place.unknownSizes.length > 0)) return 'an UNKNOWN time';
+  if (moves.some(({ place }) => place.unknownSizes.length > 0)) return 'an unknown time';
   const bytes = Math.max(0, ...moves.map(({ guest, place }) => estimateBytesToCopy(guest, place)));
   return `about ${formatDuration(roundUp(secondsToCopy(bytes) + RESTART_SECONDS))}`;
 }
@@ -128,27 +129,32 @@ export function describeDowntime(guest: GuestDetail, target: MigrationTarget, sp
   if (target.unknownSizes.length > 0) return describeUnknownDowntime(guest);
   const bytes = estimateBytesToCopy(guest, target);
   const takes = (extraSeconds = 0) => `about ${formatDuration(roundUp(secondsToCopy(bytes, speed) + extraSeconds))}`;
+  const name = guestName(guest);
   const isUpperLimit = bytes >= target.copies && !target.isOpenEnded;
   const amount = isUpperLimit ? `up to ${formatBytes(bytes)}` : formatBytes(bytes);
   const guess = speed === undefined ? 'if the nodes are linked with 1 Gbit/s' : 'as fast as last time';
   if (guest.status === 'stopped') {
-    if (bytes > 0) return `It is off, and stays off. Copying its disks (${amount}) takes ${takes()}, ${guess}.`;
-    return 'It is off, and stays off.';
+    if (bytes > 0) return `${name} is off, and stays off. Copying its disks (${amount}) takes ${takes()}, ${guess}.`;
+    return `${name} is off, and stays off.`;
   }
   if (guest.type === 'qemu') {
     const disks = bytes > 0 ? ` First its disks are copied (${amount}): ${takes()}, ${guess}.` : '';
-    return `It goes on running.${disks} At the end it pauses for a moment.`;
+    return `${name} keeps running.${disks} At the end it pauses for a moment.`;
   }
-  if (bytes > 0) return `It is DOWN for ${takes(RESTART_SECONDS)} while its disks are copied (${amount}), ${guess}.`;
-  if (target.replica) return `It is down for ${takes(RESTART_SECONDS)}: only its last changes are copied.`;
-  return `It is down for ${takes(RESTART_SECONDS)}.`;
+  if (bytes > 0)
+    return `${name} will be offline for ${takes(RESTART_SECONDS)} while its disks are copied (${amount}), ${guess}.`;
+  if (target.replica)
+    return `${name} will be offline for ${takes(RESTART_SECONDS)}. Only its latest changes are copied.`;
+  return `${name} will be offline for ${takes(RESTART_SECONDS)}.`;
 }
 
-function describeUnknownDowntime({ status, type }: GuestDetail): string {
-  const how = 'How long that takes cannot be told.';
-  if (status === 'stopped') return `It is off, and stays off. Its disks are copied. ${how}`;
-  if (type === 'qemu') return `It goes on running. First its disks are copied. ${how}`;
-  return `It is DOWN while its disks are copied. ${how}`;
+function describeUnknownDowntime(guest: GuestDetail): string {
+  const { status, type } = guest;
+  const name = guestName(guest);
+  const how = 'The time for that cannot be estimated.';
+  if (status === 'stopped') return `${name} is off, and stays off. Its disks are copied. ${how}`;
+  if (type === 'qemu') return `${name} keeps running. First its disks are copied. ${how}`;
+  return `${name} will be offline while its disks are copied. ${how}`;
 }
 
 /** A guess is not shown finer than it can be. */

@@ -44,7 +44,7 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
   const { sid } = service;
   if (service.crmState === 'error' || service.state === 'error') {
     const next = `find the cause, then on ${guest.node}: ha-manager set ${sid} --state disabled, which stops it if it runs, and then --state started`;
-    return [{ code: 'ha-error', why: 'HA gave up on it (state "error") and ignores every command', next }];
+    return [{ code: 'ha-error', why: 'HA gave up on the guest (state "error") and ignores every command', next }];
   }
   if (!haStartsGuestsOn(node)) {
     const why = `HA starts nothing on ${node.name} now (state "${node.hastate ?? 'unknown'}")`;
@@ -70,7 +70,7 @@ function reportedObstacles(
 ): readonly PlacementObstacle[] {
   const isEmptied = nodes.some((candidate) => candidate.name === from && !haStartsGuestsOn(candidate));
   if (isEmptied || !objections?.nodes.get(node)?.ha) return [];
-  return [{ code: 'ha-rule', why: `Proxmox says that an HA rule keeps it from ${node}`, next: CHANGE_RULE }];
+  return [{ code: 'ha-rule', why: `Proxmox says that an HA rule keeps the guest from ${node}`, next: CHANGE_RULE }];
 }
 
 const CHANGE_RULE = 'change that rule first, in Proxmox: Datacenter → HA';
@@ -86,13 +86,14 @@ function nodeRuleObstacles(
   const obstacle = (why: string) => [{ code: 'ha-rule', why, next: howToAllow(guest, home, node) }];
   if (!haAllowsNode(home, node)) {
     const limit = home.avoids ? `forbids ${node}` : `allows only ${home.nodes.map(({ name }) => name).join(' and ')}`;
-    return obstacle(`${rule} ${limit}: HA would carry it back, two interruptions`);
+    return obstacle(`${rule} ${limit}: HA would move the guest back, interrupting it twice`);
   }
   const [best] = haCarriesOnTo(haViewOfFacts(facts), guest.vmid, node);
   // Among equal nodes only a rival drives it away, which is an obstacle of its own.
   if (best === undefined || haPriorityOf(home, best) <= haPriorityOf(home, node)) return [];
-  if (home.avoids) return obstacle(`${rule} avoids ${node}: HA would carry it away at once, two interruptions`);
-  return obstacle(`${rule} prefers ${best}: HA would carry it back there at once, two interruptions`);
+  if (home.avoids)
+    return obstacle(`${rule} avoids ${node}: HA would move the guest away at once, interrupting it twice`);
+  return obstacle(`${rule} prefers ${best}: HA would move the guest back there at once, interrupting it twice`);
 }
 
 /** The offered command puts the node among the best ones, and leaves the rest of the rule as it is. */
@@ -136,10 +137,11 @@ export function haSideEffectRisks(guest: GuestDetail, node: Node, facts: HaFacts
   const returning = away.filter((other) => isDrawnTo(other, 'failback', 'maintenance')).join(' or ');
   const risks: PlanRisk[] = [];
   if (others.length > 0) {
-    risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with it.` });
+    risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with this guest.` });
   }
   if (isDrawnTo(guest.node, 'balancer'))
-    risks.push({ code: 'ha-balancer', says: "HA's load balancer may move it again." });
-  if (returning) risks.push({ code: 'ha-failback', says: `When ${returning} is back, HA moves it there again.` });
+    risks.push({ code: 'ha-balancer', says: "HA's load balancer may move the guest again." });
+  if (returning)
+    risks.push({ code: 'ha-failback', says: `When ${returning} is back, HA moves the guest there again.` });
   return risks;
 }

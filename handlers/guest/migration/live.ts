@@ -22,7 +22,7 @@ export function checkVmDevices(guest: GuestDetail, { objections }: MigrationFact
   // Only Proxmox knows the rare mapped device that can move with a running VM.
   const blocking = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));
   const liveObstacles = [...blocking, ...(objections?.notAlive ?? [])].map((key) =>
-    obstacleVerdict(`device:${key}`, `With ${key} it cannot move while it runs`, shutDownFirst(guest)),
+    obstacleVerdict(`device:${key}`, `With ${key} the VM cannot move while it runs`, shutDownFirst(guest)),
   );
   return [...localObstacles, ...liveObstacles];
 }
@@ -36,14 +36,14 @@ export const needsSameProcessor = (guest: GuestDetail): boolean =>
 export function checkProcessor(guest: GuestDetail, node: string, { processors }: MigrationFacts): PlacementVerdict {
   if (!needsSameProcessor(guest)) return NO_OBJECTION;
   const [here, there] = [processors.get(guest.node), processors.get(node)];
-  const type = `Its CPU type is "${guest.cpuType ?? 'host'}"`;
+  const type = `The VM’s CPU type is "${guest.cpuType ?? 'host'}"`;
   if (here === undefined || there === undefined)
     return riskVerdict(
       'processor-unknown',
-      `${type}. If ${node} has another processor than ${guest.node}, it may crash.`,
+      `${type}. If ${node} has another processor than ${guest.node}, the VM may crash.`,
     );
   if (here === there) return NO_OBJECTION;
-  const why = `${type}, and ${node} has another processor (${there}, not ${here}): running, it may crash there`;
+  const why = `${type}, and ${node} has another processor (${there}, not ${here}), so the running VM may crash there`;
   if (!guest.next || HOST_CPU_TYPES.has(guest.next.cpuType ?? ''))
     return obstacleVerdict('processor', why, shutDownFirst(guest));
   return obstacleVerdict(

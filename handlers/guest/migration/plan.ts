@@ -117,7 +117,7 @@ function assertNotReplicating({ vmid }: GuestDetail, { states }: MigrationFacts,
   const last = busy.duration ? `; last time it took ${formatAge(busy.duration)}` : '';
   fail('conflict', {
     what,
-    why: `It is being replicated to ${busy.target} right now${last}`,
+    why: `The guest is being replicated to ${busy.target} right now${last}`,
     next: 'try again when that has ended: {root}replication list',
   });
 }
@@ -145,7 +145,7 @@ async function chooseTarget(
   const remedies: CardText[] = [];
   if (others.length > 0) remedies.push(`choose ${others.join(' or ')}`);
   if (!destination)
-    return fail('bad-input', { what, why: `It is on ${name} already`, next: remedies[0] ?? NO_OTHER_NODE });
+    return fail('bad-input', { what, why: `The guest is on ${name} already`, next: remedies[0] ?? NO_OTHER_NODE });
   const [first] = destination.against;
   if (!first) return destination;
   if (first.next) remedies.push(first.next);
@@ -163,7 +163,11 @@ function refuseAllTargets(destinations: readonly MigrationTarget[], what: string
   );
   const next = obstacles.find((obstacle) => obstacle.next)?.next ?? 'add a node that can take it';
   if (destinations.length === 0) return fail('conflict', { what, why: 'There is no other node', next });
-  return fail('conflict', { what, why: `No node can take it:\n${nodeRefusalLines(obstacles).join('\n')}`, next });
+  return fail('conflict', {
+    what,
+    why: `No node can take the guest:\n${nodeRefusalLines(obstacles).join('\n')}`,
+    next,
+  });
 }
 
 function explainChoice(destination: MigrationTarget, destinations: readonly MigrationTarget[]): string {
@@ -213,12 +217,12 @@ function replicationAndHaFacts(
   const kept = ownJobs.filter(({ target }) => target !== node);
   const replication: string[] = [];
   for (const { id, disabled } of reversed) {
-    if (disabled) replication.push(`${id} turns round, and stays disabled`);
-    else replication.push(`${id} turns round, and then copies from ${node} to ${guest.node}`);
+    if (disabled) replication.push(`${id} changes direction, and stays disabled`);
+    else replication.push(`${id} changes direction, and then copies from ${node} to ${guest.node}`);
   }
   for (const { id, target, disabled } of kept) {
     if (disabled) replication.push(`${id} stays disabled`);
-    else replication.push(`${id} goes on copying to ${target}`);
+    else replication.push(`${id} keeps copying to ${target}`);
   }
   const facts: Fact[] = [];
   if (replication.length > 0) facts.push({ label: 'Replication', value: replication.join('; ') });

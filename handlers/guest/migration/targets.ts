@@ -95,7 +95,7 @@ function checkStartThere(guest: GuestDetail, node: Node, facts: MigrationFacts):
   if (!guest.next) return now;
   const later = checkCanRunOn({ ...arrivingRestarted(guest, false), mappedOn }, node, facts);
   const nextStartRisks = later.against.map(({ why }) =>
-    riskVerdict('next-start', `With its pending settings, its next start there FAILS: ${why}.`),
+    riskVerdict('next-start', `With its pending settings, the guest will fail to start there: ${why}.`),
   );
   return mergeVerdicts([now, { against: [], risks: later.risks }, ...nextStartRisks]);
 }

@@ -78,7 +78,7 @@ function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storag
   if (atLeast > there.free) {
     return obstacleVerdict(
       `room:${storage}`,
-      `Its disks need ${formatBytes(atLeast)}, and ${room}`,
+      `The disks need ${formatBytes(atLeast)}, and ${room}`,
       `free space on ${node}`,
     );
   }
@@ -88,7 +88,7 @@ function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storag
 
 function judgeUnknownSizes(keys: readonly string[], node: string): PlacementVerdict {
   if (keys.length === 0) return NO_OBJECTION;
-  const says = `The size of ${keys.join(' and ')} is UNKNOWN: the copy may take hours, or fill the storage of ${node}.`;
+  const says = `The size of ${keys.join(' and ')} is unknown: the copy may take hours, or fill the storage of ${node}.`;
   return riskVerdict('size-unknown', says);
 }
 

@@ -24,14 +24,14 @@ export function checkDevices(
     if (mapping === undefined)
       return riskVerdict(
         'devices',
-        `It uses ${key} of ${from}. If ${node} has no such device, it does not start there.`,
+        `The guest uses ${key} of ${from}. If ${node} has no such device, it does not start there.`,
       );
     const isMapped = mappedOn?.(key, node);
     if (isMapped) return NO_OBJECTION;
     if (isMapped === undefined)
       return riskVerdict(
         'devices',
-        `It uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`,
+        `The guest uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`,
       );
     const next = `map ${mapping} on ${node} in Proxmox: Datacenter → Resource Mappings`;
     return obstacleVerdict(
@@ -45,7 +45,7 @@ export function checkDevices(
 /** A container just gets fewer cores, so only a VM can be refused. */
 export function checkCores({ type, processors = 0 }: ArrivingGuest, { name, cores }: Node): PlacementVerdict {
   if (type === 'lxc' || !cores || processors <= cores) return NO_OBJECTION;
-  const why = `It has ${processors} cores, and ${name} has only ${cores}: Proxmox does not start it there`;
+  const why = `The guest has ${processors} cores, and ${name} has only ${cores}: Proxmox does not start it there`;
   return obstacleVerdict('cores', why, 'give it fewer cores first');
 }
 
@@ -58,12 +58,12 @@ export function checkMemory({ type, memoryTotal = 0, memoryNow }: ArrivingGuest,
   if (type === 'qemu' && memoryTotal > nodeMemory)
     return obstacleVerdict(
       'memory',
-      `It needs ${formatBytes(memoryTotal)} of memory, and ${name} has only ${formatBytes(nodeMemory)}`,
+      `The guest needs ${formatBytes(memoryTotal)} of memory, and ${name} has only ${formatBytes(nodeMemory)}`,
     );
   if (memoryNow === undefined) return NO_OBJECTION;
   const free = freeMemoryOf(node);
   if (memoryNow > free) {
-    const why = `It needs ${formatBytes(memoryNow)} of memory, and ${name} has ${formatBytes(free)} free`;
+    const why = `The guest needs ${formatBytes(memoryNow)} of memory, and ${name} has ${formatBytes(free)} free`;
     return obstacleVerdict('memory', why, `free memory on ${name}`);
   }
   if (memoryTotal <= free) return NO_OBJECTION;

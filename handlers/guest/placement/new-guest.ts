@@ -101,7 +101,7 @@ function checkFreeSpace(
     const free = storages.get(node)?.find(({ id }) => id === storage)?.free;
     const needs = disks.reduce((sum, { volid }) => sum + (Number(volid.split(':')[1]) || 0) * GIB, 0);
     if (free === undefined || needs <= free) return NO_OBJECTION;
-    const why = `Its disks need ${formatBytes(needs)}, and ${storage ?? 'the storage'} of ${node} has ${formatBytes(free)} free`;
+    const why = `The disks need ${formatBytes(needs)}, and ${storage ?? 'the storage'} of ${node} has ${formatBytes(free)} free`;
     return obstacleVerdict(`room:${storage ?? 'the storage'}`, why, `free space on ${node}`);
   });
 }

@@ -17,13 +17,15 @@ export function checkRawLines({ setup, from }: ArrivingGuest, node: string): rea
   const optional = namesOf(true);
   const warnings: string[] = [];
   if (required.length > 0) {
-    warnings.push(`It uses ${required.join(', ')} of ${from}: without the same on ${node} it does not start.`);
+    warnings.push(
+      `The container uses ${required.join(', ')} of ${from}: without the same on ${node} it does not start.`,
+    );
   }
   if (optional.length > 0) {
-    warnings.push(`It uses ${optional.join(', ')} of ${from}: on ${node} it may have to run without.`);
+    warnings.push(`The container uses ${optional.join(', ')} of ${from}: on ${node} it may have to run without.`);
   }
   if (lines.some(mapsOwnIds)) {
-    warnings.push(`It has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`);
+    warnings.push(`The container has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`);
   }
   return warnings.map((says) => riskVerdict('tied-to-node', says));
 }

@@ -49,5 +49,5 @@ export function mergeVerdicts(verdicts: readonly PlacementVerdict[]): PlacementV
 export function obstaclesAsRisk(against: readonly PlacementObstacle[], node: string): PlacementVerdict {
   if (against.length === 0) return NO_OBJECTION;
   const reasons = against.map(({ why }) => `${why}.`).join(' ');
-  return riskVerdict('may-not-start', `It may NOT start on ${node}. ${reasons}`);
+  return riskVerdict('may-not-start', `The guest may fail to start on ${node}. ${reasons}`);
 }

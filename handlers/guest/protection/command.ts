@@ -18,7 +18,7 @@ const VERBS = {
     summary: (word: string) => `Protect a ${word}: it cannot be destroyed or replaced, nor a disk of it deleted`,
     order: 'Protect',
     done: 'Protected',
-    means: 'Proxmox refuses to destroy it, to restore a backup over it, and to delete its disks.',
+    means: 'Proxmox refuses to destroy the guest, to restore a backup over it, or to delete its disks.',
   },
   unprotect: {
     isOn: false,
@@ -26,7 +26,7 @@ const VERBS = {
     summary: (word: string) => `Lift the protection of a ${word}, so that it can be destroyed or replaced`,
     order: 'Unprotect',
     done: 'Protection lifted',
-    means: 'it can be destroyed, replaced by a backup and have its disks deleted, also outside chat.',
+    means: 'the guest can be destroyed or replaced by a backup, and its disks can be deleted, even outside chat.',
   },
 } as const;
 
@@ -77,7 +77,7 @@ async function planProtection(
   await requireGuestReachable(found, context, what);
   const guest = await reader.guestDetail(found);
   if (guest.protection === isOn)
-    fail('conflict', { what, why: `It is ${isOn ? 'on' : 'off'} already`, next: 'nothing to do' });
+    fail('conflict', { what, why: `Protection is ${isOn ? 'on' : 'off'} already`, next: 'nothing to do' });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: guestIdentityOf(guest), protected: guest.protection }),

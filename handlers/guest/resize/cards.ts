@@ -9,6 +9,7 @@ import type { RunRecord } from '../../../src/core/request.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
+import { guestName } from '../name.ts';
 import type { DiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
 import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';
@@ -79,15 +80,18 @@ export function resizePreview(plan: Plan<ResizeIntent>): PlanPreview {
       `For the new ${intent.waits.join(' and ')}, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
     );
   if (intent.disk !== undefined && intent.smaller && !intent.capped)
-    details.push(`A smaller ${intent.disk} deletes nothing, and can grow again.`);
-  return previewCard(plan, timingLines(intent), { dangers: dangersOf('no-undo', lastingDiskLines(intent)), details });
+    details.push(`Shrinking ${intent.disk} deletes nothing, and it can grow again.`);
+  return previewCard(plan, timingLines(guestName(target), intent), {
+    dangers: dangersOf('no-undo', lastingDiskLines(intent)),
+    details,
+  });
 }
 
-function timingLines({ running, waits }: ResizeIntent): readonly string[] {
-  if (waits.length > 0) return [`It gets the new ${waits.join(' and ')} only with a full stop and start.`];
+function timingLines(name: string, { running, waits }: ResizeIntent): readonly string[] {
+  if (waits.length > 0) return [`${name} gets the new ${waits.join(' and ')} only with a full stop and start.`];
   if (running === undefined) return [];
-  if (running) return ['It goes on running, and has the new sizes at once.'];
-  return ['It stays off, and has the new sizes when it starts.'];
+  if (running) return [`${name} keeps running, and gets the new sizes immediately.`];
+  return [`${name} stays off, and gets the new sizes when it starts.`];
 }
 
 function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] {
@@ -97,8 +101,8 @@ function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] 
 
 function lastingDiskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
   if (disk === undefined) return [];
-  if (capped) return [`Only root can take the limit from ${disk} again, on its node.`];
-  return smaller ? [] : [`A larger ${disk} CANNOT be undone.`];
+  if (capped) return [`Only root can remove the limit from ${disk} again, on its node.`];
+  return smaller ? [] : [`Growing ${disk} cannot be undone.`];
 }
 
 function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {
@@ -136,11 +140,11 @@ export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWith
   const label = guestLabel({ type: isVm(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
   if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, insideVmLines(plan));
   const lines = [
-    'Until then it runs as before. A reboot from inside the VM is not enough.',
+    'Until then the VM runs as before. A reboot from inside the VM is not enough.',
     cardText`Next: ${commandText('vm reboot', { vmid: target.id })}`,
     ...insideVmLines(plan),
   ];
-  if (done) lines.unshift(`It has ${done} already.`);
+  if (done) lines.unshift(`The VM has ${done} already.`);
   return {
     ...resultCard(
       `Restart needed: ${label} gets ${describeSizes(intent, waits).join(', ')} at its next start`,

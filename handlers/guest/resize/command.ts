@@ -149,7 +149,7 @@ function refuseUnchangedSizes(
       why: 'These sizes are set already, and wait for its next start',
       next: commandText('vm reboot', { vmid }),
     });
-  return fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
+  return fail('conflict', { what, why: 'The guest has these sizes already', next: 'nothing to do' });
 }
 
 function assertSizeGiven(vmid: number, type: GuestType, request: ResizeRequest, what: string): void {

@@ -45,16 +45,20 @@ export function chooseDiskToResize(
   if (found.length === 0 && path)
     fail('bad-input', {
       what,
-      why: `Its ${path.key} is a ${describeNodePathKind(type, path.volid)} (${path.volid} on ${node}), and Proxmox does not manage its size`,
+      why: `The entry ${path.key} is a ${describeNodePathKind(type, path.volid)} (${path.volid} on ${node}), and Proxmox does not manage its size`,
       next: `change the size of ${path.volid} on ${node} itself`,
     });
   if (disks.length === 0)
-    fail('not-found', { what, why: 'It has no disk that can change its size', next: 'check its disks in Proxmox' });
+    fail('not-found', {
+      what,
+      why: 'The guest has no disk that can change its size',
+      next: 'check its disks in Proxmox',
+    });
   const [disk, ...others] = found;
   if (disk && others.length === 0) return disk;
   return fail('bad-input', {
     what,
-    why: disk ? `It has ${disks.length} disks` : `It has no disk ${wanted ?? 'that can be resized'}`,
+    why: disk ? `The guest has ${disks.length} disks` : `The guest has no disk ${wanted ?? 'that can be resized'}`,
     next: `say which one: ${disks.map(describeChoice).join('; ')}`,
   });
 }
@@ -69,7 +73,7 @@ export async function resolveDiskResize(
   if (guest.type === 'lxc' && disk.owner !== undefined && disk.owner !== guest.vmid)
     fail('conflict', {
       what,
-      why: `Its ${disk.key} has another number in its name (${disk.volid}), and Proxmox resizes only a container’s own disks`,
+      why: `Disk ${disk.key} has another number in its name (${disk.volid}), and Proxmox resizes only a container’s own disks`,
       next: `change its size on ${guest.node}, with the tools of its storage`,
     });
   const [storages, from] = await Promise.all([reader.storages(guest.node), readDiskSize(guest, disk, reader)]);
@@ -77,7 +81,7 @@ export async function resolveDiskResize(
   if (!storage?.active)
     return fail('unavailable', {
       what,
-      why: `Its storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
+      why: `Storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
       next: 'check the storage in Proxmox',
     });
   const bytes = requested.mib * MIB;
@@ -85,7 +89,7 @@ export async function resolveDiskResize(
   if (from === 'unlimited')
     return fail('bad-input', {
       what,
-      why: `Its ${disk.key} has no limit, so there is nothing to add to. Proxmox would cap it at ${formatBytes(bytes)}`,
+      why: `Disk ${disk.key} has no limit, so there is nothing to add to. Proxmox would cap it at ${formatBytes(bytes)}`,
       next: `if it is full, free space on ${storage.id}; to give it a limit, name the whole size without +`,
     });
   if (from === 'unknown')

@@ -27,13 +27,13 @@ export async function planShrinkStep(
   if (type !== 'lxc' || storage.type !== 'zfspool')
     fail('bad-input', {
       what,
-      why: `Its ${disk.key} has ${formatBytes(from)}. Only disks of containers on ZFS can become smaller`,
+      why: `Disk ${disk.key} has ${formatBytes(from)}. Only disks of containers on ZFS can become smaller`,
       next: 'for a smaller disk, copy its data into a new guest',
     });
   if (!nodes.has(node))
     fail('unavailable', {
       what,
-      why: `Its ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
+      why: `Disk ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
       next: 'give the bot access: bascule init --ssh',
     });
   const args = { vmid, disk: disk.key, mib: to / MIB, mac: mac || undefined };

@@ -52,7 +52,7 @@ export async function planAddress(wanted: NetworkOptions, scene: SetScene): Prom
   if (isSameSetting('net0', before, after)) return undefined;
   const { ip, ip6 } = parsePropertyString(after);
   if (ip === undefined && ip6 === undefined)
-    fail('bad-input', { what, why: 'It would have no address at all', next: 'give one, or address:dhcp' });
+    fail('bad-input', { what, why: 'The container would have no address at all', next: 'give one, or address:dhcp' });
 
   const found = await findNetworkRisks(network, guest.node, taken, context);
   const left = await oldAddressRisks(card, changed, leads, scene);
@@ -78,7 +78,7 @@ function firstCardOf({ guest, settings, what }: SetScene): { readonly before: st
   const { now, next } = settings.get('net0') ?? {};
   const [card] = now === undefined ? [] : parseGuestSetup({ net0: now }).networks;
   if (now === undefined || card?.bridge === undefined)
-    return refuse('It has no network card net0 on a bridge', 'add one in Proxmox, under Network');
+    return refuse('The container has no network card net0 on a bridge', 'add one in Proxmox, under Network');
   // A new line would replace the pending one without a word.
   if (next !== undefined)
     refuse('A change of its network card is pending', 'reboot it first, or revert that in Proxmox under Network');
@@ -137,12 +137,14 @@ function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[],
   const oldOf = ({ family }: ChosenAddress) => (family === 4 ? card.ip : card.ip6);
   const isHostManaged = parsePropertyString(scene.settings.get('net0')?.now ?? '')['host-managed'] === '1';
   if (!isHostManaged && changed.some((chosen) => chosen.setting === 'dhcp' && oldOf(chosen) !== 'dhcp'))
-    return [{ code: 'needs-reboot', says: 'It has NO address until it is rebooted.' }];
+    return [{ code: 'needs-reboot', says: 'The container has no address until it is rebooted.' }];
   if (!isHostManaged && changed.some((chosen) => chosen.setting !== 'dhcp' && oldOf(chosen) === 'dhcp'))
-    return [{ code: 'needs-reboot', says: 'It also keeps its address from DHCP until it is rebooted.' }];
+    return [{ code: 'needs-reboot', says: 'The container also keeps its address from DHCP until it is rebooted.' }];
   const losesAddress = (chosen: ChosenAddress) => {
     const old = canonicalIp(oldOf(chosen));
     return old !== undefined && old !== chosen.fixed?.ip;
   };
-  return changed.some(losesAddress) ? [{ code: 'connections-break', says: 'Its open connections break.' }] : [];
+  return changed.some(losesAddress)
+    ? [{ code: 'connections-break', says: 'Open connections to the container will break.' }]
+    : [];
 }

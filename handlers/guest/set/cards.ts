@@ -37,11 +37,11 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   const { notes, pool } = plan.intent;
   const details: string[] = [];
   if (notes && notes.text.length > NOTES_IN_SUMMARY) details.push(`Notes: ${visibleLine(notes.text)}`);
-  if (pool) details.push('Who has rights on a pool in Proxmox has them on its guests.');
+  const rights = pool ? ['Anyone with rights on a pool in Proxmox has the same rights on its guests.'] : [];
   const lines = changeLines(plan.intent);
   // Among several changes, none may seem to be the only one.
-  if (lines.length > 1) return previewCard(plan, lines, { details });
-  return previewCard(plan, [], { summary: lines[0], details });
+  if (lines.length > 1) return previewCard(plan, [...lines, ...rights], { details });
+  return previewCard(plan, rights, { summary: lines[0], details });
 }
 
 export function setResult({ intent, risks, target }: Plan<SetIntent>, run: RunRecord): CardWithOffers {

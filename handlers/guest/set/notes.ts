@@ -26,7 +26,7 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
   if (after.length > LONGEST_NOTES)
     fail('bad-input', {
       what,
-      why: `Its notes would be longer than ${LONGEST_NOTES} characters`,
+      why: `The notes would be longer than ${LONGEST_NOTES} characters`,
       next: 'shorten them',
     });
   // A text that looks like a placeholder of a plan would be filled in, also by the undo.
@@ -40,7 +40,7 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
   // Notes often hold passwords, so no card shows the old ones.
   if (!appends && ofPeople !== '') {
     const lines = countOf(ofPeople.split('\n').filter((line) => line.trim() !== '').length, 'line');
-    risks.push({ code: 'notes-replaced', says: `DELETES its present notes (${lines}).` });
+    risks.push({ code: 'notes-replaced', says: `The current notes (${lines}) will be deleted.` });
   }
   return {
     intent: { notes: { text, appends } },

@@ -65,7 +65,7 @@ export async function oldAddressRisks(
   );
   const domains = sites.map(({ domain }) => domain);
   if (domains.length > 0) {
-    const says = `DOWN until the proxy gets the new address: ${listAtMost(domains, 3)}.`;
+    const says = `These sites will be offline until the proxy gets the new address: ${listAtMost(domains, 3)}.`;
     risks.push({ code: 'sites-left', says, items: domains });
   }
   if (!leads.sites && context.defaults.proxy?.vmid !== guest.vmid)
@@ -76,7 +76,7 @@ export async function oldAddressRisks(
     risks.push({ code: 'jump-left', says, items: people });
   }
   if (context.defaults.ct.nameserver?.split(/\s+/).some((server) => old.includes(canonicalIp(server) ?? '')))
-    risks.push({ code: 'nameserver-left', says: 'Containers use its old address as their DNS SERVER.' });
+    risks.push({ code: 'nameserver-left', says: 'Containers use the old address as their DNS server.' });
   const value = `DNS, firewalls and other guests may still use ${old.join(' and ')}`;
   return {
     risks,

@@ -11,8 +11,8 @@ export async function planOnboot(onboot: boolean, { guest, context }: SetScene):
   if (await readHaService(context, guest))
     return { ...part, observations: [{ label: 'HA', value: 'manages it, and ignores this', stands: 'in-summary' }] };
   if (onboot || guest.status === 'stopped') return part;
-  const risks: PlanRisk[] = [{ code: 'stays-off', says: `It stays OFF after the next boot of ${guest.node}.` }];
+  const risks: PlanRisk[] = [{ code: 'stays-off', says: `The guest stays off after the next boot of ${guest.node}.` }];
   if (hostsBot(context.bot, guest.name, guest.networks))
-    risks.push({ code: 'carries-bot', says: 'It seems to run BASCULE itself, which then cannot start it.' });
+    risks.push({ code: 'carries-bot', says: 'The guest seems to run Bascule itself, which then cannot start it.' });
   return { ...part, risks };
 }

@@ -20,7 +20,7 @@ export async function planPool(typed: string, scene: SetScene): Promise<SetPart 
   const stillSees = ['/vms', `/pool/${to}`].some((path) => hasPrivilegeOnPath(rights, path, 'VM.Audit'));
   const risks: PlanRisk[] = [];
   if (from !== '' && !stillSees)
-    risks.push({ code: 'leaves-token', says: 'The bot may no longer see it afterwards, nor post its alerts.' });
+    risks.push({ code: 'leaves-token', says: 'The bot may no longer see the guest afterwards, nor post its alerts.' });
   return { intent: { pool: { from, to } }, step: poolStep(guest, from, to), risks };
 }
 

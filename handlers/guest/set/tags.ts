@@ -23,7 +23,7 @@ export async function planTags({ add, remove }: TagEdit, scene: SetScene): Promi
   if (unknown !== undefined)
     fail('not-found', {
       what,
-      why: `It has no tag ${unknown}`,
+      why: `The guest has no tag ${unknown}`,
       next: old.length > 0 ? `choose among its tags: ${old.join(', ')}` : 'nothing to do: it has no tags',
     });
   const rules = await context.everything.tagRules();

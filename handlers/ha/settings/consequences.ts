@@ -34,13 +34,13 @@ export function failoverFact(
   after: HaView,
   describeStart: (nodes: readonly string[]) => string,
 ): Fact {
-  const label = `If ${node} fails`;
+  const fact = { label: `If ${node} fails`, stands: 'in-summary' } as const;
   const failover = haFailoverOf(after, vmid);
-  if (failover.will === 'start-elsewhere') return { label, value: describeStart(failover.nodes) };
-  if (failover.will === 'unknown') return { label, value: `unknown, because ${failover.why}` };
-  if (failover.because === 'disarmed') return { label, value: 'it stays down while HA is disarmed' };
-  if (failover.because === 'not-wanted') return { label, value: 'it stays stopped' };
-  return { label, value: `it stays down until ${node} is back` };
+  if (failover.will === 'start-elsewhere') return { ...fact, value: describeStart(failover.nodes) };
+  if (failover.will === 'unknown') return { ...fact, value: `unknown, because ${failover.why}` };
+  if (failover.because === 'disarmed') return { ...fact, value: 'the guest stays down while HA is disarmed' };
+  if (failover.because === 'not-wanted') return { ...fact, value: 'the guest stays stopped' };
+  return { ...fact, value: `the guest stays down until ${node} is back` };
 }
 
 /** Says what may move the guest to a node that returns, or gives undefined where only its failback can. */
@@ -73,9 +73,11 @@ export function predictHaMove(
   const targets = haCarriesOnTo({ ...after, available: [...after.available, guest.node] }, guest.vmid, guest.node);
   const [firstTarget] = targets;
   if (firstTarget === undefined || guest.status === 'stopped') return { risks: [], causes: [] };
-  const downtime = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
+  const downtime = guest.type === 'lxc' ? 'The container is offline during the move.' : 'The VM keeps running.';
   return {
-    risks: [{ code: `ha-moves:${firstTarget}`, says: `HA moves it to ${targets.join(' or ')} at once. ${downtime}` }],
+    risks: [
+      { code: `ha-moves:${firstTarget}`, says: `HA moves the guest to ${targets.join(' or ')} at once. ${downtime}` },
+    ],
     causes: targets.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
   };
 }
@@ -99,7 +101,7 @@ export function assertHaKeepsNewerData(
     if (forecast.moves === 'no' || (!isDrawn && !job.disabled)) continue;
     fail('conflict', {
       what,
-      why: `HA ${isDrawn ? 'would' : 'might'} move it to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
+      why: `HA ${isDrawn ? 'would' : 'might'} move the guest to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
       next: cardText`put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToReplicateNow(job)}`,
     });
   }

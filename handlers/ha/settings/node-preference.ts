@@ -119,7 +119,7 @@ export function assertFitsAffinityRules(
   const leavesOneNode = ({ nodes }: NodePreference) =>
     new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
   if (thoseWithRule(current.apart).some(leavesOneNode)) {
-    const why = `HA keeps it apart from a guest that has only ${firstNode.name} in its rule too`;
+    const why = `HA keeps this guest apart from a guest that has only ${firstNode.name} in its rule too`;
     fail('conflict', { what, why, next: 'name more nodes' });
   }
 }

@@ -72,7 +72,7 @@ export function requireQuorumWithoutItsNode(
   what: string,
 ): PlanGuard {
   if (members.length <= 1) {
-    const why = 'The cluster has one node: there is no other on which it could start';
+    const why = 'The cluster has one node: there is no other on which the guest could start';
     return fail('conflict', { what, why, next: 'add nodes first' });
   }
   const votesLeft = expected - (members.find(({ name }) => name === node)?.votes ?? 1);

@@ -32,13 +32,14 @@ export function drainPreview(plan: Plan<DrainIntent>): PlanPreview {
   const details: string[] = [];
   if (moves.length > 0) {
     const hasHidden = moves.some(({ guest }) => guest === null);
-    const guests = hasHidden ? 'its guests' : countOf(moves.length, 'guest');
-    const [pace = '', ...reasons] = describeConcurrency(plan, `Moves ${guests}`);
+    const guests = hasHidden ? 'the guests' : countOf(moves.length, 'guest');
+    const [pace = '', ...reasons] = describeConcurrency(plan, `Bascule moves ${guests}`);
     summary = pace;
-    details.push(...reasons, 'You can stop it at any time.');
+    details.push(...reasons, 'You can stop the run at any time.');
   }
   if (quiet === null) details.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
-  else details.push(`While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`);
+  else
+    details.push(`Switching ${node} off raises no alert ${quiet}. If it is still off after that, an alert is posted.`);
   return previewCard(plan, [], { summary, details });
 }
 
@@ -68,14 +69,14 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
       cardText`Next: ${powerCommands}`,
       returnLine,
     ];
-    return { ...resultCard(`Empty, may go off: ${node}`, run, lines), ...factsAndOffers };
+    return { ...resultCard(`Empty, safe to switch off: ${node}`, run, lines), ...factsAndOffers };
   }
   const lines = [
     ...dependencies.map(({ says }) => says),
     cardText`Next: change that, or accept the outage: ${powerCommands}`,
     returnLine,
   ];
-  return { ...resultCard(`Empty, but STILL NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
+  return { ...resultCard(`Empty, but still NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
 }
 
 /** HA chooses the target of a pinned guest, so none is named. Earlier plans name their guests only in their first facts. */

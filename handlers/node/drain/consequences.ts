@@ -74,7 +74,10 @@ export function drainRisks(
   const { named, sees } = guests;
   const risks: PlanRisk[] = [];
   if (stuck.length > 0)
-    risks.push({ code: 'guests-down', says: `DOWN until it returns: ${nameStuckGuests(stuck, guests)}.` });
+    risks.push({
+      code: 'guests-down',
+      says: `These guests will be offline until the node returns: ${nameStuckGuests(stuck, guests)}.`,
+    });
   const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
   for (const target of overcommitted) risks.push(overcommitRisk(target));
   // The checks know the dangers of a move only where its target is certain.

@@ -58,7 +58,7 @@ export function startedByBootLines({ steps, guests = [] }: Plan, run: RunRecord)
     return names.length > 0 ? [`${label}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`] : [];
   };
   return [
-    ...lineFor('Off before, and STARTED by the boot', started),
+    ...lineFor('Off before, and started by the boot', started),
     ...lineFor('Still off, but the boot may yet start', notYet),
   ];
 }

@@ -21,7 +21,7 @@ export async function assertNoNodeRunInDoubt({ reader, records }: PlanContext, w
   if (!run) return;
   fail('conflict', {
     what,
-    why: `The result of "${run.plan.title}" is UNKNOWN, and until somebody has checked it, other nodes and their guests wait`,
+    why: `The result of "${run.plan.title}" is unknown, and until somebody has checked it, other nodes and their guests wait`,
     next: `look at ${run.plan.target.name} in Proxmox, then close that run: {root}run cancel id:${run.id}, and ask again`,
   });
 }

@@ -57,7 +57,7 @@ export function rebootNooutFacts(
   if (ceph.noout) value = 'noout is set already, and is left so';
   else if (!steps.some(({ shared }) => shared)) {
     value =
-      `noout is NOT set by this run, since no node lets Bascule use ceph.noout. So ${DATA_IS_COPIED}. ` +
+      `noout is not set by this run, since no node lets Bascule use ceph.noout. So ${DATA_IS_COPIED}. ` +
       `To prevent that, as root: ${nooutCommand(true)}`;
     return [{ label: 'Ceph', value, stands: 'among-dangers' }];
   }
@@ -69,7 +69,7 @@ const DATA_IS_COPIED = 'the data of a node that is off for over 10 min is copied
 /** A shutdown does not set the flag, since no run is there to unset it when the node is back. */
 export function shutdownNooutFacts(ceph: CephSummary | undefined, node: string): Fact[] {
   if (!ceph || ceph.noout || !ceph.disksOn.includes(node)) return [];
-  const state = ceph.noout === false ? 'is NOT set' : 'may not be set';
+  const state = ceph.noout === false ? 'is not set' : 'may not be set';
   const value = `noout ${state}, so ${DATA_IS_COPIED}. To prevent that, type {root}ceph noout for:2h first`;
   return [{ label: 'Ceph', value, stands: 'among-dangers' }];
 }

@@ -70,7 +70,7 @@ export async function withNooutAndBootCheck(
   if (release) facts.push({ label: 'Boots kernel', value: release });
   if ('failed' in upNow)
     facts.push({
-      label: 'NOT checked afterwards',
+      label: 'Not checked afterwards',
       value: `network and storages: ${upNow.failed}`,
       stands: 'among-dangers',
     });

@@ -57,13 +57,13 @@ const WORDS = {
     summary: 'Reboot a node that runs no guest, and wait until it is back',
     order: 'Reboot',
     done: 'rebooted',
-    until: 'until it is back',
+    until: 'until the node is back',
   },
   shutdown: {
     summary: 'Switch off a node that runs no guest',
     order: 'Shut down',
     done: 'shut down',
-    until: 'until somebody switches it on again',
+    until: 'until somebody switches the node on again',
   },
 } as const;
 
@@ -147,7 +147,7 @@ function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboo
 
 function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): readonly PlanRisk[] {
   if (running.length === 0) return [];
-  return [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
+  return [{ code: 'guests-down', says: `These guests will be offline ${WORDS[verb].until}: ${named(running)}.` }];
 }
 
 /** `drainCommand` moves the guests away. There is none where the cluster has no other node. */
@@ -168,12 +168,12 @@ function assertGuestsMayGoDown(
 
 const FORCED_OFF_IF_LATE = {
   code: 'may-force-off',
-  says: 'A guest not off after 3 min is FORCED OFF: unsaved data is lost.',
+  says: 'A guest that has not shut down after 3 minutes is stopped by force and loses unsaved data.',
 };
 
 const NO_POWER_ON = {
   code: 'no-undo',
-  says: 'The bot cannot switch it on again: that takes its power button or its management card.',
+  says: 'The bot cannot switch the node on again. Somebody must use its power button or its management card.',
 };
 
 function preview(verb: NodePowerVerb, plan: NodePowerPlan): PlanPreview {
@@ -182,7 +182,7 @@ function preview(verb: NodePowerVerb, plan: NodePowerPlan): PlanPreview {
   const lines = hasGuests ? [] : ['No guest runs there.'];
   const dangers = hasGuests ? [FORCED_OFF_IF_LATE] : [];
   if (verb === 'shutdown') return previewCard(plan, lines, { dangers: [...dangers, NO_POWER_ON] });
-  const end = `It ends when ${node} is back${hasGuests ? ' and its guests run again' : ''}.`;
+  const end = `The run ends when ${node} is back${hasGuests ? ' and its guests run again' : ''}.`;
   return previewCard(plan, lines, { dangers, details: [end] });
 }
 
@@ -206,7 +206,7 @@ function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string
   if (lateGuests === 0) return [];
   const which = lateGuests === 1 ? 'It was started' : 'They were started';
   return [
-    `${countOf(lateGuests, 'more guest')} went DOWN with it. ${which} after the last check.`,
+    `${countOf(lateGuests, 'more guest')} went down with the node. ${which} after the last check.`,
     `Next: see what runs: {root}node show node:${target.name}`,
   ];
 }
@@ -216,9 +216,9 @@ function shutdownResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const { name } = plan.target;
   const lines: CardText[] = [
     ...lateGuestLines(plan, run),
-    'Its power goes off within minutes: look at it before you unplug anything.',
+    'The node powers off within minutes. Check that it is off before you unplug anything.',
   ];
-  if (guests.length > 0) lines.push('Its guests are down until it is on again.');
+  if (guests.length > 0) lines.push('The guests are offline until the node is on again.');
   lines.push('Next: when you are done, switch it on at its power button or management card.');
   if (emptied) lines.push(cardText`Then bring its guests home: ${commandText('node return', { node: name }, 'bare')}`);
   const state = sole ? 'no longer answers' : 'has left the cluster';

@@ -30,10 +30,10 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
 
   const lateGuests = run.steps.reduce((total, { result }) => total + countUnplannedStops(result), 0);
   if (lateGuests > 0)
-    lines.push(`${countOf(lateGuests, 'more guest')} went DOWN with a node: started after the last check.`);
+    lines.push(`${countOf(lateGuests, 'more guest')} went down with a node, having been started after the last check.`);
   const notHome = run.steps.flatMap(({ result }) => guestsNotMovedBack(result)).length;
   if (notHome > 0)
-    lines.push(`HA did NOT move ${countOf(notHome, 'guest')} home. Its rules may be against it: {root}ha list`);
+    lines.push(`HA did not move ${countOf(notHome, 'guest')} home. An HA rule may prevent that: {root}ha list`);
   else if (
     !run.steps.some(wasLeftAlone) &&
     !states.some(({ turn }) => turn.leavesGuestsAway) &&

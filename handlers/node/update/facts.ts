@@ -41,7 +41,7 @@ function interruptedFacts(stages: readonly UpdateStage[]): readonly Fact[] {
   return interruptionFacts(
     cycles.flatMap(({ moves }) => moves),
     first.guests,
-    'DOWN twice',
+    'Offline twice',
   );
 }
 

@@ -53,7 +53,7 @@ export function assertMayGoDownWithNode(
   if (botGuest)
     fail('conflict', {
       what,
-      why: `Bascule seems to run in ${guests.named([botGuest.guest])}, which does not start at boot: nobody would go on`,
+      why: `Bascule seems to run in ${guests.named([botGuest.guest])}, which does not start at boot: the update could not continue`,
       next: cardText`run ${commandText('set', { vmid: botGuest.guest.vmid, onboot: 'yes' })}, ${withoutReboot}`,
     });
 }

@@ -22,18 +22,18 @@ export function updatePreview(plan: Plan<NodeUpdateIntent>): PlanPreview {
   // A card cuts its details from the end, and a line for each of many nodes would leave no room for the packages.
   const isLong = nodes.length > MOST_NODE_LINES;
   details.unshift(...(isLong ? [`Order: ${nodes.map(({ node }) => node).join(', ')}.`] : turnLines));
-  details.push('The first failure stops it. You can stop it between steps.');
+  details.push('The update stops at the first failure. You can also stop it between steps.');
   const card = previewCard(plan, [], { summary: summarizeTurns(nodes), dangers, details });
   return isLong ? { ...card, details: [...(card.details ?? []), ...turnLines] } : card;
 }
 
-const NO_UNDO = { code: 'no-undo', says: 'Installed packages CANNOT be undone.' };
+const NO_UNDO = { code: 'no-undo', says: 'Installing the packages cannot be undone.' };
 
 function summarizeTurns(turns: readonly NodeTurn[]): string {
   const rebooting = turns.filter(({ reboot }) => reboot !== 'no');
-  if (rebooting.length === 0) return 'One node after the other. No node reboots.';
+  if (rebooting.length === 0) return 'The nodes are updated one after the other. No node reboots.';
   const upTo = rebooting.some(({ reboot }) => reboot === 'if-due') ? 'up to ' : '';
-  return `REBOOT of ${upTo}${countOf(rebooting.length, 'node')}, one after the other.`;
+  return `Bascule will reboot ${upTo}${countOf(rebooting.length, 'node')}, one after the other.`;
 }
 
 function describeTurn(turn: NodeTurn, countMoves: CountMoves): string {
@@ -41,13 +41,13 @@ function describeTurn(turn: NodeTurn, countMoves: CountMoves): string {
   const parts = [packages > 0 ? describeUpdateCount(packages, security) : 'nothing to install', describeReboot(turn)];
   if (moves.length > 0) parts.push(`moves ${countMoves(moves)} away and back`);
   if (wasEmptied) parts.push('stays empty');
-  const late = lateBecause === null ? '' : ` It comes late, since it ${lateBecause}.`;
+  const late = lateBecause === null ? '' : ` This node comes late, since it ${lateBecause}.`;
   return `${node}: ${parts.join(', ')}.${late}`;
 }
 
 function describeReboot({ reboot, rebootFor }: NodeTurn): string {
   const reasons = rebootFor.join(', ');
   if (reboot === 'no') return reasons === '' ? 'no reboot' : `no reboot, although one will be due for ${reasons}`;
-  if (reasons !== '') return `REBOOT for ${reasons}`;
-  return reboot === 'yes' ? 'REBOOT' : 'REBOOT unless it turns out not to be needed';
+  if (reasons !== '') return `reboot for ${reasons}`;
+  return reboot === 'yes' ? 'reboot' : 'reboot unless it turns out not to be needed';
 }

@@ -86,7 +86,7 @@ function describeTurnState(state: TurnState): string {
   const { end, needsReturn } = state;
   const parts = [describeInstallation(state), describeReboot(state)];
   if (needsReturn) parts.push('its guests are not all back');
-  if (end?.state === 'failed') parts.push('the cluster did NOT come to rest afterwards');
+  if (end?.state === 'failed') parts.push('the cluster did not settle afterwards');
   return parts.filter(Boolean).join(', ') || (state.hasTouchedGuests ? 'moving its guests away' : 'not begun');
 }
 
@@ -94,10 +94,10 @@ function describeInstallation({ turn, install, outcome }: TurnState): string | u
   if (!install || !wasSent(install)) return undefined;
   if (install.state === 'done') return `${countOf(turn.packages, 'package')} updated`;
   if (install.state === 'intent') return 'installing';
-  if (install.state === 'in-doubt') return 'result of the installation UNKNOWN, dpkg may still run';
-  if (outcome?.touched) return 'installation FAILED half way, not rebooted';
-  if (outcome) return 'installation FAILED, no package was changed';
-  return 'installation FAILED, not rebooted';
+  if (install.state === 'in-doubt') return 'result of the installation unknown, dpkg may still run';
+  if (outcome?.touched) return 'installation failed half way, not rebooted';
+  if (outcome) return 'installation failed, no package was changed';
+  return 'installation failed, not rebooted';
 }
 
 function describeReboot({
@@ -110,12 +110,12 @@ function describeReboot({
   hasRebooted,
   isRebootDue,
 }: TurnState): string | undefined {
-  if (hasRebooted && back?.state === 'failed') return 'rebooted, but its network or storage is NOT back';
-  if (ceph?.state === 'failed') return 'rebooted, but daemons of Ceph are NOT back';
-  if (kernel?.state === 'failed') return 'rebooted, but NOT seen with the planned kernel';
+  if (hasRebooted && back?.state === 'failed') return 'rebooted, but its network or storage is not back';
+  if (ceph?.state === 'failed') return 'rebooted, but daemons of Ceph are not back';
+  if (kernel?.state === 'failed') return 'rebooted, but not seen with the planned kernel';
   if (hasRebooted) return 'rebooted';
-  if (mayHaveRebooted(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'NOT seen back from its reboot';
-  if (wasSent(reboot)) return 'NOT rebooted';
+  if (mayHaveRebooted(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'not seen back from its reboot';
+  if (wasSent(reboot)) return 'not rebooted';
   if (isRebootDue) return 'reboot still due';
   const wasLeftOut = reboot?.state === 'done' || turn.reboot === 'no';
   return install?.state === 'done' && wasLeftOut ? 'no reboot' : undefined;

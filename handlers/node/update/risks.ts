@@ -12,7 +12,7 @@ interface NodeWithStuckGuests {
   readonly guests: NodeGuests;
 }
 
-const FORCED_OFF = 'One that takes longer than 3 minutes to shut down is FORCED OFF.';
+const FORCED_OFF = 'A guest that has not shut down after 3 minutes is stopped by force and loses unsaved data.';
 /** A card may cut a longer list, so what holds for all comes before it. */
 const MOST_GUESTS_FIRST = 8;
 
@@ -31,10 +31,10 @@ function describeGuestsDown(nodes: readonly NodeWithStuckGuests[]): string {
   const isOneReason = reasons.length === 1;
   const lists = nodes.map(({ node, stuck, guests }) => {
     const names = isOneReason ? guests.named(stuck.map(({ guest }) => guest)) : nameStuckGuests(stuck, guests);
-    return `DOWN while ${node} reboots: ${names}.`;
+    return `Offline while ${node} reboots: ${names}.`;
   });
   const forAll = isOneReason ? [`Why none of them moves: ${reasons.join()}.`, FORCED_OFF] : [FORCED_OFF];
   if (visible.length <= MOST_GUESTS_FIRST) return [...lists, ...forAll].join(' ');
   const count = visible.length < all.length ? `More than ${visible.length}` : all.length;
-  return [`${count} guests go DOWN.`, ...forAll, ...lists].join(' ');
+  return [`${count} guests will be offline.`, ...forAll, ...lists].join(' ');
 }

@@ -75,6 +75,9 @@ export async function planUpdateStage(
 function removalRisks(node: string, { remove }: NodeUpdates): readonly PlanRisk[] {
   if (remove.length === 0) return [];
   return [
-    { code: 'removes-packages', says: `apt REMOVES from ${node}: ${remove.map(({ name }) => name).join(', ')}.` },
+    {
+      code: 'removes-packages',
+      says: `apt will remove these packages from ${node}: ${remove.map(({ name }) => name).join(', ')}.`,
+    },
   ];
 }

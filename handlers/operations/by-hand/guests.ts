@@ -27,7 +27,7 @@ export const recoverByHand =
       const home = haSetup?.rules.find(({ guests }) => guests.includes(haSid({ vmid, type })));
       const failsBack = jobs.length > 0 && home?.nodes.some(({ priority }) => priority > haPriorityOf(home, target));
       const keeping = linesToKeep(jobs, failsBack ? [{ vmid, setting: 'failback' }] : [], haSetup);
-      const newer = jobs.length > 0 ? ' Its old node has newer data: read the alert before that node rejoins.' : '';
+      const newer = jobs.length > 0 ? ' The old node has newer data: read the alert before that node rejoins.' : '';
       return {
         does: `move ${guest.vmid} to its disks on ${target}`,
         on: guest.node,
@@ -39,11 +39,11 @@ export const recoverByHand =
     const to = target ?? [...enabled, ...own].find((job) => job.target !== from)?.target;
     const steps = linesToStart({ vmid, type, from, to: to ?? 'NODE', jobs: own.map(({ id }) => id) });
     const hasReplica = own.some((job) => job.target === to);
-    const needs = hasReplica ? '' : ' It has no replica there, so all its disks must be on shared storage.';
+    const needs = hasReplica ? '' : ' The guest has no replica there, so all its disks must be on shared storage.';
     return {
       does: `start ${vmid} elsewhere`,
       on: to ?? 'another node, whose name replaces NODE',
-      caution: `ONLY if you have seen that ${from} is off. If it still runs, ${vmid} runs twice.${needs}`,
+      caution: `Do this only if you have seen that ${from} is off. If it still runs, ${vmid} runs twice.${needs}`,
       lines: [steps.join(' &&\n')],
     };
   };

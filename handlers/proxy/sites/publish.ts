@@ -141,9 +141,10 @@ async function findGuestOrAddress(options: PublishOptions, { reader }: PlanConte
   if (vmid !== undefined && !/^\d+\.[\d.]+$/.test(vmid))
     return { guest: await findGuestBehind(vmid, options.domain, reader, what), address };
   const typed = vmid ?? address;
-  if (typed === undefined) return fail('bad-input', { what, why: 'It names neither a guest nor an address', next });
+  if (typed === undefined)
+    return fail('bad-input', { what, why: 'The command names neither a guest nor an address', next });
   if (address !== undefined && address !== typed)
-    fail('bad-input', { what, why: `It names two addresses, ${typed} and ${address}`, next });
+    fail('bad-input', { what, why: `The command names two addresses, ${typed} and ${address}`, next });
   const reading = readUpstreamAddress(typed);
   if ('problem' in reading) return fail('bad-input', { what, why: reading.problem, next });
   return { guest: undefined, address: reading.value };

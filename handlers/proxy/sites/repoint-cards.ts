@@ -19,7 +19,7 @@ const describeTarget = ({ guest, address, port }: SiteTarget): string =>
 export function repointPreview(plan: Plan<PublishIntent>, before: SiteTarget): PlanPreview {
   const { https, ownCertificate, password } = plan.intent;
   const who = `Everybody who reaches the proxy${password ? ' and has the password' : ''}`;
-  return previewCard(plan, https || ownCertificate ? ['Its certificate stays.'] : [], {
+  return previewCard(plan, https || ownCertificate ? ['The site’s certificate stays.'] : [], {
     summary: `${describeTarget(before)} → ${describeTarget(newTargetOf(plan))}`,
     dangers: [{ code: 'opens-access', says: `${who} can then open that port.` }],
   });

@@ -62,7 +62,7 @@ export async function chooseTemplateOfSite(
   if (name === undefined)
     return fail('bad-input', {
       what,
-      why: 'Its file fits no template of the config: it was edited, or its template has changed',
+      why: 'The site’s file fits no template of the config: it was edited, or its template has changed',
       next: `name the template to write it from: ${(fitting.length > 0 ? fitting : all).map(([other]) => `template:${other}`).join(' or ')}`,
     });
   const template = chooseSiteTemplate(proxy.rules, name, site.aliases ?? [], what);
@@ -75,11 +75,14 @@ export async function chooseTemplateOfSite(
 
   const risks: PlanRisk[] = [];
   if (site.password && !asksForPassword(template))
-    risks.push({ code: 'password-ends', says: 'It NO LONGER asks for a password.' });
+    risks.push({ code: 'password-ends', says: 'The site no longer asks for a password.' });
   if (site.edited)
     risks.push({ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' });
   else if (template.sha256 !== original?.sha256)
-    risks.push({ code: 'other-template', says: `Its file is written from template ${name}, which differs from it.` });
+    risks.push({
+      code: 'other-template',
+      says: `The site’s file is written from template ${name}, which differs from it.`,
+    });
   return { name, template, original, risks };
 }
 
@@ -87,7 +90,7 @@ export function assertSiteChanges(site: WebSite, wanted: NewSite, { original }: 
   const isSameTarget = site.address === wanted.address && site.port === wanted.port;
   const isSameGuest = site.guest === wanted.behind?.guest && site.owner === wanted.behind?.owner;
   if (isSameTarget && isSameGuest && original?.text === wanted.template.text)
-    fail('conflict', { what, why: `It leads to ${site.address}:${site.port} already`, next: 'nothing to do' });
+    fail('conflict', { what, why: `The site leads to ${site.address}:${site.port} already`, next: 'nothing to do' });
 }
 
 export type SiteTarget = {

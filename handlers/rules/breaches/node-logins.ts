@@ -78,7 +78,7 @@ function breachesOf({ nodes, outside, sudo }: NodeLogins): readonly NodeBreach[]
   const rootBreach = (says: string): NodeBreach => ({ rule: 'rootLogin', says, publicText: says });
   const breaches: NodeBreach[] = [];
   if (outside === 'key' || outside === 'password') breaches.push(rootBreach(`root login from anywhere by ${outside}`));
-  if (lockedOut.length > 0) breaches.push(rootBreach(`NO root login from ${lockedOut.join(', ')}`));
+  if (lockedOut.length > 0) breaches.push(rootBreach(`no root login from ${lockedOut.join(', ')}`));
   if (sudo.length > 0)
     breaches.push({
       rule: 'sudo',

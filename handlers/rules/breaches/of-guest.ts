@@ -66,7 +66,7 @@ function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: RuleFacts
   if (guest.type === 'lxc') found.push(swapBreach(guest, ct.swap), addressBreach(guest, ct));
   if (ct.replicateTo.length > 0) found.push(replicationBreach(guest, facts));
   if (facts.backups && !facts.backups.some((job) => job.enabled && backupJobIncludes(job, guest)))
-    found.push({ rule: 'backup', says: 'NO backup job', fixable: true });
+    found.push({ rule: 'backup', says: 'no backup job', fixable: true });
   found.push(snapshotBreach(guest, facts));
   return found.filter((breach) => breach !== undefined).filter(({ rule }) => rules[rule]);
 }

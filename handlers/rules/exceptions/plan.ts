@@ -41,14 +41,14 @@ export async function planRuleException(
   if (after.tags === before.tags && after.description === before.description)
     fail('conflict', {
       what,
-      why: exception ? 'It has this exception already' : `It has no exception from the rule ${rule}`,
+      why: exception ? 'The guest has this exception already' : `The guest has no exception from the rule ${rule}`,
       next: 'nothing to do',
     });
   // A text that looks like a placeholder of a plan would be filled in, and the bot must not change what people wrote.
   if (fillPlaceholders(after.description, { run: '', approvedAt: 0 }) !== after.description)
     fail('conflict', {
       what,
-      why: 'Its notes hold a text in braces that the bot would change',
+      why: 'The guest’s notes hold a text in braces that the bot would change',
       next: `change them in Proxmox: the tag ${tag}, and in the notes a line that begins with ${tag}:`,
     });
   let title = `End the exception of ${label} from house rule ${rule}`;

@@ -74,7 +74,7 @@ export async function planRuleFixes(
   const left = broken.length - batch.length;
   const observations = refused.map(
     ({ label, error }): Fact => ({
-      label: `NOT changed: ${label}`,
+      label: `Not changed: ${label}`,
       value: error.failure.why,
       stands: 'in-summary',
     }),
@@ -177,10 +177,10 @@ async function chooseGuests(
   if (excepted)
     fail('conflict', {
       what,
-      why: `It has an exception: ${excepted.exception.reason}`,
+      why: `The guest has an exception: ${excepted.exception.reason}`,
       next: cardText`to end the exception: ${commandText('rules enforce', { vmid: guest?.vmid ?? '…', rule: excepted.breach.rule })}`,
     });
-  const why = ['All that could be checked is as the house rules say', ...gaps].join('. ');
+  const why = ['Everything that could be checked follows the house rules', ...gaps].join('. ');
   return fail('conflict', { what, why, next: 'nothing to do' });
 }
 

@@ -22,7 +22,7 @@ export function describeSystemAdvice(reports: readonly SystemReport[], root: str
   const lines = shown.map((item) => cardText`${item.title}: ${improvementText(item)}`);
   if (left[0]) lines.push(`And ${left.length} more: ${root}system show system:${left[0].system}`);
   const details: string[] = [];
-  if (keys) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys}`);
+  if (keys) details.push(`If this is intended, add these keys to systems.ignore in the config: ${keys}`);
   return { lines, details };
 }
 

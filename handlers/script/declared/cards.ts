@@ -12,7 +12,7 @@ import type { ScriptIntent } from './plan.ts';
 
 export function scriptPreviewCard(plan: Plan<ScriptIntent>): PlanPreview {
   const { summary, values, timeout, sha256, output } = plan.intent;
-  const says = `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`;
+  const says = `The script runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`;
   const lines: string[] = [];
   if (output === 'card') lines.push('What it prints is posted here.');
   const script = scriptTextOf(plan);
@@ -57,7 +57,7 @@ export function scriptResultCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
 export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord): CardWithOffers | undefined {
   const result = scriptResultOf(run);
   if (!result) return undefined;
-  const lines = [describeScriptEnd(result), 'Its work may be half done. Nothing was undone.'];
+  const lines = [describeScriptEnd(result), 'The script’s work may be half done. Nothing was undone.'];
   return withOutput(
     {
       title: `Script ${result.end === 'stopped' ? 'STOPPED' : 'FAILED'}: ${intent.name} ${intent.place}`,
@@ -72,19 +72,19 @@ export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
 
 export function describeScriptEnd({ end, exit, seconds }: SiteScriptResult): string {
   const took = seconds < 1 ? 'less than 1 s' : formatDuration(seconds);
-  if (end === 'late') return `It was ended at its time limit, after ${took}.`;
-  if (end === 'stopped') return `It was stopped on request after ${took}, with all that it had started.`;
-  if (end === 'flood') return `It was ended after ${took}, because it printed too much.`;
+  if (end === 'late') return `The script was ended at its time limit, after ${took}.`;
+  if (end === 'stopped') return `The script was stopped on request after ${took}, with all that it had started.`;
+  if (end === 'flood') return `The script was ended after ${took}, because it printed too much.`;
   return `Exit code ${exit ?? 'unknown'}, after ${took}.`;
 }
 
 function withOutput(card: Card, intent: ScriptIntent, result: SiteScriptResult, { id }: RunRecord): CardWithOffers {
   const { lines = [] } = card;
   const details = [`SHA-256 ${intent.sha256}`];
-  if (result.lastLines.length === 0) return { ...card, details, lines: [...lines, 'It printed nothing.'] };
+  if (result.lastLines.length === 0) return { ...card, details, lines: [...lines, 'The script printed nothing.'] };
   const offers: CommandOffer[] = [{ label: 'Show output', command: 'script output', options: { id } }];
   if (intent.output === 'private')
-    return { ...card, details, offers, lines: [...lines, 'Its output is only for those who may read files.'] };
+    return { ...card, details, offers, lines: [...lines, 'The script’s output is only for those who may read files.'] };
   const shown = lastLinesForCard(result.lastLines);
   const code = [shown.join('\n')];
   if (shown.join('\n') === result.output.join('\n')) return { ...card, details, code };

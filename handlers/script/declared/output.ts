@@ -21,10 +21,11 @@ export const scriptOutput = defineCommand({
   async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
     const { id, plan, cluster, left, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
-    if (!runsScript(plan)) fail('bad-input', { what, why: 'It ran no script', next: `${root}run show id:${id}` });
+    if (!runsScript(plan))
+      fail('bad-input', { what, why: 'The request ran no script', next: `${root}run show id:${id}` });
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
-      fail('bad-input', { what, why: `It ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
+      fail('bad-input', { what, why: `The request ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
     if (!(await mayReadOutput(plan, { reader, may }))) failMayNotReadFiles(what);
     const result = scriptResultOf(await records.run(id));
     if (!result)
@@ -35,7 +36,7 @@ export const scriptOutput = defineCommand({
       });
     const { page, hasEarlier } = pageFromEnd(result.output, back);
     const lines = [describeScriptEnd(result)];
-    if (page.length === 0) lines.push('It printed nothing.');
+    if (page.length === 0) lines.push('The script printed nothing.');
     const earlier = { label: 'Earlier lines', command: 'script output', options: { id, back: String(back + 1) } };
     return {
       title: `Output of ${id}: ${titleInSentence(plan)}`,

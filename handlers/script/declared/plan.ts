@@ -43,7 +43,7 @@ export async function planScript(
   if (!clusters.includes(context.reader.name))
     fail('forbidden', {
       what,
-      why: `It is not meant for cluster ${context.reader.name}`,
+      why: `The script is not meant for cluster ${context.reader.name}`,
       next: `ask on a cluster that scripts.${name}.clusters names in the config`,
     });
   const wanted = typed[targetOptionName(script)] ?? onlyTargetOf(script) ?? '';

@@ -84,7 +84,7 @@ async function rowsWithoutGuest(
   const isFree = answerOf(await attempt(() => context.reader.vmidFree(vmid)));
   if (!isFree) return [{ what: `Disks of ${vmid}, a template or hidden guest`, ...spaceUsed(volumes, disks) }];
   if (storage.shared) {
-    const what = `Disks of ${vmid}, which is not in this cluster. KEEP them if another cluster uses ${storage.id}`;
+    const what = `Disks of ${vmid}, which is not in this cluster. Keep them if another cluster uses ${storage.id}`;
     return offerUnlessUsed({ volumes, what }, disks, scan);
   }
   const why = `there is no guest ${vmid} any more, and no configuration names them`;
@@ -161,11 +161,11 @@ async function rowsOfCopy(guest: Guest, disks: Disks, scan: StorageScan): Promis
   const hasOwnDisk = ({ volid }: { readonly volid: string }) => ownDisks.some((own) => isSameVolume(own, volid));
   const needed = detail?.volumes.filter(({ storage: id, volid }) => id !== undefined && !isCdOrCloudInit(volid)) ?? [];
   if (ownDisks.length === 0 || (guest.status !== 'running' && !needed.every(hasOwnDisk)))
-    return kept(`Copy of ${label}. KEEP it: it may be the only good one`);
+    return kept(`Copy of ${label}. Keep it: it may be the only good one`);
   const runsFromOwnDisks = guest.status === 'running' && disks.all.every(hasOwnDisk);
   const candidates = { volumes: disks.all, owner: guest.vmid };
   if (!runsFromOwnDisks) {
-    const what = `Copy of ${label}. KEEP it after a failover or restore, when it may be newer. Otherwise a failed move left it: the guest uses its disks on ${guest.node}`;
+    const what = `Copy of ${label}. Keep it after a failover or restore, when it may be newer. Otherwise a failed move left it: the guest uses its disks on ${guest.node}`;
     return offerUnlessUsed({ ...candidates, what }, disks, scan);
   }
   const why = `${label} runs on ${guest.node} from its own disks, and no job renews this copy`;
@@ -181,5 +181,5 @@ function changesCheckCommand(disk: StoredVolume, { zfs }: Disks): string {
   const dataset = zfs && findListedZfsVolume(disk.volid, zfs)?.dataset;
   // The path of a volume leads to its own data set, where its name may be that of several.
   const which = dataset ? quoteForShell(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
-  return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: KEEP it, it has changes of its own`;
+  return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: keep it, it has changes of its own`;
 }

@@ -30,7 +30,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
 
   const lines: CardText[] = [];
   for (const { report, age, isOld } of statuses) {
-    if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} OLD: it may be different now.`);
+    if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} old: it may be different now.`);
   }
   lines.push(...troubleLines(troubles, visible, context));
   const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`UNKNOWN: ${why}`);

@@ -15,12 +15,13 @@ export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>
   ceph: {
     title: 'Ceph',
     words: 'osd osds rbd cephfs',
-    foundBy: 'It is found where Proxmox manages it and the bot’s token has Sys.Audit, or where a storage has monhost.',
+    foundBy:
+      'This system is found where Proxmox manages it and the bot’s token has Sys.Audit, or where a storage has monhost.',
   },
   san: {
     title: 'SAN',
     words: 'iscsi multipath fc lun luns lvm thin',
-    foundBy: `It is found where a node has multipath, iSCSI sessions or LVM. ${NEEDS_SSH}`,
+    foundBy: `This system is found where a node has multipath, iSCSI sessions or LVM. ${NEEDS_SSH}`,
   },
   network: {
     title: 'Network',
@@ -30,7 +31,7 @@ export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>
   vpn: {
     title: 'VPN',
     words: 'wireguard wg openvpn tunnel tunnels',
-    foundBy: `It is found where a node itself runs WireGuard or OpenVPN, not a guest. ${NEEDS_SSH}`,
+    foundBy: `This system is found where a node itself runs WireGuard or OpenVPN, not a guest. ${NEEDS_SSH}`,
   },
   storage: {
     title: 'Storage',
@@ -40,7 +41,8 @@ export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>
   kubernetes: {
     title: 'Kubernetes',
     words: 'k8s k3s kube pod pods etcd',
-    foundBy: 'It cannot be found by itself: the config needs its address and a read-only token, in systems.kubernetes.',
+    foundBy:
+      'This system cannot be found by itself: the config needs its address and a read-only token, in systems.kubernetes.',
   },
   nodes: {
     title: 'Nodes',

@@ -36,7 +36,7 @@ async function findUpid(id: string, what: string, context: TaskContext): Promise
     const next = `name one: ${[task, ...others].map(({ upid }) => upid).join(' or ')}`;
     return fail('conflict', { what, why: `Several tasks have the id ${id}`, next });
   }
-  const why = [`No task that you see has the id ${id}.`, ...gaps].join(' ');
+  const why = [`No task with the id ${id} was found.`, ...gaps].join(' ');
   return fail(gaps.length > 0 ? 'unavailable' : 'not-found', { what, why, next: 'see {root}task list' });
 }
 
@@ -44,7 +44,7 @@ async function findUpid(id: string, what: string, context: TaskContext): Promise
 async function assertNodeAnswers(name: string, what: string, context: TaskContext): Promise<void> {
   const { reader } = context;
   if (!(await nodesWithTasks(context)).includes(name)) {
-    const why = `It ran on ${name}, and you see no such node in cluster ${reader.name}`;
+    const why = `The task ran on ${name}, but no such node was found in cluster ${reader.name}`;
     fail('not-found', { what, why, next: 'for a task of another cluster, add cluster:' });
   }
   if (findNodeByName(await reader.nodes(), name)?.online === false) {

@@ -24,7 +24,7 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   const backups = task.type === 'vzdump' ? readVzdumpLog(lines).guests : [];
   const said = explainFailedBackups(backups);
   if (outcome === 'result UNKNOWN')
-    said.unshift('It ended without a result: it was killed, or its node went down. What it did is unknown.');
+    said.unshift('The task ended without a result: it was killed, or its node went down. What it did is unknown.');
   if (outcome === 'FAILED' && said.length === 0) said.push(...findings.cause(exit), ...firstErrorLines(exit));
   else if (outcome === 'FAILED') said.push(`Proxmox says: ${exit}`);
   said.push(...countBackupsMade(backups, task), ...findings.warnings.map((warning) => `Warning: ${warning}`));

@@ -47,7 +47,7 @@ export async function findTasks(
   });
   return {
     tasks: lists.flat().sort(newestFirst),
-    gaps: [...nodesByGap].map(([why, names]) => `Tasks of ${names.sort().join(', ')} may be MISSING: ${why}.`).sort(),
+    gaps: [...nodesByGap].map(([why, names]) => `Tasks of ${names.sort().join(', ')} may be missing: ${why}.`).sort(),
   };
 }
 

@@ -101,7 +101,7 @@ function problemsOf(answer: Attempt<NodeUpdates>): readonly string[] {
   const { repositories, obstacles, keptBack, needrestart } = answer.value;
   const broken = repositories.filter(({ state }) => state !== 'ok');
   const problems = broken.map(({ name, state, why }) => {
-    const fault = state === 'subscription' ? 'wants a SUBSCRIPTION' : `is ${state.toUpperCase()}`;
+    const fault = state === 'subscription' ? 'needs a subscription' : `is ${state.toUpperCase()}`;
     return `repository ${name} ${fault}${why === null ? '' : `: ${why}`}`;
   });
   for (const { code, why, next } of obstacles) {

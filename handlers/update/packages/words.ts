@@ -14,7 +14,7 @@ export function describeUpdateCount(updates: number, security: number): string {
 /** It is undefined where no repository of Debian is known to be missing. */
 export function describeMissingSuites({ missingSuites }: NodeUpdates): string | undefined {
   if (!missingSuites?.length) return undefined;
-  return `NO repository found for Debian's ${missingSuites.join(' and ')}, so updates may be missing. Add it in Proxmox, under Updates → Repositories, unless a mirror has it under another name.`;
+  return `No repository was found for Debian's ${missingSuites.join(' and ')}, so updates may be missing. Add it in Proxmox, under Updates → Repositories, unless a mirror has it under another name.`;
 }
 
 const SHOWN_SERVICES = 8;
@@ -22,7 +22,7 @@ const SHOWN_SERVICES = 8;
 /** It is undefined where needrestart is not installed, or has found no service. */
 export function describeOldServices(answer: NeedrestartAnswer | null): string | undefined {
   if (!answer) return undefined;
-  if (answer.failed !== null) return `it is UNKNOWN which services run old libraries. needrestart: ${answer.failed}`;
+  if (answer.failed !== null) return `it is unknown which services run old libraries. needrestart: ${answer.failed}`;
   const { services } = answer;
   if (services.length === 0) return undefined;
   const names = services.map((name) => name.replace(/@?\.service$/, ''));

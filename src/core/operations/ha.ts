@@ -263,7 +263,7 @@ function switchByHand(setting: HaSwitch, isOn: boolean, facts: ByHandFacts): ByH
   const line = haSwitchLine(sid, setting, isOn, facts.haSetup);
   if (line === undefined) return { does, inProxmox: HA_PAGE };
   const isShared = (groupOf(sid, facts.haSetup)?.guests.length ?? 0) > 1;
-  const cautions = [isOn && MOVES_HOME, isShared && 'It counts for every guest of that HA group.'];
+  const cautions = [isOn && MOVES_HOME, isShared && 'This applies to every guest of that HA group.'];
   return { does, on: ANY_NODE, caution: cautions.filter(Boolean).join(' ') || undefined, lines: [line] };
 }
 

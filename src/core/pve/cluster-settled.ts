@@ -22,7 +22,7 @@ export async function reasonsClusterIsUnsettled(
   const reasons = [...offline.map((node) => `${node} is unreachable`), ...(await reasonsOfHa(nodes, reader))];
   if (ceph && !ceph.whole) reasons.push('Not all placement groups of Ceph are active and clean');
   if (ceph?.health === 'HEALTH_ERR') reasons.push(describeCephError(ceph));
-  if (ceph?.health === 'UNKNOWN') reasons.push('The health of Ceph is UNKNOWN');
+  if (ceph?.health === 'UNKNOWN') reasons.push('The health of Ceph is unknown');
   return reasons;
 }
 

@@ -12,15 +12,15 @@ export const HIBERNATED_LOCK = 'suspended';
 export const HALF_DONE: Readonly<Record<string, string>> = {
   backup: 'That backup is incomplete. A snapshot named vzdump may be left, and the guest may still be frozen.',
   clone: 'The clone is incomplete: disks may be missing or half copied. Do not start it.',
-  create: 'Its create or restore is incomplete: disks may be missing or half written. Do not start it.',
-  destroyed: 'It was being destroyed: some of its disks may be gone.',
+  create: 'The creation or restore of the guest is incomplete: disks may be missing or half written. Do not start it.',
+  destroyed: 'The guest was being destroyed: some of its disks may be gone.',
   disk: 'A disk was being moved or copied: half a copy may be left on the other storage.',
   fstrim: 'pct fstrim has no task, so it may still run. Its disks may still be mounted on the node.',
   migrate: 'Disks may be left on the other node of the migration. Check that it does not run there too.',
   rollback: 'Some disks may be rolled back and others not. Roll back again before you start it.',
   snapshot: 'The new snapshot may be on only some disks, and the guest may still be frozen. Do not roll back to it.',
   'snapshot-delete': 'The snapshot may be gone from some disks and still be listed. Do not roll back to it.',
-  suspending: 'Its memory was not saved whole. It may be paused, and a state file may be left.',
+  suspending: 'The memory was not saved completely. The VM may be paused, and a state file may be left.',
 };
 
 /** A console is a task of its guest too, and may stay open for days. */

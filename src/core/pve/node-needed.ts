@@ -45,7 +45,7 @@ export function reasonsQuorumNeedsNode(
 export function reasonsCephNeedsNode(node: string, ceph: CephSummary): readonly ReasonNodeIsNeeded[] {
   const { agreeing, disksOn, monitors, pools, whole } = ceph;
   const reasons: ReasonNodeIsNeeded[] = [];
-  if (!whole) reasons.push({ code: 'ceph', why: 'Ceph has not all copies of all data now' });
+  if (!whole) reasons.push({ code: 'ceph', why: 'Ceph is currently missing copies of some data' });
   if (disksOn.includes(node)) {
     for (const pool of pools) {
       const why = whyPoolNeedsNode(node, pool);

@@ -62,6 +62,14 @@ export function formatWholeDuration(seconds: number): string {
   return parts.join(' ');
 }
 
+const UNIT_WORDS: Readonly<Record<string, string>> = { d: 'day', h: 'hour', min: 'minute', s: 'second' };
+
+/** Writes `1 minute 30 seconds`, for use in a sentence. */
+export const formatDurationInWords = (seconds: number): string =>
+  formatWholeDuration(seconds).replace(/(\d+) (\w+)/g, (_, count: string, unit: string) =>
+    countOf(Number(count), UNIT_WORDS[unit] ?? unit),
+  );
+
 const UNIT_PAIRS = [
   [DAY, 'd', HOUR, 'h'],
   [HOUR, 'h', MINUTE, 'min'],

@@ -64,7 +64,7 @@ describe.each<[string, (card: Card) => unknown]>([
     const note = ['No space left', ...moves.map(({ says }) => `${says}: not tried`)].join('\n');
     const left = moves.flatMap(({ byHand }) => byHand);
     const card = cardOf({ state: 'failed', note, left });
-    for (const words of ['No space left', 'node update ovh4', 'clear it by hand:', 'pct unlock 1000', 'SHORTENED'])
+    for (const words of ['No space left', 'node update ovh4', 'clear it by hand:', 'pct unlock 1000', 'shortened'])
       expect(shown(card)).toContain(words);
     expect(card.offers).toEqual(offers);
     for (const whole of [note, left.join('\n')]) expect(card.files?.[0]?.text).toContain(whole);

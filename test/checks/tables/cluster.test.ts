@@ -147,7 +147,7 @@ table(lockCheck, [
 // biome-ignore format: this is a table
 table(nodeOnlineCheck, [
   ['records that the node of the guest is up', stop(), [guard('node-online:ovh1')], off('ovh2')],
-  ['refuses a guest whose node is off', stop(), refused('unavailable', 'Its node ovh1 is offline'), off('ovh1')],
+  ['refuses a guest whose node is off', stop(), refused('unavailable', 'Node ovh1 is offline'), off('ovh1')],
   ['refuses a node that is off', reboot(), refused('unavailable', 'ovh1 is offline', '"nodes":["ovh1"]'), off('ovh1')],
   ['refuses to put a new guest on one',
     create({ node: 'ovh2' }), refused('unavailable', 'ovh2 is offline'), off('ovh2')],

@@ -65,7 +65,7 @@ table(nodeMissedCheck, [
     reboot(), [risk('quorum', null)], off('ovh4'), underHa(110, { requested: 'stopped' })],
   ['says nothing of the quorum of a single node', reboot(), NOTHING, ({ world }) => world.nodes.splice(1)],
   ['warns of that of two nodes', reboot(), [risk('quorum', null, '1 of 2')], ({ world }) => world.nodes.splice(2)],
-  ['refuses while Ceph lacks copies', reboot(), refused('conflict', 'not all copies'), ceph({ whole: false })],
+  ['refuses while Ceph lacks copies', reboot(), refused('conflict', 'is currently missing copies'), ceph({ whole: false })],
   ['warns of an error of Ceph',
     reboot(), [risk('ceph-error', null, '[OSD_FULL]')], ceph({ health: 'HEALTH_ERR', errors: ['OSD_FULL'] })],
   ['lets a person reboot beside an emptied node', reboot(), NOTHING, drained('ovh2')],

@@ -48,7 +48,7 @@ table([
   ['counts no OSDs where the plan saw no Ceph', { ...withOsds, hasCeph: undefined }, is('done')],
   ['is done with all OSDs of before', withOsds, is('done'), ceph({ up: { osd: 6 } })],
   ['is absent with one fewer', withOsds, is('absent', '5 of its 6'), ceph({ up: { osd: 5 } })],
-  ['does not take Ceph that is not to be seen for none', withOsds, is('absent', 'UNKNOWN')],
+  ['does not take Ceph that was not found for none', withOsds, is('absent', 'UNKNOWN')],
 ]);
 
 const back = { kind: 'node-back', node: 'ovh1' } as const;
@@ -81,9 +81,9 @@ table([
     { ...back, cephDaemons: { mon: 3 } }, is('absent', '2 of its 3'), ceph({ up: { mon: 2 } })],
   ['is done with the planned kernel', kernel('6.17.2-1-pve'), is('done')],
   ['finds that among other words', kernel('6.17.2-1-pve'), is('done'), reports('Linux 6.17.2-1-pve #1')],
-  ['gives up on one whose name only begins so', kernel('6.17.2-1'), is('absent', 'NOT the planned', gaveUp)],
+  ['gives up on one whose name only begins so', kernel('6.17.2-1'), is('absent', 'not the planned', gaveUp)],
   ['only warns where that kernel is not required',
-    kernel('6.18', false), is('done', 'NOT the planned', { warning: true })],
+    kernel('6.18', false), is('done', 'not the planned', { warning: true })],
   ['is absent where the node names none', kernel('6.18', false), is('absent'), reports(undefined)],
 ]);
 
@@ -180,7 +180,7 @@ table([
   ['does not take an unknown uptime for a short one',
     powered('rebooted'), is('absent'), upFor(undefined), FIVE_MINUTES],
   ['calls the order lost after five minutes',
-    powered('rebooted'), is('absent', 'NOT rebooted', neverBegan), FIVE_MINUTES],
+    powered('rebooted'), is('absent', 'not rebooted', neverBegan), FIVE_MINUTES],
   ['calls a shutdown lost so too', powered('off'), is('absent', 'NOT shut down', neverBegan), FIVE_MINUTES],
   ['does not a moment before', powered('rebooted'), is('absent'), waited(299_999)],
   ['does not where the node has begun to go down',

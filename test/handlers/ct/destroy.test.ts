@@ -25,11 +25,11 @@ describe('the plan to destroy a container', () => {
     world.jobs = [job('110-0', 'ovh1', 'ovh4')];
     world.nodes[3] = { ...world.nodes[3]!, online: false };
     const refusal = await refusalOf('ct destroy', { vmid: '110' }, world);
-    expect(refusal.why).toBe('Its replica on ovh4 cannot be deleted now: ovh4 is unreachable');
+    expect(refusal.why).toBe('The replica on ovh4 cannot be deleted now: ovh4 is unreachable');
     expect(refusal.next).toContain('ct destroy vmid:110 replicas:leave');
     const left = await destroying(world, { replicas: 'leave' });
     expect(calls(left)).toEqual(['DELETE /nodes/ovh1/lxc/110']);
-    expect(left.risks.map(({ says }) => says)).toContain('Its replica on ovh4 stays: delete it by hand.');
+    expect(left.risks.map(({ says }) => says)).toContain('The replica on ovh4 stays: delete it by hand.');
   });
 
   test('after a failover it says that the node that failed has newer data, which is deleted too', async () => {
@@ -49,7 +49,7 @@ describe('the plan to destroy a container', () => {
     world.strays = { 110: ['tank:subvol-110-disk-7'] };
     const plan = await destroying(world);
     expect(plan.observations).toContainEqual({
-      label: 'NOT deleted',
+      label: 'not deleted',
       value: 'tank:subvol-110-disk-7: not in its configuration',
     });
     expect(lastCall(plan)).toMatchObject({ params: { purge: 1 } });
@@ -71,7 +71,7 @@ describe('the plan to destroy a container', () => {
     world.guests[1] = { ...world.guests[1]!, volumes: [{ ...data, notBackedUp: true }] };
     const { observations, risks } = await destroying(world);
     expect(observations[0]).toEqual({ label: 'Disks', value: 'none' });
-    expect(observations).toContainEqual({ label: 'mp0 is NOT deleted', value: `${data.volid} has another number` });
+    expect(observations).toContainEqual({ label: 'mp0 is not deleted', value: `${data.volid} has another number` });
     expect(risks.map(({ code }) => code)).not.toContain('not-in-backup');
   });
 

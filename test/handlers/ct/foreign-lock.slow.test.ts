@@ -37,8 +37,8 @@ test('the lock of a later create by somebody else is not taken for that of the b
 
   await world.oscar.says('ct unlock 100');
   const card = await world.oscar.reads('nlock', 'CT 100');
-  expect(card).toContain('Its create or restore is incomplete');
-  expect(card).not.toContain('destroy it');
+  expect(card).toContain('The creation or restore of the guest is incomplete');
+  expect(card).not.toMatch(/destroy it/i);
   expect(world.guest(100)?.lock).toBe('create');
 });
 

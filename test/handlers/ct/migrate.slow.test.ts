@@ -19,9 +19,13 @@ describe('moving guests in a whole world', () => {
   test('a running container is shut down, copied and started, and its card says for how long it was down', async () => {
     await world.oscar.says('pct migrate 102 ovh3');
     const plan = await world.oscar.reads('Approval needed: move CT 102 off-query from ovh1 to ovh3');
-    expect(plan).toMatch(/It is DOWN for about \d+ s while its disks are copied \(\d+ MiB\), if the nodes are linked/);
+    expect(plan).toMatch(
+      /off-query will be offline for about \d+ s while its disks are copied \(\d+ MiB\), if the nodes are linked/,
+    );
     await world.nina.clicks('Approve', 'CT 102');
-    expect(await world.oscar.reads('Moved: 102 off-query runs on ovh3')).toMatch(/It was down for \d s\./);
+    expect(await world.oscar.reads('Moved: 102 off-query runs on ovh3')).toMatch(
+      /The container was offline for \d s\./,
+    );
     expect(world.guest(102)).toMatchObject({ node: 'ovh3', running: true });
     expect(disks(102)).toEqual(['ovh3']);
   });
@@ -32,7 +36,7 @@ describe('moving guests in a whole world', () => {
     expect(plan).toContain('Why ovh1: its replica is there (104-0)');
     await world.nina.clicks('Approve', 'CT 104');
     expect(await world.oscar.reads('Moved: 104 mongodb runs on ovh1')).toContain(
-      'Its replication turned round: 104-0 now copies from ovh1 to ovh2.',
+      'Replication changed direction: 104-0 now copies from ovh1 to ovh2.',
     );
     expect(world.simulator.world.state.jobs.get('104-0')).toMatchObject({ source: 'ovh1', target: 'ovh2' });
   });
@@ -43,7 +47,7 @@ describe('moving guests in a whole world', () => {
       'HA: moves it, and begins within about 20 s',
     );
     await world.nina.clicks('Approve', 'VM 201');
-    await world.oscar.reads('Moved: 201 docker-prod runs on ovh4', 'It went on running');
+    await world.oscar.reads('Moved: 201 docker-prod runs on ovh4', 'The VM kept running');
     expect(world.guest(201)).toMatchObject({ node: 'ovh4', running: true });
   });
 
@@ -106,7 +110,7 @@ describe('a plan to move', () => {
     };
     const { plan, text } = await away();
     expect(text).toBe(
-      'It is DOWN for about 2 min while its disks are copied (6 GiB), if the nodes are linked with 1 Gbit/s.',
+      'robotoff will be offline for about 2 min while its disks are copied (6 GiB), if the nodes are linked with 1 Gbit/s.',
     );
     expect(plan.observations).toContainEqual({
       label: 'Shorter',
@@ -120,13 +124,13 @@ describe('a plan to move', () => {
       run: async () => ({ steps: [{ result: { away: 1010, copied } }] }) as unknown as RunRecord,
     };
     expect((await away({ records })).text).toBe(
-      'It is DOWN for about 11 min while its disks are copied (6 GiB), as fast as last time.',
+      'robotoff will be offline for about 11 min while its disks are copied (6 GiB), as fast as last time.',
     );
   });
 
   test('says what becomes of a replication that goes elsewhere', async () => {
     const plan = await planOf('ct migrate', { vmid: '103', target: 'ovh4' }, fourNodes());
-    expect(plan.observations).toContainEqual({ label: 'Replication', value: '103-0 goes on copying to ovh3' });
+    expect(plan.observations).toContainEqual({ label: 'Replication', value: '103-0 keeps copying to ovh3' });
   });
 });
 
@@ -143,7 +147,7 @@ describe('moving is refused', () => {
   test('to the node where it is, and to one that is not there', async () => {
     expect(await refusal({ vmid: '103', target: 'OVH1' })).toMatchObject({
       what: 'CT 103 robotoff was not moved',
-      why: 'It is on ovh1 already',
+      why: 'The guest is on ovh1 already',
       next: 'choose target:ovh3 or target:ovh2 or target:ovh4',
     });
     expect((await refusal({ vmid: '103', target: 'ovh9' })).why).toBe('There is no node ovh9 here');
@@ -168,12 +172,14 @@ describe('moving is refused', () => {
 
   test('while it is locked, or copied for the first time', async () => {
     expect((await refusal({ vmid: '103' }, (world) => Object.assign(world.guests[0]!, { lock: 'backup' }))).why).toBe(
-      'It is locked (backup)',
+      'The guest is locked (backup)',
     );
     const copying = (lastSync: number) => (world: ReturnType<typeof fourNodes>) => {
       world.states = [{ ...world.states[0]!, running: true, lastSync }];
     };
-    expect((await refusal({ vmid: '103' }, copying(0))).why).toContain('It is being replicated to ovh3 right now');
+    expect((await refusal({ vmid: '103' }, copying(0))).why).toContain(
+      'The guest is being replicated to ovh3 right now',
+    );
     await expect(refusal({ vmid: '103' }, copying(1))).rejects.toThrow('should have been refused');
   });
 

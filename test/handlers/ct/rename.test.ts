@@ -35,7 +35,7 @@ describe('ct rename', () => {
       refusalOf('ct rename', { vmid: '110', hostname }, fourNodes(), { reserved });
     expect((await refusal('robotoff')).why).toContain('taken by CT 103');
     expect((await refusal('graphs', ['hostname/off/graphs'])).why).toContain('reserved by another request');
-    expect((await refusal('metabase')).why).toBe('It is already called metabase');
+    expect((await refusal('metabase')).why).toBe('The guest is already called metabase');
     await expect(refusal('not_a_name')).rejects.toThrow(/letters, digits and hyphens/);
   });
 });

@@ -16,8 +16,8 @@ describe('ct resize', () => {
     world = await openWorld();
     await world.oscar.says('ct resize 120 memory:4096 cores:4 disk:+10G');
     const asked = await world.oscar.reads('resize CT 120 staging: 4 cores, memory 4 GiB, rootfs 18 GiB');
-    expect(asked).toContain('It goes on running, and has the new sizes at once.');
-    expect(asked).toContain('A larger rootfs CANNOT be undone.');
+    expect(asked).toContain('staging keeps running, and gets the new sizes immediately.');
+    expect(asked).toContain('Growing rootfs cannot be undone.');
     await world.oscar.clicks('Run it', 'resize CT 120');
     await world.becomes('done', 'ct resize');
     await world.oscar.reads('Resized: CT 120 staging has 4 cores, memory 4 GiB, rootfs 18 GiB');
@@ -63,7 +63,7 @@ describe('ct resize', () => {
     );
     await world.oscar.says('ct resize 120 disk:4G');
     expect(await world.oscar.reads('resize CT 120 staging: rootfs 4 GiB')).toContain(
-      'deletes nothing, and can grow again',
+      'deletes nothing, and it can grow again',
     );
     await world.oscar.clicks('Run it', 'resize CT 120');
     await world.becomes('done', 'ct resize');
@@ -105,10 +105,10 @@ describe('ct resize', () => {
     world.guest(120)!.config['rootfs'] = 'local-zfs:subvol-120-disk-0,size=0T';
     world.simulator.world.volumes.find(({ volid }) => volid === 'local-zfs:subvol-120-disk-0')!.size = 0;
     await world.oscar.says('ct resize 120 disk:+10G');
-    await world.oscar.reads('was not resized', 'Its rootfs has no limit, so there is nothing to add to');
+    await world.oscar.reads('was not resized', 'Disk rootfs has no limit, so there is nothing to add to');
     await world.oscar.says('ct resize 120 disk:10G');
     const asked = await world.oscar.reads('resize CT 120 staging: rootfs 10 GiB', 'no limit → 10 GiB');
-    expect(asked).toContain('Its rootfs has NO limit now. This caps it at 10 GiB');
+    expect(asked).toContain('Disk rootfs has NO limit now. This caps it at 10 GiB');
     expect(asked).not.toContain('larger');
     await world.oscar.clicks('Run it', 'resize CT 120');
     await world.oscar.reads('Resized: CT 120 staging has rootfs 10 GiB');
@@ -127,7 +127,7 @@ describe('ct resize', () => {
     const world = fourNodes();
     world.guests[0] = { ...world.guests[0]!, volumes: [{ ...data, storage: undefined, volid: '/tank/photos' }] };
     const { why } = await refusalOf('ct resize', { vmid: '103', disk: '+1G', volume: 'mp0' }, world);
-    expect(why).toBe('Its mp0 is a bind mount (/tank/photos on ovh1), and Proxmox does not manage its size');
+    expect(why).toBe('The entry mp0 is a bind mount (/tank/photos on ovh1), and Proxmox does not manage its size');
     world.guests[0] = { ...world.guests[0], volumes: [{ ...data, volid: 'local-zfs:subvol-999-disk-0', owner: 999 }] };
     expect((await refusalOf('ct resize', { vmid: '103', disk: '+1G' }, world)).why).toContain(
       'another number in its name',
@@ -143,7 +143,7 @@ describe('ct resize', () => {
     expect(await why({ memory: '2048' })).toContain('It uses 3 GiB memory now');
     expect(await why({ cores: '17' })).toBe('ovh1 has 16 cores, not 17');
     expect(await why({ memory: '128G' })).toContain('ovh1 has 64 GiB memory in all');
-    expect(await why({ memory: '4096', cores: '2' })).toBe('It has these sizes already');
+    expect(await why({ memory: '4096', cores: '2' })).toBe('The guest has these sizes already');
     expect(await why({ disk: '4' })).toContain('the bot needs SSH access to ovh1');
     expect(await why({ disk: '+500G' })).toBe('500 GiB more do not fit: 412 GiB free on local-zfs of ovh1');
     world.storages['ovh3'] = world.storages['ovh3']!.map((one) => ({ ...one, free: 5 * GIB }));

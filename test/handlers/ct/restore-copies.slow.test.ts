@@ -53,7 +53,7 @@ test('without a job its card names the old copy, and how to check it', async () 
   const card = await restores();
   expect(card).toContain('It is NOT replicated. ovh1 still has disks of the old guest');
   await world.alice.clicks('Show old disks on ovh1', 'Restored: 104');
-  await world.alice.reads('Copy of 104 mongodb. KEEP it');
+  await world.alice.reads('Copy of 104 mongodb. Keep it');
 });
 
 test('without any copy its card offers to replicate it again', async () => {

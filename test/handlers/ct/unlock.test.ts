@@ -19,7 +19,7 @@ describe('ct unlock', () => {
 
   test('says what the work behind a lock may have left, and leaves a lock that is meant to stay', async () => {
     expect((await plan(locked('rollback'))).risks[0]?.says).toContain('Some disks may be rolled back and others not');
-    expect((await refusal(locked(), killed(110))).why).toBe('It is not locked');
+    expect((await refusal(locked(), killed(110))).why).toBe('The guest is not locked');
     expect((await refusal(locked('mounted'), killed(110))).next).toContain('pct unmount 110');
   });
 

@@ -60,7 +60,7 @@ describe('on Proxmox VE 8, by the API where the token may', () => {
     expect(ha().resources.get('ct:104')).toMatchObject({ state: 'started', group: 'home-104' });
     // Its nodes come in another order each time, which is no other plan.
     await approved('ha set 104 failback:no', 'HA of CT 104');
-    expect(await world.alice.reads('HA changed: 104 mongodb')).toContain('it stays where it is');
+    expect(await world.alice.reads('HA changed: 104 mongodb')).toContain('the guest stays where it is');
     expect(ha().groups.get('home-104')).toMatchObject({ nofailback: 1 });
     await approved('ha remove 104', 'mongodb out of HA');
     await world.alice.reads('Not under HA any more: 104 mongodb');

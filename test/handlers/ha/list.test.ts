@@ -36,7 +36,7 @@ describe('ha list', () => {
     const world = withHa(({ homes }) => homes!.splice(0));
     const card = await list(world);
     expect(card.title).toBe('HA: 1 of 1 guest NOT protected: cluster off');
-    expect(card.table?.rows[0]?.[1]).toBe('may NOT start: ovh2 has no copy of rootfs');
+    expect(card.table?.rows[0]?.[1]).toBe('may not start: ovh2 has no copy of rootfs');
     expect(card.table?.rows[0]?.at(-1)).toBe('any node');
     expect(card.lines).toEqual(['Next: /pve ha set vmid:103 nodes:ovh1,ovh3 strict:yes']);
   });
@@ -45,7 +45,7 @@ describe('ha list', () => {
     const world = withHa(({ services }) => services.push(started('ct:117', 'ovh2')));
     const card = await list(world);
     expect(card.table?.rows.map(([guest]) => guest)).toEqual(['117 wiki', '103 robotoff']);
-    expect(card.table?.rows[0]?.[1]).toBe('does NOT start: ovh1 has no copy of rootfs');
+    expect(card.table?.rows[0]?.[1]).toBe('does not start: ovh1 has no copy of rootfs');
     expect(card.lines).toEqual(['Next: /pve replication add vmid:117 target:ovh1']);
   });
 
@@ -81,7 +81,7 @@ describe('ha list', () => {
       it.services = [{ ...started('ct:103', 'ovh1'), state: 'error', crmState: 'error' }];
     });
     const card = await list(world);
-    expect(card.table?.rows[0]?.[2]).toBe('ERROR: HA gave up on it');
+    expect(card.table?.rows[0]?.[2]).toBe('error: HA gave up on it');
     expect(card.lines?.[0]).toContain('ha set vmid:103 state:disabled, which stops it if it runs');
   });
 
@@ -94,9 +94,9 @@ describe('ha list', () => {
     const card = await list(world);
     expect(card.tone).toBe('warning');
     expect(card.lines).toEqual([
-      'The cluster has NO quorum: HA starts nothing until it has.',
-      'HA is switched OFF for the whole cluster: nothing is restarted when a node fails.',
-      'Its master ovh1 does not answer. Another node takes over within 2 min.',
+      'The cluster has no quorum, so HA cannot start any guest.',
+      'HA is switched off for the whole cluster: nothing is restarted when a node fails.',
+      'The HA master ovh1 does not answer. Another node takes over within 2 min.',
       'HA on ovh4 does not answer.',
       'Next: to arm HA again, run on a node: ha-manager crm-command arm-ha',
     ]);
@@ -104,7 +104,7 @@ describe('ha list', () => {
 
   test('without a guest it says what that means', async () => {
     const card = await list(fourNodes());
-    expect(card.title).toBe('No guest under HA that you may see: cluster off');
+    expect(card.title).toBe('No guest under HA was found: cluster off');
     expect(card.lines).toEqual(['If a node fails, its guests stay down until somebody starts them elsewhere.']);
   });
 });

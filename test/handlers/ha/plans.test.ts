@@ -36,7 +36,7 @@ describe('the plan to put a guest under HA', () => {
     const plan = await planOf('ha add', { vmid: '103' }, api());
     expect(plan.intent).toMatchObject({ state: 'started', home: 'ovh1 or ovh3, nowhere else' });
     expect(says(plan)).toBe(
-      'It is the first guest under HA on ovh1: from now on ovh1 resets itself, with all its guests, after 60 s without quorum.',
+      'This is the first guest under HA on ovh1. From now on ovh1 resets itself, with all its guests, after 60 s without quorum.',
     );
     const { text, file } = goldenPlan('ha add', plan);
     await expect(text).toMatchFileSnapshot(file);
@@ -68,7 +68,7 @@ describe('the plan to put a guest under HA', () => {
     );
     expect(calls(any)).toHaveLength(1);
     const other = await planOf('ha add', { vmid: '103', nodes: 'ovh3,ovh1' }, api());
-    expect(says(other)).toContain('HA moves it to ovh3 at once. It is down until it has arrived.');
+    expect(says(other)).toContain('HA moves the guest to ovh3 at once. The container is offline during the move.');
   });
 
   // biome-ignore format: this is a table
@@ -78,7 +78,7 @@ describe('the plan to put a guest under HA', () => {
     ['whose copy is old, since its replication is disabled', (world) => (world.jobs = world.jobs.map((job) => ({ ...job, disabled: true }))), /It can run only on ovh1: replication 103-0 to ovh3 is disabled/, /copy any lost changes that only ovh3 may still have, since this deletes them: .*replication enable job:103-0/],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],
     ['of two nodes without a QDevice', (world) => (world.nodes = [world.nodes[0]!, world.nodes[2]!]), /Without ovh1 the others have 1 of 2 needed votes/, /pvecm qdevice setup/],
-    ['that is there already', (world) => (world.services = [started('ct:103', 'ovh1')]), /It is under HA already/, /ha set vmid:103/],
+    ['that is there already', (world) => (world.services = [started('ct:103', 'ovh1')]), /The guest is under HA already/, /ha set vmid:103/],
     ['while groups become rules', (world) => (world.setup = { kind: 'migrating', rules: [] }), /turning the HA groups/, /update every node/],
     ['for a node that does not exist', () => {}, /There is no node ovh9/, /nodes:ovh1/, { nodes: 'ovh1,ovh9' }],
     ['without the right and without SSH access', (world) => (world.permissions = { '/': ['Sys.Audit'] }), /Sys\.Console on \//, /ha-manager add ct:103 --state started/],
@@ -126,18 +126,18 @@ describe('the plan to change where HA runs a guest', () => {
   test('says what a state does to the guest', async () => {
     const plan = await planOf('ha set', { vmid: '103', state: 'stopped' }, managed());
     expect(calls(plan)).toEqual([['PUT /cluster/ha/resources/ct%3A103', { state: 'stopped' }]]);
-    expect(says(plan)).toContain('HA shuts it down now.');
+    expect(says(plan)).toContain('HA shuts the guest down now.');
   });
 
   test('refuses what is so already, what is not under HA, and orders to a guest in error', async () => {
     const refusal = async (options: Record<string, string>, world = managed()) =>
       (await refusalOf('ha set', { vmid: '103', ...options }, world)).why;
-    expect(await refusal({ nodes: 'ovh1,ovh3' })).toBe('It is so already');
-    expect(await refusal({})).toBe('Nothing to change was named');
-    expect(await refusal({ nodes: 'any' }, api())).toBe('It is not under HA');
+    expect(await refusal({ nodes: 'ovh1,ovh3' })).toBe('HA has these settings already');
+    expect(await refusal({})).toBe('The command names no setting');
+    expect(await refusal({ nodes: 'any' }, api())).toBe('The guest is not under HA');
     const broken = managed();
     broken.services = [{ ...started('ct:103', 'ovh1'), state: 'error', crmState: 'error' }];
-    expect(await refusal({ state: 'started' }, broken)).toContain('HA gave up on it');
+    expect(await refusal({ state: 'started' }, broken)).toContain('HA gave up on the guest');
   });
 });
 

@@ -51,7 +51,7 @@ test('the ha set that a refused migration offers lets it pass', async () => {
   await world.oscar.clicks('Approve', 'change HA of CT 103');
   await world.alice.reads('HA changed: 103');
   world.simulator.switchBalancer(true);
-  await answerTo('ct migrate 103 ovh3', 'load balancer may move it again');
+  await answerTo('ct migrate 103 ovh3', 'load balancer may move the guest again');
   await answerTo('ha set 103 failback:no', 'load balancer may still move it');
 });
 

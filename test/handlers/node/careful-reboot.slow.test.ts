@@ -58,7 +58,7 @@ test('a node is emptied before apt, has noout for its turn, and names the guest 
   expect(plan).toContain('Off now, but STARTED when ovh3 boots: 115 matomo');
   expect(world.guest(110)!.node).not.toBe('ovh3');
   world.tasks.release();
-  await world.oscar.reads('Updated: ovh3', 'Off before, and STARTED by the boot: 115 matomo');
+  await world.oscar.reads('Updated: ovh3', 'Off before, and started by the boot: 115 matomo');
   expect([nooutAtReboots, hasNoout()]).toEqual([[true], false]);
 });
 
@@ -68,7 +68,7 @@ test('noout that somebody sets after the approval stays, and a node with its old
   await approveAndHoldInApt('node update ovh4,ovh3,ovh2', 'update 3 nodes');
   ceph().flags.add('noout');
   world.tasks.release();
-  await world.oscar.reads('FAILED', 'ovh3 runs kernel 6.17.4-2-pve, NOT the planned 6.17.9-1-pve', 'ovh2: not begun');
+  await world.oscar.reads('FAILED', 'ovh3 runs kernel 6.17.4-2-pve, not the planned 6.17.9-1-pve', 'ovh2: not begun');
   expect([hasNoout(), world.guest(110)!.node]).toEqual([true, 'ovh3']);
 });
 
@@ -107,7 +107,7 @@ test('an OSD that does not come back ends the run, although all placement groups
   await open(() => (ceph().lostDaemon = 'osd'));
   await approve('node update ovh3,ovh2', 'update 2 nodes');
   await failsInTimeAfter('node update', 'back-ovh3');
-  await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are NOT back', 'ovh2: not begun');
+  await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are not back', 'ovh2: not begun');
   expect([installs(), hasNoout()]).toEqual([1, false]);
 });
 
@@ -140,7 +140,7 @@ test.runIf(hasHistory)(
       installReleased('1.8.0', agent);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
     }
-    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is NOT set.*NOT checked on ovh3/s);
+    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is not set.*NOT checked on ovh3/s);
     await world.oscar.reads(
       'Updated: ovh3',
       'NOT checked on ovh3: DKMS modules and boot loader',
@@ -156,7 +156,7 @@ test('node reboot holds noout too, warns of another kernel, and fails where a me
   packages('ovh3').rebootFault = 'old-kernel';
   packages('ovh3').missingModule = { name: 'drbd', because: 'no-headers' };
   expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('WITHOUT drbd');
-  await world.oscar.reads('Rebooted: ovh3', 'NOT the planned 6.17.9-1-pve', 'STARTED by the boot: 115 matomo');
+  await world.oscar.reads('Rebooted: ovh3', 'not the planned 6.17.9-1-pve', 'started by the boot: 115 matomo');
   // Uptimes are whole seconds. A boot in the last two would pass for the next one, and no real node is back so soon.
   for (const clock of [world.clock, world.tasks]) clock.passes(10_000);
   await approve('node reboot ovh3 down:yes', 'reboot node ovh3');

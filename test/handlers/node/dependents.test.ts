@@ -23,7 +23,7 @@ describe('a node that is a gateway', () => {
     const plan = await planOf('node drain', { node: 'ovh4' }, world);
     const needed = 'ovh4 is the GATEWAY (fd00::4) of 117 wiki. Without it that guest reaches no other network.';
     const { result } = JSON.parse(goldenPlan('node drain', plan).text);
-    expect(result.title).toBe('Empty, but STILL NEEDED: ovh4');
+    expect(result.title).toBe('Empty, but still NEEDED: ovh4');
     expect(result.lines).toContain(needed);
     expect(said(await planOf('node reboot', { node: 'ovh4' }, world), 'gateway')).toEqual([needed]);
   });

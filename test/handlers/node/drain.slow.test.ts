@@ -18,8 +18,8 @@ describe('emptying a node and bringing everybody home', () => {
   test('the guests that are interrupted are a danger, and the details say where each goes', async () => {
     await world.oscar.says('node drain ovh1');
     const plan = await world.oscar.reads('Approval needed: empty node ovh1');
-    expect(plan).toMatch(/⚠️ DOWN.*102 off-query.*101 proxy.*117 wiki.*\nDetails\n.*102 off-query: .*\n101 proxy: /s);
-    expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, goes on running/);
+    expect(plan).toMatch(/⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\nDetails\n.*102 off-query: .*\n101 proxy: /s);
+    expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, keeps running/);
     await world.oscar.clicks('Cancel request', 'empty node ovh1');
   });
 
@@ -29,7 +29,7 @@ describe('emptying a node and bringing everybody home', () => {
     expect(plan).toContain('to ovh1, down for about 20 s: its replica is there (104-0)');
     expect(plan).toContain('to ovh3, down for about 20 s: HA prefers it next, and takes it home when ovh2 returns');
     await world.nina.clicks('Approve', 'empty node ovh2');
-    const card = await world.oscar.reads('Empty, may go off: ovh2');
+    const card = await world.oscar.reads('Empty, safe to switch off: ovh2');
     expect(card).toContain('node return ovh2');
     expect(card).toContain('104 mongodb: now on ovh1');
     expect(card).toContain('103 nutrition: moved by HA');
@@ -46,7 +46,7 @@ describe('emptying a node and bringing everybody home', () => {
   test('when it returns, its guests come home and it takes new ones', async () => {
     // Hours later its button still holds.
     world.clock.passes(5 * 3_600_000);
-    await world.oscar.clicks('Return ovh2', 'Empty, may go off');
+    await world.oscar.clicks('Return ovh2', 'Empty, safe to switch off');
     expect(await world.oscar.reads('Approval needed: return node ovh2')).toContain('comes home from ovh1');
     await world.nina.clicks('Approve', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again', '1 guest moved home');
@@ -122,7 +122,7 @@ describe('a plan to empty a node', () => {
   test('is refused while Ceph lacks copies, or needs its monitor', async () => {
     const world = fourNodes();
     world.ceph = { whole: false, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: [], pools: [] };
-    expect((await refusalOf('node drain', { node: 'ovh1' }, world)).why).toContain('Ceph has not all copies');
+    expect((await refusalOf('node drain', { node: 'ovh1' }, world)).why).toContain('Ceph is currently missing copies');
     world.ceph = { whole: true, agreeing: ['ovh1', 'ovh2'], monitors: 3, disksOn: [], pools: [] };
     expect((await refusalOf('node drain', { node: 'ovh1' }, world)).why).toContain('only 1 of 3 monitors');
     const whole = { whole: true, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: ['ovh1', 'ovh2'] };
@@ -143,7 +143,7 @@ describe('a plan to empty a node', () => {
     expect(refusal.next).toContain('down:yes');
     const plan = await planOf('node drain', { node: 'ovh1', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says).join()).toContain(
-      'DOWN until it returns: 103 robotoff (ovh3: mp0 is /mnt/nas',
+      'These guests will be offline until the node returns: 103 robotoff (ovh3: mp0 is /mnt/nas',
     );
     expect(plan.steps.map(({ name }) => name)).toEqual(['move-110', 'shutdown-103', 'check']);
   });
@@ -187,7 +187,7 @@ describe('a plan to empty a node', () => {
       volumes: [{ ...disk(vmid), size: '250G' }],
     }));
     const refusal = await refusalOf('node drain', { node: 'ovh1' }, world);
-    expect(refusal.why).toMatch(/^134 big134 cannot move\. .*Its disks need 250 GiB/);
+    expect(refusal.why).toMatch(/^134 big134 cannot move\. .*The disks need 250 GiB/);
   });
 });
 
@@ -199,7 +199,7 @@ test.each(['node drain', 'node return', 'node reboot'])(
     const unclear = { id: 'r-7', state: 'in-doubt', cluster: 'off', plan } as unknown as RequestRecord;
     const records = { ...noRecords, requests: async () => [unclear] };
     const refusal = await refusalOf(command, { node: 'ovh2' }, world, { records });
-    expect(refusal.why).toContain('The result of "Empty node ovh1" is UNKNOWN');
+    expect(refusal.why).toContain('The result of "Empty node ovh1" is unknown');
     expect(refusal.next).toContain('{root}run cancel id:r-7');
   },
 );
@@ -208,7 +208,7 @@ test('a node that was emptied takes no guest until it returns', async () => {
   const world = fourNodes();
   world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
   const { next, why } = await refusalOf('ct migrate', { vmid: '103', target: 'ovh3' }, world);
-  expect(why).toContain('ovh3 is in maintenance, and may go off at any time');
+  expect(why).toContain('ovh3 is in maintenance, and may be switched off at any time');
   expect(next).toContain('{root}node return node:ovh3');
   expect((await planOf('ct migrate', { vmid: '103' }, world)).intent['to']).not.toBe('ovh3');
 });

@@ -31,11 +31,11 @@ test('a node is not called empty while HA still moves a container, and takes non
   await world.alice.says('ct start 103');
   await world.alice.reads('was not started', 'HA is moving it');
   world.tasks.release();
-  await world.oscar.reads('Empty, may go off: ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
   expect(world.guest(103)).toMatchObject({ node: 'ovh3', running: true });
 
   await world.oscar.says('ct create hostname:late node:ovh2');
-  await world.oscar.reads('was not created', 'ovh2 was emptied, and may go off at any time');
+  await world.oscar.reads('was not created', 'ovh2 was emptied, and may be switched off at any time');
   await world.oscar.says('node return ovh2');
   await world.nina.clicks('Approve', 'return node ovh2');
   await world.oscar.reads('Returned: ovh2 takes guests again', 'HA moved home: 103 nutrition');
@@ -62,17 +62,17 @@ test('a guest that is put there by hand during a drain ends it within minutes', 
 test('the card stops saying that a node may go off when that stops being true, and a new message says so', async () => {
   await askForDrain('node drain ovh2 for:4h');
   await world.nina.clicks('Approve', 'empty node ovh2');
-  await world.oscar.reads('Empty, may go off: ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
   const showing = (title: string) => world.slack.messages(OPS).filter(({ text }) => text.includes(title)).length;
   const mustStayOn = () => showing('Must NOT go off: ovh2');
 
   await world.simulator.unplug('ovh4');
   await looksAgain('Must NOT go off: ovh2', 'ovh4 is unreachable');
   await world.slack.waitFor(() => mustStayOn() === 2, 'the card and a new message to say it');
-  expect(showing('Empty, may go off')).toBe(0);
+  expect(showing('Empty, safe to switch off')).toBe(0);
   await world.simulator.plug('ovh4');
   await looksAgain('Resolved: what kept ovh2 from going off');
-  await world.oscar.reads('Empty, may go off: ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
 
   await world.restart();
   world.guest(110)!.node = 'ovh2';

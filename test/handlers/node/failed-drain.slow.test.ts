@@ -81,9 +81,9 @@ describe('a node that cannot count as empty', () => {
     world.tasks.release();
     await begins('check');
     world.clock.passes(70_000);
-    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh2 must NOT go off yet');
+    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh2 must not be switched off yet');
     expect(card).toContain('102 off-query is being moved, perhaps to it');
-    expect(card).not.toMatch(/Empty, may go off|so it may go off/);
+    expect(card).not.toMatch(/Empty, safe to switch off|so it may go off/);
   });
 });
 
@@ -92,7 +92,7 @@ test('a node returns also while another one, with guests that it had before, has
   try {
     await world.oscar.says('node drain ovh2');
     await world.nina.clicks('Approve', 'empty node ovh2');
-    await world.oscar.reads('Empty, may go off: ovh2');
+    await world.oscar.reads('Empty, safe to switch off: ovh2');
     expect(world.guest(104)!.node).toBe('ovh1');
     await world.simulator.unplug('ovh1');
     await world.oscar.says('node return ovh2');

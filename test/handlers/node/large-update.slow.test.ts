@@ -47,7 +47,8 @@ test('the card of 16 nodes keeps order, packages and dangers, and its file has a
   // Slack has the details on the card itself, and Discord behind a button.
   for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node']) expect(chats[0]!.card).toContain(words);
   for (const { card, file } of chats) {
-    for (const words of ['REBOOT of 16 nodes', 'Takes', 'DOWN twice', 'Waiting for']) expect(card).toContain(words);
+    for (const words of ['Bascule will reboot 16 nodes', 'Takes', 'Offline twice', 'Waiting for'])
+      expect(card).toContain(words);
     for (const name of PACKAGES) expect(file).toContain(`${name} 2`);
     for (const vmid of vmidsOf(300)) expect(file).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);
 
@@ -62,7 +63,9 @@ test('the card of 16 nodes keeps order, packages and dangers, and its file has a
 
 test('many guests that go down are counted first, and each is named once', { timeout: 120_000 }, async () => {
   for (const { card, file } of await planInBothChats('node update all reboot:yes move:no down:yes', 48)) {
-    expect(card).toMatch(/48 guests go DOWN.*FORCED OFF.*DOWN while pve1 reboots/);
+    expect(card).toMatch(
+      /48 guests will be offline.*stopped by force and loses unsaved data.*Offline while pve1 reboots/,
+    );
     for (const vmid of vmidsOf(48)) expect(file.split(`${vmid} guest-${vmid}`)).toHaveLength(2);
   }
 });

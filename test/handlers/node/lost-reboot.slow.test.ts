@@ -37,8 +37,8 @@ test('an update whose reboot never reached the node says so, and a second approv
   await approve('node update ovh2', 'update node ovh2');
   await minutesPassAfterTheOrder(5);
   const card = await world.oscar.reads('FAILED in part', '[Return ovh2]', '[Go on with the rest]');
-  expect(card).toContain('ovh2 was NOT rebooted: it has been up all the time, and is not going down');
-  expect(card).toContain('ovh2: 5 packages updated, NOT rebooted, its guests are not all back');
+  expect(card).toContain('ovh2 was not rebooted: it has been up all the time, and is not going down');
+  expect(card).toContain('ovh2: 5 packages updated, not rebooted, its guests are not all back');
   expect(card).not.toContain('boot menu');
   expect([orders().length, reboots()]).toEqual([1, 0]);
 
@@ -59,7 +59,7 @@ test('a reboot whose answer is lost is found, and a guest that HA has just moved
   });
   await approve('node update ovh2', 'update node ovh2');
   const card = await world.oscar.reads('Updated: ovh2', 'All guests that moved are home again');
-  expect(card).not.toContain('went DOWN');
+  expect(card).not.toContain('went down');
   expect(reboots()).toBe(1);
 });
 
@@ -69,7 +69,7 @@ test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is
   const needrestart = { services: ['pveproxy.service'], oldMicrocode: false, failed: null };
   packagesOf(world.simulator.world, 'ovh4').needrestart = needrestart;
   await approve('node update ovh4 reboot:yes move:no down:yes', 'update node ovh4');
-  const card = await world.oscar.reads('FAILED in part', 'ovh4: 3 packages updated, NOT rebooted');
+  const card = await world.oscar.reads('FAILED in part', 'ovh4: 3 packages updated, not rebooted');
   expect(card).not.toMatch(/boot menu|not all back/);
   expect(card).toContain('ovh4: old libraries are still in use by pveproxy');
 });
@@ -82,7 +82,7 @@ test.each([
   world.simulator.onRequest(ORDER, { kind: 'drop' });
   await approve(`node ${verb} ovh4 down:yes`, title);
   await minutesPassAfterTheOrder(5);
-  await world.oscar.reads(`FAILED: ${title}`, `ovh4 was NOT ${done}`, 'ask for it again');
+  await world.oscar.reads(`FAILED: ${title}`, `ovh4 was not ${done}`, 'ask for it again');
   expect(orders()).toHaveLength(1);
 });
 

@@ -65,7 +65,7 @@ describe('emptying a node without HA', () => {
     await world.slack.waitFor(() => moving().length === 2, 'both to move at once');
     await world.restart();
     tasks.release();
-    await world.oscar.reads('Empty, may go off: ovh2');
+    await world.oscar.reads('Empty, safe to switch off: ovh2');
     expect(moves()).toEqual(before.map((count) => count + 1));
     expect([103, 104].map((vmid) => world.guest(vmid)!.running)).toEqual([true, true]);
   });

@@ -40,7 +40,7 @@ const posted = () => world.oscar.sees().join('\n');
 async function drain(): Promise<void> {
   await open();
   await approve('node drain ovh2', 'empty node ovh2');
-  await world.oscar.reads('Empty, may go off: ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
   await timePasses(1, 0.5);
 }
 

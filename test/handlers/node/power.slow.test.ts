@@ -17,7 +17,7 @@ test('a guest that is started in the last moment goes down with its node, and th
     world.guest(120)!.running = true;
     await world.slack.waitFor(() => world.simulator.world.node('ovh4').bootedAt > bootedAt, 'ovh4 to boot');
     const card = await world.oscar.reads('Rebooted: ovh4 is back after');
-    expect(card).toContain('1 more guest went DOWN with it. It was started after the last check.');
+    expect(card).toContain('1 more guest went down with the node. It was started after the last check.');
     expect(card).toContain('Next: see what runs: /pve node show node:ovh4');
   } finally {
     await world.close();
@@ -33,7 +33,7 @@ test('the only node of all can be shut down, and the card says only that it no l
     await world.oscar.says('node shutdown ovh1');
     await world.nina.clicks('Approve', 'shut down node ovh1');
     const card = await world.oscar.reads('Shut down: ovh1 no longer answers');
-    expect(card).toContain('Its power goes off within minutes');
+    expect(card).toContain('The node powers off within minutes');
     expect(world.simulator.world.node('ovh1').powered).toBe(false);
   } finally {
     await world.close();

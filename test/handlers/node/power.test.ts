@@ -28,7 +28,7 @@ describe('rebooting and switching off a node', () => {
     const before = world.simulator.world.node('ovh4').bootedAt;
     await world.oscar.says('node reboot ovh4 down:yes');
     expect(await world.oscar.reads('Approval needed: reboot node ovh4')).toContain(
-      'DOWN until it is back: 120 staging and 200 docker-staging.',
+      'These guests will be offline until the node is back: 120 staging and 200 docker-staging.',
     );
     await world.nina.clicks('Approve', 'reboot node ovh4');
     expect(await world.oscar.reads('Rebooted: ovh4 is back after')).toContain('All guests that ran there run again');
@@ -103,7 +103,7 @@ describe('a node is not switched off', () => {
   test('while Ceph needs its disks or its monitor', async () => {
     const world = fourNodes();
     world.ceph = { whole: false, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: [], pools: [] };
-    expect((await refusalOf('node reboot', { node: 'ovh4' }, world)).why).toContain('Ceph has not all copies');
+    expect((await refusalOf('node reboot', { node: 'ovh4' }, world)).why).toContain('Ceph is currently missing copies');
   });
 
   test('when the others would reset without it; without HA it is a danger that is named', async () => {
@@ -111,7 +111,7 @@ describe('a node is not switched off', () => {
     world.nodes[3] = { ...world.nodes[3]!, online: false };
     const plan = await planOf('node shutdown', { node: 'OVH2', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says)).toContain(
-      'Without ovh2 the cluster has no quorum: 2 of 3 needed votes. Nothing can be changed or started until somebody switches it on again.',
+      'Without ovh2 the cluster has no quorum: 2 of 3 needed votes. Nothing can be changed or started until somebody switches the node on again.',
     );
     world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
     expect((await refusalOf('node shutdown', { node: 'ovh2', down: 'yes' }, world)).why).toContain(

@@ -66,20 +66,20 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   await world.oscar.says('update list');
   await world.oscar.reads('18 updates (4 security) for 4 nodes');
   const plan = await approve('node update all', 'update 4 nodes');
-  expect(plan).toContain('1. ovh1: 5 updates (1 security), REBOOT for kernel');
+  expect(plan).toContain('1. ovh1: 5 updates (1 security), reboot for kernel');
   expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
-  expect(plan).toContain('Installed packages CANNOT be undone.');
+  expect(plan).toContain('Installing the packages cannot be undone.');
   const [aboveButtons] = plan.split('[Approve]');
-  expect(aboveButtons).toContain('REBOOT of up to 3 nodes, one after the other.');
+  expect(aboveButtons).toContain('Bascule will reboot up to 3 nodes, one after the other.');
   expect(plan).toContain('moves 4 guests away and back.');
   expect(aboveButtons).toContain('Takes: roughly 1 h 10 min');
-  expect(aboveButtons).toContain('⚠️ DOWN twice, at worst for about ');
+  expect(aboveButtons).toContain('⚠️ Offline twice, at worst for about ');
   await reaches('end-ovh1', 'done');
   await reaches('end-ovh2', 'done');
 
   const failed = await world.oscar.reads('[Go on with the rest]', 'FAILED', 'update 4 nodes', 'Connection timed out');
   expect(failed).toContain('ovh2: 5 packages updated, rebooted');
-  expect(failed).toContain('ovh3: installation FAILED, no package was changed');
+  expect(failed).toContain('ovh3: installation failed, no package was changed');
   expect(failed).toContain('ovh4: not begun');
   expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
   expect(reboots()).toEqual(['ovh1', 'ovh2']);
@@ -158,7 +158,7 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   await world.slack.waitFor(() => /NOT BACK: ovh2|did not come back/.test(world.oscar.sees().join()), 'the alert');
   expect(await alertsOfNode()).toMatchObject([{ severity: 'critical' }]);
   await timePasses(16);
-  const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, NOT seen back from its reboot');
+  const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, not seen back from its reboot');
   expect(card).toContain('ovh3: not begun');
   expect(effects('update.install')).toHaveLength(1);
 });
@@ -172,7 +172,7 @@ test('a node that comes back without a bridge gets no guest', async () => {
   world.tasks.release();
   await reaches('reboot-ovh2', 'done');
   await timePassesUntilItFails();
-  await world.oscar.reads('FAILED in part', 'ovh2 is up, but WITHOUT network vmbr0', 'from the boot menu of ovh2');
+  await world.oscar.reads('FAILED in part', 'ovh2 is up, but without network vmbr0', 'from the boot menu of ovh2');
   expect([103, 104].map((vmid) => world.guest(vmid)!.node)).toEqual(['ovh3', 'ovh1']);
 });
 
@@ -201,7 +201,7 @@ test('the next node waits for Ceph, also while its state is unknown, for the mas
   await waitsBecause('Not all placement groups of Ceph');
   // Each trouble begins before the last one ends.
   cephOf(cluster).hosts = [];
-  await waitsBecause('The state of Ceph is UNKNOWN');
+  await waitsBecause('The state of Ceph is unknown');
   world.tasks.hold();
   await waitsBecause('HA has no working master', () => world.tasks.passes(60_000));
   const { replication } = cluster.node('ovh2');
@@ -280,7 +280,9 @@ test('a single host takes its guests down only when asked to, and starts them ag
   const before = places();
   await world.oscar.says('node update all');
   await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
-  expect(await approve('node update all down:yes', 'update node ovh1')).toContain('DOWN while ovh1 reboots: 101 proxy');
+  expect(await approve('node update all down:yes', 'update node ovh1')).toContain(
+    'Offline while ovh1 reboots: 101 proxy',
+  );
   await world.oscar.reads('Updated: ovh1', 'rebooted');
   expect(places()).toEqual(before);
 });

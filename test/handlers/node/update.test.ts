@@ -49,8 +49,8 @@ test('a guest that cannot move is named, and goes down only with down:yes', asyn
   expect(refusal.why).toContain('200 win cannot move');
   const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, cluster(), { nodes });
   const says = risks.find(({ code }) => code === 'guests-down')?.says;
-  expect(says).toMatch(/DOWN while ovh2 reboots: 117 wiki.*DOWN while ovh3 reboots: 200 win/);
-  expect(says?.match(/117 wiki|FORCED OFF/g)).toEqual(['117 wiki', 'FORCED OFF']);
+  expect(says).toMatch(/Offline while ovh2 reboots: 117 wiki.*Offline while ovh3 reboots: 200 win/);
+  expect(says?.match(/117 wiki|FORCED OFF/g)).toEqual(['117 wiki', 'stopped by force and loses unsaved data']);
 });
 
 test('no node is updated while placement groups of Ceph are not clean', async () => {

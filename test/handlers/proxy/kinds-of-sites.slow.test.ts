@@ -38,7 +38,7 @@ test('a VM gets two names and a password; its plans name them, and either name r
     { method: 'GET', path: /qemu\/200\/config/ },
     { status: 403, reason: 'Permission check failed' },
   );
-  await answerTo('proxy list', 'UNKNOWN: its guest cannot be read');
+  await answerTo('proxy list', 'unknown: its guest cannot be read');
   vm().config['ipconfig0'] = 'ip=10.1.0.78/24';
   await answerTo('proxy list', 'leads to 10.1.0.77, but the guest has 10.1.0.78');
   await answerTo('proxy remove www.example.org', 'wiki.example.org, www.example.org can no longer be opened');
@@ -77,7 +77,7 @@ test('what must not be opened is refused with its cause, before anything connect
     '192.168.1.5 80': 'is in no network that the config allows',
     '10.1.0.117 80': '10.1.0.117 belongs to a guest',
     '10.1.0.254 80': 'is the gateway of guests',
-    'port:80': 'It names neither a guest nor an address',
+    'port:80': 'The command names neither a guest nor an address',
     '117 80 template:secret': 'choose one of these: default, password',
   };
   for (const [rest, why] of Object.entries(refusals)) await answerTo(`proxy add wiki.example.org ${rest}`, why);

@@ -163,7 +163,7 @@ describe('proxy remove', () => {
       refusalOf('proxy remove', { domain: 'wiki.example.org' }, fourNodes(), { ...around(seen), ...more });
     const names = [{ name: 'wiki.example.org', file: '/etc/nginx/conf.d/wiki.conf' }];
     expect(await remains({ names })).toMatchObject({
-      why: 'It is in /etc/nginx/conf.d/wiki.conf, which Bascule did not make',
+      why: 'The site is in /etc/nginx/conf.d/wiki.conf, which Bascule did not make',
     });
     const none = { why: 'There is no such web site that you may remove' };
     expect(await remains({})).toMatchObject(none);
@@ -208,7 +208,7 @@ describe('proxy list', () => {
 
   test('a new guest with the number of one that is gone does not pass for it', async () => {
     const card = await list({ sites: [{ ...site, owner: 'BC:24:11:FF:FF:FF' }] });
-    expect(card.table?.rows[0]?.[1]).toBe('ANOTHER guest has this number now');
+    expect(card.table?.rows[0]?.[1]).toBe('another guest has this number now');
     expect(card.lines).toEqual(['Next: /pve proxy remove domain:wiki.example.org']);
   });
 });

@@ -70,6 +70,6 @@ test('another template is a danger, and may not change the certificate', async (
 
 test('the same target and further names are refused', async () => {
   const same = around('open;', { guest: 103, owner: 'BC:24:11:00:01:03', address: '10.1.0.103', port: 8080 });
-  expect((await refusal(same)).why).toBe('It leads to 10.1.0.103:8080 already');
+  expect((await refusal(same)).why).toBe('The site leads to 10.1.0.103:8080 already');
   expect((await refusal(around('open;'), { domain: 'example.org,a.example.org' })).why).toContain('published already');
 });

@@ -37,6 +37,6 @@ test('the way that the refusal names shows how to check that copy before it is d
   const [disk] = disksOn('ovh2');
   await world.oscar.says(`storage space node:ovh2 storage:${disk!.split(':')[0]}`);
   const card = await world.oscar.reads('Old copy of 104 mongodb');
-  expect(card).toContain('KEEP it, it has changes of its own');
+  expect(card).toContain('keep it, it has changes of its own');
   expect(card).toContain(`pvesm free ${disk}`);
 });

@@ -25,7 +25,7 @@ function asRuled(change: (world: FakeWorld) => void = () => {}): FakeWorld {
 test('guests that are as the rules say are only counted', async () => {
   const answer = await answerOf('rules check', {}, asRuled());
   expect(answer).toMatchObject({
-    title: '4 guests checked, all as the house rules say: cluster off',
+    title: '4 guests checked, no house rule is broken: cluster off',
     tone: 'good',
   });
   expect(answer.table).toBeUndefined();
@@ -69,13 +69,13 @@ test('every difference is named, the worst guest first, with a button for what a
     it.settings = { 117: { net0: { now: 'name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.171/24,type=veth' } } };
   });
   const answer: CardWithOffers = await answerOf('rules check', {}, world);
-  expect(answer.title).toBe('3 of 4 guests NOT as the house rules say: cluster off');
+  expect(answer.title).toBe('3 of 4 guests break the house rules: cluster off');
   expect(answer.table?.rows).toEqual([
     ['117 wiki', 'does not start at boot'],
     ['117 wiki', 'protection is off'],
     ['117 wiki', 'address 10.1.0.171, not 10.1.0.117'],
     ['117 wiki', 'not replicated'],
-    ['117 wiki', 'NO backup job'],
+    ['117 wiki', 'no backup job'],
     ['103 robotoff', 'swap 512 MiB, not 256 MiB'],
     ['200 win', 'protection is off'],
   ]);
@@ -159,7 +159,7 @@ test('a restored copy follows no rule until somebody starts it', async () => {
   world.guests.push({ ...copy, status: 'stopped' });
   expect((await answerOf('rules check', {}, world)).tone).toBe('good');
   world.guests[4] = { ...copy, status: 'running' };
-  expect((await answerOf('rules check', {}, world)).table?.rows).toContainEqual(['150 metabase-copy', 'NO backup job']);
+  expect((await answerOf('rules check', {}, world)).table?.rows).toContainEqual(['150 metabase-copy', 'no backup job']);
 });
 
 test('what is off may be off on purpose, and a disabled replication is for people to decide', async () => {
@@ -205,7 +205,7 @@ test('logins to nodes: what to type, what an older program lacks, and only for w
     },
   });
   const answer = await answerOf('rules check', {}, asRuled(), { nodes, may: () => true });
-  expect(answer.title).toBe('1 of 2 nodes NOT as the house rules say: cluster off');
+  expect(answer.title).toBe('1 of 2 nodes breaks the house rules: cluster off');
   expect(answer.table?.rows).toEqual([
     ['ovh1', 'root login from anywhere by key'],
     ['ovh1', 'sudo without a key: alice'],
@@ -225,5 +225,5 @@ test('logins to nodes: what to type, what an older program lacks, and only for w
     'sshd -t && systemctl reload ssh',
   ]);
   const hidden = await answerOf('rules check', {}, asRuled(), { nodes, may: () => false });
-  expect(hidden.title).toBe('4 guests checked, all as the house rules say: cluster off');
+  expect(hidden.title).toBe('4 guests checked, no house rule is broken: cluster off');
 });

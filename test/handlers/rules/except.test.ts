@@ -42,13 +42,13 @@ describe('exceptions from house rules', () => {
   test('refuses what is so already, and notes that it could not keep as they are', async () => {
     const four = fourNodes();
     expect((await refusalOf('rules enforce', { vmid: '117', rule: 'swap' }, four)).why).toBe(
-      'It has no exception from the rule swap',
+      'The guest has no exception from the rule swap',
     );
     four.guests[2] = { ...four.guests[2]!, description: 'logs to {run}' };
     expect((await refusalOf('rules except', given, four)).next).toContain(
       'change them in Proxmox: the tag except-swap',
     );
     four.guests[2] = { ...four.guests[2]!, tags: ['except-swap'], description: 'except-swap: test' };
-    expect((await refusalOf('rules except', given, four)).why).toBe('It has this exception already');
+    expect((await refusalOf('rules except', given, four)).why).toBe('The guest has this exception already');
   });
 });

@@ -63,7 +63,7 @@ describe('rules fix', () => {
     const plan = await planOf('rules fix', { rule: 'protection' }, four);
     expect(plan.steps.map(({ name }) => name)).toEqual(['settings-110', 'settings-117', 'settings-200']);
     expect(plan.observations).toEqual([
-      { label: 'NOT changed: 103 robotoff', value: 'It is locked (backup)', stands: 'in-summary' },
+      { label: 'Not changed: 103 robotoff', value: 'The guest is locked (backup)', stands: 'in-summary' },
     ]);
   });
 
@@ -72,10 +72,10 @@ describe('rules fix', () => {
     const refusal = (given: Record<string, string>) => refusalOf('rules fix', given, four);
     expect((await refusal({})).next).toContain('rules fix vmid:103');
     four.guests[0] = { ...four.guests[0]!, protection: true, lock: 'backup' };
-    expect((await refusal({ vmid: '103' })).why).toBe('All that could be checked is as the house rules say');
+    expect((await refusal({ vmid: '103' })).why).toBe('Everything that could be checked follows the house rules');
     four.guests[0] = { ...four.guests[0]!, swap: 0, tags: ['except-swap'], description: 'except-swap: no swap on SSD' };
     expect(await refusal({ vmid: '103' })).toMatchObject({
-      why: 'It has an exception: no swap on SSD',
+      why: 'The guest has an exception: no swap on SSD',
       next: 'to end the exception: {root}rules enforce vmid:103 rule:swap',
     });
     four.jobs[0] = { ...four.jobs[0]!, disabled: true };

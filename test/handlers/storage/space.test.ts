@@ -43,7 +43,7 @@ describe('storage space', () => {
     expect(card.code?.[0]).not.toContain('subvol-103');
     // A guest may have run from its copy until that node failed.
     expect(card.code?.[0]).toMatch(
-      /written .*pvesm path local-zfs:subvol-117-disk-0 .* KEEP it.*\npvesm free local-zfs:subvol-117-disk-0/,
+      /written .*pvesm path local-zfs:subvol-117-disk-0 .* keep it.*\npvesm free local-zfs:subvol-117-disk-0/,
     );
   });
 
@@ -54,7 +54,7 @@ describe('storage space', () => {
       const { code, table } = await answerOf('storage space', { node: 'ovh3', storage: 'local-zfs' }, world);
       return [table?.rows[0]?.[1], code];
     };
-    const kept = ['Copy of 117 wiki. KEEP it: it may be the only good one', undefined];
+    const kept = ['Copy of 117 wiki. Keep it: it may be the only good one', undefined];
     world.disksOn = { 117: ['ovh3'] };
     expect(await look()).toEqual(kept);
     world.disksOn = { 117: ['ovh2', 'ovh3'] };
@@ -136,7 +136,7 @@ describe('storage space', () => {
     const world = fourNodes();
     world.contents = { 'ovh1/backups': [{ ...disk(130, 20), volid: 'backups:130/vm-130-disk-0.raw' }] };
     const { code, table } = await answerOf('storage space', { node: 'ovh1', storage: 'backups' }, world);
-    expect(table?.rows[0]?.[1]).toContain('Disks of 130, which is not in this cluster. KEEP them');
+    expect(table?.rows[0]?.[1]).toContain('Disks of 130, which is not in this cluster. Keep them');
     expect(code).toBeUndefined();
   });
 
@@ -158,7 +158,7 @@ describe('storage space', () => {
     expect(empty).toMatchObject({ tone: 'plain', lines: ['The bot sees no disks, backups or templates there.'] });
     expect(empty.table).toBeUndefined();
     world.contents = { 'ovh3/local-zfs': [disk(200, 80)] };
-    expect((await ask()).lines).toEqual(['Nothing here can simply go.']);
+    expect((await ask()).lines).toEqual(['Nothing here is clearly safe to delete.']);
   });
 
   test('with SSH access, says what snapshots hold and offers to delete the largest', async () => {

@@ -87,7 +87,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
     const list = await answer('oscar', 'task list failed:yes type:backup', 'FAILED: 110 metabase: zstd: ');
     expect(list).not.toMatch(/mongodb|VM 104|locked/);
     expect(card).not.toMatch(/mongodb|VM 104|locked/);
-    await answer('oscar', `task show id:${ofHiddenGuest}`, 'The task was not shown', 'You see no task');
+    await answer('oscar', `task show id:${ofHiddenGuest}`, 'The task was not shown', 'No task with that id was found');
     await answer('oscar', 'task list 104', 'No task found');
   });
 
@@ -120,6 +120,6 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
 
   test('a node that is unreachable is named', async () => {
     await world.simulator.unplug('ovh4');
-    await answer('alice', 'task list', 'list INCOMPLETE', 'Tasks of ovh4 may be MISSING');
+    await answer('alice', 'task list', 'list INCOMPLETE', 'Tasks of ovh4 may be missing');
   });
 });

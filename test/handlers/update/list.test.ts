@@ -15,7 +15,7 @@ const listOf = (more: Partial<NodeUpdates>) =>
   });
 
 const LACKS_SECURITY = { missingSuites: ['trixie-security'] };
-const NAMES_THE_GAP = expect.stringContaining("ovh1: NO repository found for Debian's trixie-security");
+const NAMES_THE_GAP = expect.stringContaining("ovh1: No repository was found for Debian's trixie-security");
 
 test('a node without Debian’s security repository is not up to date', async () => {
   expect((await listOf({})).title).toBe('Up to date: ovh1');
@@ -41,7 +41,7 @@ test('services with old libraries are named, and a needrestart that failed is un
     lines: [expect.stringContaining('in use by cron, pve-container, until')],
   });
   const unknown = await listOf({ needrestart: { ...needrestart, services: [], failed: 'no answer within 50 s' } });
-  expect(unknown).toMatchObject({ tone: 'plain', lines: [expect.stringContaining('UNKNOWN which services')] });
+  expect(unknown).toMatchObject({ tone: 'plain', lines: [expect.stringContaining('unknown which services')] });
 });
 
 test('another major version of Ceph is refused also where the program 1.7.0 sees nothing against it', async () => {

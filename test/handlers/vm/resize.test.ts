@@ -19,12 +19,12 @@ describe('vm resize', () => {
     world = await openWorld();
     await world.oscar.says('vm resize 200 memory:8G disk:+20G');
     const asked = await world.oscar.reads('resize VM 200 docker-staging: memory 8 GiB, scsi0 100 GiB');
-    expect(asked).toContain('It gets the new memory only with a full stop and start.');
+    expect(asked).toContain('docker-staging gets the new memory only with a full stop and start.');
     expect(asked).toContain('somebody must then grow the partition');
     await world.oscar.clicks('Run it', 'resize VM 200');
     await world.becomes('done', 'vm resize');
     const done = await world.oscar.reads('Restart needed: VM 200 docker-staging gets memory 8 GiB at its next start');
-    expect(done).toContain('It has scsi0 100 GiB already.');
+    expect(done).toContain('The VM has scsi0 100 GiB already.');
     expect(done).toContain('vm reboot vmid:200');
     expect(world.guest(200)!.config['memory']).not.toBe(8192);
     await world.oscar.clicks('Restart 200', 'Restart needed');

@@ -71,7 +71,7 @@ export const GROW_DISK = {
       return { row: rows.find((row) => row.volid === volid) };
     });
     const actualBytes = found?.seen.row?.size;
-    if (actualBytes === undefined) return probeAnswer('unknown', `${volid} is not to be seen`, task?.upid);
+    if (actualBytes === undefined) return probeAnswer('unknown', `${volid} was not found`, task?.upid);
     const shownSize = actualBytes === 0 ? 'no limit' : formatBytes(actualBytes);
     const evidence = withTaskEnd(`${volid} has ${shownSize}`, task);
     if (actualBytes < bytes) return probeAnswer('absent', evidence, task?.upid);

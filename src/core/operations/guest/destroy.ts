@@ -47,7 +47,7 @@ const destroyByHand =
       `destroy ${vmid}`,
       facts,
       `${GUEST_TOOL[type]} destroy ${vmid}`,
-      'It deletes the disks, and cannot be undone.',
+      'This deletes the disks, and cannot be undone.',
     );
   };
 

@@ -114,7 +114,7 @@ async function probeGuestMoved(cluster: ProbedCluster, wanted: MoveProbe, trace:
   if (found?.spot.type !== wanted.type)
     return probeAnswer(
       'unknown',
-      `${guestTypeAndVmid(wanted.type, wanted.vmid)} is not to be found on any node`,
+      `${guestTypeAndVmid(wanted.type, wanted.vmid)} was not found on any node`,
       task?.upid,
     );
   const judged = judgeMove(wanted, found, task);

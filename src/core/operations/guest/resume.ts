@@ -56,7 +56,7 @@ export const RESUME_VM = {
       qmpstatus === 'io-error'
         ? `its storage is still full or away: {root}storage space node:${found.spot.node}`
         : `{root}task list vmid:${vm.vmid}`;
-    const gaveUp = `It did not stay running: ${evidence}\nNext: ${next}`;
+    const gaveUp = `The VM did not stay running: ${evidence}\nNext: ${next}`;
     return { ...probeAnswer('absent', evidence, task?.upid), gaveUp };
   },
 } satisfies Operation<'vm-resumed'>;

@@ -120,13 +120,16 @@ async function checkMayGoOff(
   if (moving.length > 0)
     return probeAnswer(
       'absent',
-      `${node} must NOT go off yet: ${joinVmidsAndNames(moving)} is being moved, perhaps to it`,
+      `${node} must not be switched off yet: ${joinVmidsAndNames(moving)} is being moved, perhaps to it`,
     );
   const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph }).filter(
     ({ code }) => code !== 'quorum' || !losesQuorum,
   );
   if (needs.length === 0) return probeAnswer('done', `no guest runs on ${node}`);
-  return probeAnswer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
+  return probeAnswer(
+    'absent',
+    `${node} is empty, but must not be switched off: ${needs.map(({ why }) => why).join('; ')}`,
+  );
 }
 
 /** At most this many guests are named with the reason why their move or start failed. */

@@ -86,7 +86,7 @@ const nodePowerByHand =
   ({ node }: { readonly node?: string }): ByHand => ({
     does: `${verb === 'reboot' ? 'reboot' : 'shut down'} ${node ?? 'the node'}`,
     on: node ?? 'that node',
-    caution: 'Its guests go down with it. First check that the other nodes keep quorum: pvecm status',
+    caution: 'The guests go down with the node. First check that the other nodes keep quorum: pvecm status',
     lines: [verb === 'reboot' ? 'systemctl reboot' : 'systemctl poweroff'],
   });
 
@@ -119,7 +119,7 @@ async function probeNodePower(
   const mayBeLost = want !== 'ready' && found.uptime !== undefined && !hasBootedSinceStep(found.uptime, trace);
   if (mayBeLost && (await unlessUnreachable(isPowerOrderLost(cluster, node, trace)))) {
     const wanted = want === 'off' ? 'shut down' : 'rebooted';
-    const evidence = `${node} was NOT ${wanted}: it has been up all the time, and is not going down`;
+    const evidence = `${node} was not ${wanted}: it has been up all the time, and is not going down`;
     return { ...probeAnswer('absent', evidence), neverBegan: true };
   }
   const judged = await judgePower(found, cluster, probe, trace);

@@ -71,7 +71,7 @@ async function probeNodeBack(
   const down = interfaces.filter((wanted) => !interfacesNow.some(({ name, active }) => name === wanted && active));
   const away = storages.filter((wanted) => !storagesNow.some(({ id, active }) => id === wanted && active));
   const missing = [...down.map((name) => `network ${name}`), ...away.map((id) => `storage ${id}`)];
-  if (missing.length > 0) return probeAnswer('absent', `${node} is up, but WITHOUT ${missing.join(', ')}`);
+  if (missing.length > 0) return probeAnswer('absent', `${node} is up, but without ${missing.join(', ')}`);
   const ofCeph = cephDaemons ? describeMissingCephDaemons(cephDaemons, await reader.ceph()) : [];
   if (ofCeph.length > 0) return probeAnswer('absent', ofCeph.join('; '));
   const back = probeAnswer('done', `all is up again on ${node}`);
@@ -80,6 +80,6 @@ async function probeNodeBack(
   if (running === undefined) return probeAnswer('absent', `${node} does not say which kernel it runs`);
   // Without `current-kernel`, Proxmox names the release among other words.
   if (running.split(' ').includes(kernel.release)) return back;
-  const evidence = `${node} runs kernel ${running}, NOT the planned ${kernel.release}`;
+  const evidence = `${node} runs kernel ${running}, not the planned ${kernel.release}`;
   return kernel.isRequired ? { ...probeAnswer('absent', evidence), gaveUp: evidence } : { ...back, warning: evidence };
 }
