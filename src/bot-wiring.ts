@@ -2,6 +2,7 @@ import { examinePeople } from './access/departed-people.ts';
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
+import { commandNamed } from './commands/registry.ts';
 import { PLATFORMS } from './core/platforms.ts';
 import { shortMenuSpelling } from './core/short-menu.ts';
 import type { StoredOffer, StoreFault } from './core/store.ts';
@@ -16,6 +17,8 @@ import { postLastMessage } from './incidents/last-message.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
 import { Pagers } from './incidents/pagers.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
+import type { FindCommand } from './messages/commands-as-code.ts';
+import { detailsFolder } from './messages/details.ts';
 import { createFallbackFinder, waitsForChannel } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
@@ -51,10 +54,12 @@ export type WiredBot = ReturnType<typeof wireBot>;
 export function wireBot(given: BotParts, isConnected: () => boolean) {
   const findPeople = (): People => side.people;
   const links = linkFinder(given);
+  const findCommand: FindCommand = (name) => commandNamed(side.registry, name);
+  const outgoing = { names: findPeople, findLink: links, findCommand, fold: detailsFolder(given) };
   const chats = given.chats.map((chat) => {
     const hasShortMenu = PLATFORMS[chat.platform].hasShortMenu(given.config);
     const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
-    return chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links, spell);
+    return chatWithPrefix(chat, commandPrefixAt(chat, given.config), { ...outgoing, spell });
   });
   const lostBackups = async (): Promise<readonly LostBackup[]> => {
     const monitoredBy = [...new Set(Object.values(given.config.pbs).map(({ cluster }) => cluster))];

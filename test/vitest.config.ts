@@ -26,7 +26,7 @@ const ALSO_ON_POSTGRES = [
 
 const onLoopback = {
   root,
-  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes', 'field-checks'].map(
+  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes', 'field-checks', 'opened-details'].map(
     (name) => `test/setup/${name}.ts`,
   ),
   retry,
@@ -77,7 +77,7 @@ export const PROJECTS = [
     name: 'node',
     include: ['test/node/**/*.test.ts'],
     globalSetup: ['test/node/global-setup.ts'],
-    setupFiles: ['test/setup/no-garbled-text.ts'],
+    setupFiles: ['test/setup/no-garbled-text.ts', 'test/setup/opened-details.ts'],
     // Where the CPU is emulated, two calls at once trip the program's own time limits.
     fileParallelism: false,
     env: { BASCULE_TEST_WAIT: process.env['BASCULE_TEST_WAIT'] ?? String(4 * MINUTE) },

@@ -1,5 +1,5 @@
 import { type BaseInteraction, PermissionFlagsBits } from 'discord.js';
-import type { Card } from '../../src/core/card.ts';
+import { type Card, offersAction } from '../../src/core/card.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { InteractionHandle } from './api.ts';
@@ -67,6 +67,6 @@ const UPDATES_END =
 
 /** Adds to a card that is still going to change that its updates will end. */
 export function withEndOfUpdatesNote(card: Card): Card {
-  if (card.tone !== 'busy' && !card.actions?.length) return card;
+  if (card.tone !== 'busy' && !offersAction(card)) return card;
   return { ...card, lines: [...(card.lines ?? []), UPDATES_END] };
 }

@@ -47,6 +47,8 @@ export function renderLineWithin(line: CardText, max: number): string {
 
 function renderPart(part: CardTextPart): string {
   if (typeof part === 'string') return escapeForDiscord(part);
+  // Nothing can be escaped within code, so a backtick would end it.
+  if ('isCode' in part && !part.says.includes('`')) return `\`${visibleLine(part.says)}\``;
   if ('says' in part) {
     // The marks count only next to a word, so blanks stay outside them.
     if ('isBold' in part) return escapeForDiscord(part.says).replace(/\S(?:.*\S)?/, '**$&**');

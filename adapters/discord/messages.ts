@@ -8,9 +8,9 @@ import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './refusals.
 import {
   type DiscordMessageBody,
   leadingMentions,
+  notificationText,
   renderEmbedMessage,
   renderTextMessage,
-  withDetailsBehindButton,
 } from './render.ts';
 
 /** Creates and edits the message of a card, with less on it where the bot lacks a permission. */
@@ -41,7 +41,7 @@ async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>
     const wanted = wholePlan?.file ? [...files, wholePlan.file] : files;
     if ((!card.picture && wanted.length === 0) || why === undefined) throw error;
     const missing = wanted.map(({ name }) => `${name} is missing: ${why}.`);
-    const { details = [], ...rest } = withoutPlanFile(withPictureAsText(withDetailsBehindButton(card)));
+    const { details = [], ...rest } = withoutPlanFile(withPictureAsText(card));
     // Details that find no room are left out from their end.
     return await show({ ...rest, files: [], details: [...missing, ...details] });
   }
@@ -58,10 +58,10 @@ async function editAsEmbedOrText(edit: Send, card: Card, mark?: string): Promise
     return undefined;
   });
   if (!message?.embeds.length) return await edit(renderTextMessage(card, mark));
-  // Any text beside the mentions is the card as it was shown while the bot could send no embeds.
-  const mentions = leadingMentions(message.content);
-  if (mentions === message.content) return message;
-  return await edit({ ...withEmbed, content: mentions });
+  // Beside its mentions, the message may still have an earlier title, or the card as text.
+  const content = notificationText(leadingMentions(message.content), card);
+  if (content === message.content) return message;
+  return await edit({ ...withEmbed, content });
 }
 
 /** Posts a card with the rights of the bot. */

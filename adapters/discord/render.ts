@@ -75,7 +75,7 @@ export const FORM_PREFIX = 'f:';
 export interface DiscordMessageBody {
   readonly embeds: APIEmbed[];
   readonly components: Row[];
-  /** The mentions stand here, since one within an embed notifies nobody. */
+  /** The mentions stand here with the title, since one within an embed notifies nobody. */
   readonly content?: string;
   /** These replace all attachments of the message. Without the field it keeps those that it has. */
   readonly attachments?: { readonly id: string; readonly filename: string; readonly description?: string }[];
@@ -108,7 +108,7 @@ interface Button {
  * the message can be found again by what it was posted for.
  */
 export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBody {
-  const card = withPointerIfCut(withDetailsBehindButton(whole), EMBED_DESCRIPTION_MAX);
+  const card = withPointerIfCut(whole, EMBED_DESCRIPTION_MAX);
   const description = renderSectionsWithin(cardSections(card), EMBED_DESCRIPTION_MAX);
   const footer = renderFooter(card.footer, mark);
   const embed: APIEmbed = {
@@ -120,7 +120,7 @@ export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBo
   return {
     embeds: [embed],
     components: renderButtonRows(limitButtons(card).shown),
-    ...renderMentions(card.mentions ?? []),
+    ...renderMentions(card),
     ...renderAttachments(card),
     picture: card.picture,
   };
@@ -131,30 +131,21 @@ export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBo
  * without a word. It is shorter, and has no colour.
  */
 export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody {
-  const { content, embeds, ...rest } = renderEmbedMessage(card, mark);
+  const { content = '', embeds, ...rest } = renderEmbedMessage(card, mark);
+  const mentions = leadingMentions(content);
   const footer = embeds[0]?.footer?.text;
   const title = `**${renderTitle(card)}**`;
   const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', FOOTER_MAX));
   const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
-  const room = CONTENT_MAX - joinLines(content, title, footerLine).length - 2;
-  const shown = withPointerIfCut(withDetailsBehindButton(card), room);
+  const room = CONTENT_MAX - joinLines(mentions, title, footerLine).length - 2;
+  const shown = withPointerIfCut(card, room);
   const description = renderSectionsWithin(cardSections(shown), room);
   return {
     ...rest,
     ...renderAttachments(shown),
     embeds: [],
-    content: joinLines(content, title, description, footerLine),
+    content: joinLines(mentions, title, description, footerLine),
   };
-}
-
-/** Buttons always stand below an embed, and nothing in it can be folded. So the details of a plan come on request. */
-export function withDetailsBehindButton(card: Card): Card {
-  if (card.wholePlan?.detailsRef === undefined) return card;
-  const { actions = [], details = [] } = card;
-  const { detailsRef: ref, ...wholePlan } = card.wholePlan;
-  const shown = actions.filter(({ isInDetails }) => !isInDetails);
-  const hasMore = details.length > 0 || shown.length < actions.length;
-  return { ...card, actions: hasMore ? [...shown, { ref, label: 'Details' }] : shown, details: [], wholePlan };
 }
 
 /** A plan that does not fit `room` says so in its first line, which is never left out, and comes as a file too. */
@@ -174,19 +165,21 @@ function hasOverlongLine({ lines = [], details = [], code = [] }: Card): boolean
 
 const renderTitle = ({ title }: Card): string => escapeForDiscordWithin(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;
 
-/** The mentions in the first line of a message's text. Whatever else the text holds is the card in its text form. */
-export function leadingMentions(content: string): string {
-  const [firstLine = ''] = content.split('\n');
-  return /^(<@&?\d+> ?)*$/.test(firstLine) ? firstLine : '';
-}
+/** The mentions with which the text of a message begins. */
+export const leadingMentions = (content: string): string => /^(<@&?\d+> ?)*/.exec(content)?.[0].trimEnd() ?? '';
+
+/** Where a message has text beside its embed, a push notification shows only that text. So mentions come with the title. */
+export const notificationText = (mentions: string, card: Card): string =>
+  mentions && `${mentions} ${renderTitle(card)}`;
 
 /** Only ids from the config become mentions; nothing in the text of a card ever notifies anybody. */
-function renderMentions(mentions: readonly string[]): Pick<DiscordMessageBody, 'content' | 'allowed_mentions'> {
+function renderMentions(card: Card): Pick<DiscordMessageBody, 'content' | 'allowed_mentions'> {
+  const { mentions = [] } = card;
   const users = mentions.filter((id) => /^\d{17,20}$/.test(id));
   const roles = mentions.filter((id) => /^role:\d{17,20}$/.test(id)).map((id) => id.slice('role:'.length));
   if (users.length + roles.length === 0) return { allowed_mentions: { parse: [] } };
-  const content = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ');
-  return { content, allowed_mentions: { parse: [], users, roles } };
+  const written = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ');
+  return { content: notificationText(written, card), allowed_mentions: { parse: [], users, roles } };
 }
 
 const isTooLarge = ({ text }: CardFile): boolean => Buffer.byteLength(text) > FILE_MAX;
@@ -226,7 +219,8 @@ function cardSections(card: Card): EmbedSection[] {
   all.push(embedSection(card.facts ?? [], 'fact', renderFact));
   if (card.table) all.push(tableSection(card.table));
   all.push(...(card.code ?? []).map(codeSection));
-  all.push(embedSection(card.details ?? [], 'line', (text) => smallPrint(renderLineWithin(text, LINE_MAX))));
+  const notes = [...(card.details ?? []), ...(card.tip ? [card.tip] : [])];
+  all.push(embedSection(notes, 'line', (text) => smallPrint(renderLineWithin(text, LINE_MAX))));
   const tooLarge = (card.files ?? []).filter(isTooLarge);
   all.push(
     embedSection(tooLarge, 'line', ({ name }) =>

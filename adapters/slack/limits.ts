@@ -27,7 +27,7 @@ export const LINE_MAX = LONGEST_CARD_LINE;
 export const FOOTER_MAX = 400;
 /** An error stands below its field in a form. Slack names no limit for it. */
 export const FIELD_ERROR_MAX = 300;
-/** Slack folds nothing: details are small print, and there is not much of it. */
+/** This limits details that are shown as small print. */
 export const DETAILS_MAX = LONGEST_CARD_DETAILS;
 /** The column names count as a row. A message holds one table. */
 export const TABLE_ROWS_MAX = 100;

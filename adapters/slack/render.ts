@@ -15,6 +15,7 @@ import {
   MESSAGE_BUDGET,
   VIEW_BLOCKS_MAX,
 } from './limits.ts';
+import { textElements } from './rich-text.ts';
 import { tableLines } from './table.ts';
 import { escapeEntitiesWithin, fitLines, fitPlainText, progressBar } from './text.ts';
 
@@ -65,27 +66,32 @@ function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: s
   const buttons = (card.actions ?? []).slice(0, BUTTONS_MAX);
   const notes = smallPrintTexts(card);
   const mentions = (card.mentions ?? []).flatMap(mentionElements);
-  const reserved = title.length + buttons.length * BUTTON_LABEL_MAX + notes.join('').length;
+  const tip = tipElements(card);
+  const reserved =
+    title.length + buttons.length * BUTTON_LABEL_MAX + notes.join('').length + (card.tip ? FOOTER_MAX : 0);
 
   const blocks: Block[] = [{ type: 'header', text: { type: 'plain_text', text: title, emoji: false } }];
   blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved, tableStyle));
   if (card.picture && file !== undefined) blocks.push(imageBlock(card.picture, file));
-  const row = (some: readonly CardButton[]): Block[] => {
-    const elements = some.map((one) => buttonElement(one, `${BUTTON_ID_PREFIX}${prefix}${buttons.indexOf(one)}`));
-    return elements.length > 0 ? [{ type: 'actions', elements }] : [];
-  };
-  blocks.push(...row(buttons.filter(({ isInDetails }) => !isInDetails)), ...notes.map(smallPrint));
-  blocks.push(...row(buttons.filter(({ isInDetails }) => isInDetails)));
+  const elements = buttons.map((button, index) => buttonElement(button, `${BUTTON_ID_PREFIX}${prefix}${index}`));
+  if (elements.length > 0) blocks.push({ type: 'actions', elements });
+  blocks.push(...notes.map(smallPrint));
+  // Small print has code only as mrkdwn, so the tip is ordinary text.
+  if (tip.length > 0) blocks.push({ type: 'rich_text', elements: [{ type: 'rich_text_section', elements: tip }] });
   if (mentions.length > 0)
     blocks.push({ type: 'rich_text', elements: [{ type: 'rich_text_section', elements: mentions }] });
   return blocks;
 }
 
-function smallPrintTexts({ actions = [], details = [], footer = '', wholePlan }: Card): string[] {
+function tipElements({ tip = '' }: Card): types.RichTextElement[] {
+  const words = visibleWords(tip);
+  return textElements(words.length > FOOTER_MAX ? truncate(words, FOOTER_MAX) : tip);
+}
+
+function smallPrintTexts({ actions = [], details = [], footer = '' }: Card): string[] {
   const texts: string[] = [];
   if (actions.length > BUTTONS_MAX) texts.push(moreItemsNote(actions.length - BUTTONS_MAX, 'button'));
-  const label = wholePlan && details.length > 0 ? ['Details'] : [];
-  texts.push([...label, ...fitLines(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line')].join('\n'));
+  texts.push(fitLines(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line').join('\n'));
   texts.push(fitPlainText(footer, FOOTER_MAX, ''));
   return texts.filter(Boolean);
 }
@@ -132,5 +138,6 @@ function fallbackText(card: Card): string {
   if (table) parts.push(...tableLines(table, FALLBACK_ROWS));
   for (const line of details) parts.push(truncate(visibleWords(line), LINE_MAX));
   if (footer) parts.push(truncate(visibleLine(footer), FOOTER_MAX));
+  if (card.tip) parts.push(truncate(visibleWords(card.tip), FOOTER_MAX));
   return escapeEntitiesWithin(parts.filter((part) => part.trim() !== '').join('\n'), FALLBACK_MAX);
 }

@@ -1,6 +1,6 @@
 import { webApi } from '@slack/bolt';
 import { z } from 'zod';
-import { type Card, withoutPlanFile } from '../../src/core/card.ts';
+import { type Card, offersAction, withoutPlanFile } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
@@ -97,7 +97,7 @@ export function createReplies({ api, post, log, appName, pictures }: ReplyParts)
     const needsInvitation = UNINVITED.has(code);
     let hint = `I cannot post here: ${slackRefusal(code)?.why ?? code}`;
     if (needsInvitation) hint = `I am not in this channel: type /invite @${appName()}`;
-    const isFinal = !card.actions?.length && card.tone !== 'busy' && !card.progress;
+    const isFinal = !offersAction(card) && card.tone !== 'busy' && !card.progress;
     let moved: PostedMessage | undefined;
     if (!isFinal && !needsInvitation) moved = await postInDirectMessages(origin, card, key);
 

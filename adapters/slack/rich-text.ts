@@ -15,8 +15,10 @@ const TIME_FORMAT = '{date_short_pretty} {time}';
 
 /** As many of the lines as fit into `room`, each ended by a line break. A line that was cut loses its links and times. */
 export function lineElements(lines: readonly CardText[], room: number): Element[] {
-  const linesByWords = new Map(lines.map((line) => [visibleLine(cardTextAsString(line)), line]));
-  const shown = fitLines([...linesByWords.keys()], room, LINE_MAX, 'line');
+  const worded = lines.map((line) => [visibleLine(cardTextAsString(line)), line] as const);
+  const linesByWords = new Map(worded);
+  const allWords = worded.map(([words]) => words);
+  const shown = fitLines(allWords, room, LINE_MAX, 'line');
   return mergeTexts(shown.flatMap((words) => [...textElements(linesByWords.get(words) ?? words), text('\n')]));
 }
 
@@ -30,6 +32,7 @@ function partElements(part: CardTextPart): Element[] {
   if ('says' in part) {
     const says = visibleLine(part.says);
     if (says === '') return [];
+    if ('isCode' in part) return [{ ...text(says), style: { code: true } }];
     if ('isBold' in part) return [{ ...text(says), style: { bold: true } }];
     if (part.url === undefined) return [text(says)];
     return [{ type: 'link', url: part.url, text: says }];

@@ -79,9 +79,12 @@ async function sendWithTextTable<T>(
 }
 
 function renderTextOnly(card: Card): SlackMessageBody {
-  const { title, tone, lines = [], code = [], footer = '' } = card;
+  const { title, tone, lines = [], code = [], footer = '', tip = '' } = card;
   const shown = truncate(
-    [title, ...lines.slice(0, 10)].map((line) => visibleLine(cardTextAsString(line))).join('\n'),
+    [title, ...lines.slice(0, 10), tip]
+      .filter((line) => line !== '')
+      .map((line) => visibleLine(cardTextAsString(line)))
+      .join('\n'),
     SECTION_MAX,
   );
   // Without buttons, people need the commands to type, and the id in the footer.

@@ -14,6 +14,7 @@ import type {
   RequestFilter,
   RequestPatch,
   Store,
+  StoredDetails,
   StoredOffer,
   StoredStep,
   VoteExtras,
@@ -306,6 +307,14 @@ export class SqlStore implements Store {
 
   offer(ref: string) {
     return offers.readOffer(this.#db, ref);
+  }
+
+  saveDetails(details: StoredDetails, at: number) {
+    return withoutSync(this.kind, this.#db, (db) => offers.saveDetails(db, details, at));
+  }
+
+  details(id: string) {
+    return offers.readDetails(this.#db, id);
   }
 
   advanceSchedule(schedule: string, due: number, next: number) {

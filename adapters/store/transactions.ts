@@ -8,9 +8,9 @@ export async function limitIdleTransaction(tx: Transaction<Tables>): Promise<voi
 
 /**
  * Runs `work` without waiting for the disk. This is for rows that may be lost in a power cut as long as nothing was
- * changed: deliveries, and the audit of read commands. SQLite's log is one file, so the next write that matters brings
- * them to the disk as well, and a killed process loses nothing. Otherwise every read command would block the whole
- * process twice on the disk.
+ * changed: deliveries, the details of cards, and the audit of read commands. SQLite's log is one file, so the next write
+ * that matters brings them to the disk as well, and a killed process loses nothing. Otherwise every read command would
+ * block the whole process on the disk.
  */
 export async function withoutSync<T>(
   kind: 'sqlite' | 'postgres',

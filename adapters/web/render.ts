@@ -2,6 +2,7 @@ import {
   type Card,
   type CardBold,
   type CardButton,
+  type CardCode,
   type CardFile,
   type CardText,
   type CardTime,
@@ -32,6 +33,7 @@ export interface CardView {
   readonly actions: readonly ActionView[];
   readonly details: readonly TextView[];
   readonly footer?: string;
+  readonly tip?: TextView;
   /** Files are never cut, because they are saved. */
   readonly files?: readonly CardFile[];
   /** These notes say what was left out because it was too much for one message. */
@@ -41,7 +43,7 @@ export interface CardView {
 /** The page writes times in the browser's zone. */
 export type TextView =
   | string
-  | readonly (string | CardTime | CardBold | { readonly says: string; readonly url: string })[];
+  | readonly (string | CardTime | CardCode | CardBold | { readonly says: string; readonly url: string })[];
 
 export interface TableView {
   readonly columns: readonly string[];
@@ -55,7 +57,6 @@ export interface ActionView {
   readonly ref: string;
   readonly label: string;
   readonly style: 'plain' | 'primary' | 'danger';
-  readonly isInDetails?: true;
 }
 
 /**
@@ -110,6 +111,7 @@ export function render(original: Card, addressOf?: (picture: Picture) => string)
     footer: card.footer === undefined ? undefined : toShortLine(card.footer, LIMITS.text),
     cuts,
   };
+  if (card.tip) view.tip = renderText(card.tip);
   if (card.wholePlan) view.isPlan = true;
   if (card.files?.length)
     view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, LIMITS.label) }));
@@ -123,6 +125,7 @@ function renderText(line: CardText): TextView {
   return line.map((part) => {
     if (typeof part === 'string') return visibleLine(part);
     if (!('says' in part)) return part;
+    if ('isCode' in part) return { says: visibleLine(part.says), isCode: true };
     if ('isBold' in part) return { says: visibleLine(part.says), isBold: true };
     if (part.url === undefined) return visibleLine(part.says);
     return { says: visibleLine(part.says), url: part.url };
@@ -156,7 +159,6 @@ function renderProgress({ done, total, says }: NonNullable<Card['progress']>): N
 }
 
 /** A button without words is still a button that must be told apart: it shows its reference. */
-function renderAction({ ref, label, style, isInDetails }: CardButton): ActionView {
-  const view = { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' } as const;
-  return isInDetails ? { ...view, isInDetails } : view;
+function renderAction({ ref, label, style }: CardButton): ActionView {
+  return { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
 }

@@ -20,6 +20,7 @@ import { Failed, type Failure, fail } from '../core/failure.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { StoredOffer } from '../core/store.ts';
+import { openDetails } from '../messages/details.ts';
 import type { Notices } from '../messages/notices.ts';
 import { isFreshAnswer } from '../messages/notices.ts';
 import { newRequestId } from '../requests/draft.ts';
@@ -33,7 +34,6 @@ import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
 import { HandlerContexts } from './handler-contexts.ts';
 import { homeTabRequests } from './home-tab.ts';
 import { FailedWithButtons, storeOfferButtons, withActions } from './offer-buttons.ts';
-import { planDetailsCard } from './plan-details.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
 import { handleRequestClick } from './request-buttons.ts';
@@ -93,7 +93,7 @@ export class ChatReceiver implements ChatListener {
     let about: string | undefined;
     const work = async () => {
       if (!(await this.#admit('clicks', click))) return;
-      const details = await planDetailsCard(click.ref, click.place, this.#parts.store);
+      const details = await openDetails(click, this.#parts.store);
       if (details) {
         await click.reply(details);
         return;

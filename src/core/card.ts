@@ -22,11 +22,16 @@ export interface Card {
   /** It stands below the text. Where it cannot be shown, its `alt` text is shown instead. */
   readonly picture?: Picture;
   readonly actions?: readonly CardButton[];
-  /** What only an expert checks (ids, who asked, step times, hashes). It comes last, folded or in small print. */
+  /**
+   * What only an expert checks (ids, who asked, step times, hashes). It goes behind the button Details when the card leaves
+   * the bot. Details that still reach a renderer, such as the description of a missing picture, are small print.
+   */
   readonly details?: readonly CardText[];
   readonly footer?: string;
   /** Commands that may help. Those that the set-up allows join the footer when the card leaves the bot. */
   readonly hints?: readonly CardText[];
+  /** No platform draws code in a footer, so its commands and the hints move here when the card leaves the bot. */
+  readonly tip?: CardText;
   /**
    * Who is notified when the card is first posted. On Slack these are `U…`, `S…` or `here`. On Discord they are a user
    * id, or `role:` and a role id.
@@ -51,7 +56,15 @@ export type CardText = string | readonly CardTextPart[];
 export type CardTextPart = string | CardTime | CardLink | CardName | CardBold;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
-export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAge | CardClaim | CardStepLabel;
+export type CardName =
+  | CardGuests
+  | CardNodes
+  | CardCommand
+  | CardQuote
+  | CardAge
+  | CardClaim
+  | CardStepLabel
+  | CardCode;
 
 interface CardWords {
   readonly says: string;
@@ -81,6 +94,11 @@ export interface CardNodes extends CardWords {
 export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 'options'> {
   /** Its words are a whole remark, without which the line is still right. */
   readonly isAside?: true;
+}
+
+/** Words to type as they stand, which are drawn as code. */
+export interface CardCode extends CardWords {
+  readonly isCode: true;
 }
 
 /** Text from outside, such as an error or a line of a log. It may name any guest. */
@@ -167,8 +185,6 @@ export interface WholePlan {
   readonly command: string;
   /** The card is too long for any chat. So it points to the whole plan already, which is its only file. */
   readonly isShortened?: true;
-  /** A chat that can only put text above the buttons shows a button with this reference in place of the details. */
-  readonly detailsRef?: string;
 }
 
 export function pointToWholePlan({ file, command }: WholePlan): string {
@@ -181,7 +197,9 @@ export function withoutPlanFile(card: Card): Card {
   if (!card.wholePlan) return card;
   const { file: _file, ...wholePlan } = card.wholePlan;
   const pointer = pointToWholePlan({ ...wholePlan, file: card.files?.[0] });
-  const reword = (line: CardText) => (line === pointer ? pointToWholePlan(wholePlan) : line);
+  const wordsOf = (part: CardTextPart) => (typeof part !== 'string' && 'says' in part ? part.says : part);
+  const isPointer = (line: CardText) => [line].flat().map(wordsOf).join('') === pointer;
+  const reword = (line: CardText) => (isPointer(line) ? pointToWholePlan(wholePlan) : line);
   return { ...card, lines: card.lines?.map(reword), details: card.details?.map(reword), files: [], wholePlan };
 }
 
@@ -231,9 +249,13 @@ export interface CardButton {
   readonly ref: string;
   readonly label: string;
   readonly style?: 'primary' | 'danger';
-  /** It is seldom needed, and stands with the details of a plan. */
+  /** It is seldom needed, and is offered behind the button Details. */
   readonly isInDetails?: true;
+  readonly opensDetails?: true;
 }
+
+/** The button Details asks nobody to act. */
+export const offersAction = ({ actions = [] }: Card): boolean => actions.some(({ opensDetails }) => !opensDetails);
 
 /** A button that starts a command. */
 export interface CommandOffer {

@@ -132,6 +132,9 @@ export interface Store extends IncidentStore, MonitoringStore {
   /** Stores the commands behind the buttons of notices. Saving the same ref again changes nothing. */
   saveOffers(offers: readonly StoredOffer[]): Promise<void>;
   offer(ref: string): Promise<StoredOffer | undefined>;
+  /** It replaces what was saved under the same id. Details are forgotten with the requests of their age. */
+  saveDetails(details: StoredDetails, at: number): Promise<void>;
+  details(id: string): Promise<StoredDetails | undefined>;
 
   /**
    * Moves a schedule's next time from `due` to `next`, and returns whether it was still `due`. For a schedule that was
@@ -266,4 +269,19 @@ export interface StoredOffer {
 export interface StoreFault {
   readonly why: string;
   readonly next: string;
+}
+
+/** Who has been shown a card: the readers of a channel, the account that asked for it, or both. */
+export interface CardReaders {
+  readonly platform: Platform;
+  readonly channel?: string;
+  readonly account?: string;
+}
+
+/** What stands behind the button Details of one card. */
+export interface StoredDetails extends Required<Pick<Card, 'title' | 'details' | 'actions'>> {
+  readonly id: string;
+  /** The reference of the newest button that leads here. */
+  readonly ref: string;
+  readonly readers: CardReaders;
 }

@@ -1,8 +1,11 @@
 import type { Card, CardText, CardTextPart } from '../core/card.ts';
-import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
+import type { Chat, ChatPlace, IncomingCommand } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
+import type { CardReaders } from '../core/store.ts';
 import { cardTextAsString, cardTextParts, mapCardTextWords } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
+import { type FindCommand, withCommandsAsCode } from './commands-as-code.ts';
+import type { FoldDetails } from './details.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**
@@ -44,7 +47,7 @@ type WritePerson = (match: string, before: string, id: string) => string;
 
 /** Platforms draw only times, links and bold in a way of their own, and escape the words between them as a whole. */
 function asDrawn(part: CardTextPart): CardTextPart {
-  if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
+  if (typeof part === 'string' || 'at' in part || 'to' in part || 'isCode' in part) return part;
   return part.isBold ? bold(part.says) : part.says;
 }
 
@@ -67,6 +70,7 @@ export function cardWithPrefix(card: Card, root: string, writePerson: WritePerso
   if (progress) filled.progress = { ...progress, says: fill(progress.says) };
   if (card.threadName) filled.threadName = fill(card.threadName);
   if (details) filled.details = details.map(fillText);
+  if (card.tip) filled.tip = fillText(card.tip);
   const foot = [footer ?? '', ...hints.map(cardTextAsString)].filter((text) => text !== '');
   if (foot.length > 0) filled.footer = fill(foot.join(' · '));
   return filled;
@@ -88,24 +92,43 @@ function cardWithSpelling(card: Card, root: string, spell: SpellCommands): Card 
   if (progress) spelled.progress = { ...progress, says: spell(progress.says) };
   if (details) spelled.details = details.map(spellText);
   if (footer) spelled.footer = spell(footer);
+  if (card.tip) spelled.tip = spellText(card.tip);
   return spelled;
 }
 
-/** Wraps a chat, so that every card gets its command prefix, the names of people and the addresses of its links. */
-export function chatWithPrefix(
-  chat: Chat,
-  root: string,
-  names: () => PersonNames = () => NO_NAMES,
-  findLink: FindLink = async () => undefined,
-  spell?: SpellCommands,
-): Chat {
-  const prepare = async (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) => {
-    const filled = await cardWithNames(card, root, names());
-    return withLinks(spell ? cardWithSpelling(filled, root, spell) : filled, reader, findLink);
+/** A step whose part is missing is left out. */
+interface OutgoingParts {
+  readonly names?: () => PersonNames;
+  readonly findLink?: FindLink;
+  readonly findCommand?: FindCommand;
+  readonly spell?: SpellCommands;
+  readonly fold?: FoldDetails;
+}
+
+type Channel = Pick<ChatPlace, 'platform' | 'channel'>;
+
+/**
+ * Wraps a chat, so that every card gets its commands with their prefix and as code, the names of people, the addresses of
+ * its links, and its button Details.
+ */
+export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): Chat {
+  const { names = () => NO_NAMES, findLink, findCommand, spell, fold } = parts;
+  const prepare = async (
+    written: Card,
+    { platform, channel }: Channel,
+    to: { account?: string; message?: string } = {},
+  ) => {
+    let card = findCommand ? withCommandsAsCode(written, root, findCommand) : written;
+    card = await cardWithNames(card, root, names());
+    if (spell) card = cardWithSpelling(card, root, spell);
+    if (findLink) card = await withLinks(card, { platform, channel }, findLink);
+    const readers: CardReaders = { platform, channel: card.private ? undefined : channel, account: to.account };
+    return fold ? fold(card, readers, to.message) : card;
   };
-  const withPreparedReplies = <T extends { readonly place: ChatPlace; readonly reply: Reply }>(ask: T): T => ({
+  const withPreparedReplies = <T extends Pick<IncomingCommand, 'actor' | 'place' | 'reply'>>(ask: T): T => ({
     ...ask,
-    reply: async (card: Card, key?: string) => ask.reply(await prepare(card, ask.place), key),
+    reply: async (card: Card, key?: string) =>
+      ask.reply(await prepare(card, ask.place, { account: ask.actor.id }), key),
   });
   return {
     platform: chat.platform,
@@ -124,11 +147,11 @@ export function chatWithPrefix(
         home: async (actor) => {
           const reader = { platform: chat.platform, channel: 'home' };
           const cards = await receiver.home(actor);
-          return Promise.all(cards.map((card) => prepare(card, reader)));
+          return Promise.all(cards.map((card) => prepare({ ...card, private: true }, reader, { account: actor.id })));
         },
       }),
     post: async (place, card, key, perhaps) => chat.post(place, await prepare(card, place), key, perhaps),
-    update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
+    update: async (posted, card) => chat.update(posted, await prepare(card, posted, { message: posted.message })),
     registerMenu: async (menu, signal) => chat.registerMenu?.(menu, signal),
     hasLeft: chat.hasLeft?.bind(chat),
     nameOf: async (userId) => chat.nameOf?.(userId),

@@ -48,14 +48,6 @@ export function buttonRef(request: string, verb: ButtonVerb, fingerprint: string
   return `${request}.${verb}.${fingerprint.slice(0, 8)}`;
 }
 
-const DETAILS_REF_END = '.details';
-
-/** This button changes nothing, so it has no row in the store. */
-export const detailsRef = (request: string): string => `${request}${DETAILS_REF_END}`;
-
-export const requestOfDetailsRef = (ref: string): string | undefined =>
-  ref.endsWith(DETAILS_REF_END) ? ref.slice(0, -DETAILS_REF_END.length) : undefined;
-
 /** Shows what the request would do: the command's own preview, its dangers, and why it is wanted. */
 export function planCard(
   request: RequestRecord,

@@ -5,7 +5,6 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
 import { withRoot } from '../messages/command-prefix.ts';
-import { detailsRef } from './plan-card.ts';
 
 /** People must be able to read all that they approve. A plan that a chat would cut comes as a file beside its card. */
 
@@ -41,7 +40,7 @@ export function fitPlanToCard(
   const paragraphs = parts.filter((part) => part.length > 0).map((part) => part.join('\n'));
   const name = `plan-${id}-${fingerprint.slice(0, 8)}.txt`;
   const file: CardFile = { name, type: 'text/plain', text: `${paragraphs.join('\n\n')}\n` };
-  const ways = { command: `${root}approval show ${id}`, detailsRef: detailsRef(id) };
+  const ways = { command: `${root}approval show ${id}` };
   const wholePlan = { ...ways, file };
   const shown = { ...text, lines: [...askedAgain, ...text.lines] };
   const above = [...askedAgain, ...lines];

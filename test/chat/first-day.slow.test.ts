@@ -126,7 +126,9 @@ test('admins are mentioned on critical alerts only', async () => {
           .find((one) => /test/i.test(discord.visibleText(one))),
       'the alert',
     );
-    expect(alert.content).toBe(severity === 'critical' ? `<@${discord.user('alice').id}>` : '');
+    expect(alert.content).toBe(
+      severity === 'critical' ? `<@${discord.user('alice').id}> ${alert.embeds[0]?.title}` : '',
+    );
   }
 });
 

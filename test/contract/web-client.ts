@@ -1,5 +1,6 @@
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import type { CardView } from '../../adapters/web/render.ts';
+import { detailsBehind } from '../support/platforms/opened-details.ts';
 
 /** The chat page without a browser: real HTTP, real server-sent events, and whatever headers a test wants. */
 
@@ -93,6 +94,13 @@ export interface Listener {
   close(): void;
 }
 
+function withOpenedDetails(message: WireMessage): WireMessage {
+  const { card } = message;
+  if (!card) return message;
+  const lines = card.actions.flatMap(({ ref }) => detailsBehind(ref)?.lines ?? []);
+  return { ...message, card: { ...card, details: [...card.details, ...lines] } };
+}
+
 export async function listen(url: string, person: string, changed: () => void = () => undefined): Promise<Listener> {
   const messages = new Map<string, WireMessage>();
   const events: { event: string; id?: string; data: unknown }[] = [];
@@ -113,7 +121,7 @@ export async function listen(url: string, person: string, changed: () => void = 
     lastId = id ?? lastId;
     events.push({ event, ...(id !== undefined && { id }), data });
     if (event === 'reset') messages.clear();
-    if (event === 'message') messages.set(data.id, data);
+    if (event === 'message') messages.set(data.id, withOpenedDetails(data));
     changed();
     if (event === 'ready') ready();
   };

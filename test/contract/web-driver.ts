@@ -36,12 +36,13 @@ function textsOf(card: CardView): string[] {
     ...card.actions.map(({ label }) => label),
     ...card.details.map(wordsOf),
     ...(card.footer === undefined ? [] : [card.footer]),
+    ...(card.tip === undefined ? [] : [wordsOf(card.tip)]),
   ];
 }
 
 /** What the page knows how to show; all of it goes through textContent. Anything else on the wire would be markup. */
 const PLAIN = new Set(
-  'title tone lines facts label value table columns rows code progress done total says actions ref style details footer cuts files name type text at left url picture address alt'.split(
+  'title tone lines facts label value table columns rows code progress done total says actions ref style details footer tip isCode cuts files name type text at left url picture address alt'.split(
     ' ',
   ),
 );

@@ -78,7 +78,7 @@ test('an address that came with a text is thrown away', async () => {
   } as never as Chat;
   const link = { says: 'Stop 120', to: request('gone'), url: 'https://evil.example' };
   const known = { says: 'Stop 121', to: request('r1'), url: 'https://evil.example' };
-  await chatWithPrefix(chat, '/pve ', undefined, find).post(
+  await chatWithPrefix(chat, '/pve ', { findLink: find }).post(
     ops,
     { title: 't', tone: 'plain', lines: [[link, ' ', known]] },
     'k',

@@ -19,7 +19,7 @@ async function posted(card: Card): Promise<Card | undefined> {
     shown = made;
     return { ...place, message: '1' };
   };
-  await chatWithPrefix({ platform: 'slack', post } as never as Chat, '/pve ', () => known).post(
+  await chatWithPrefix({ platform: 'slack', post } as never as Chat, '/pve ', { names: () => known }).post(
     place,
     card,
     'k',

@@ -99,7 +99,7 @@ describe('waiting', () => test.each<Case>([
   ['with a line to type', previews({ code: ['echo {run}'] }), { code: ['echo r1'] }],
   ['with a script, which is shown as it runs', previews({ code: ['#!/bin/sh', 'echo {run}'] }), { code: ['#!/bin/sh', 'echo {run}'] }],
   ['with a line that just fits', previews({ lines: ['x'.repeat(600)] }), { files: undefined }],
-  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', detailsRef: 'r1.details', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
+  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
   ['with a hundred lines', previews({ code: [Array(100).fill('x').join('\n')] }), { files: undefined }],
   ['with one more', previews({ code: [Array(101).fill('x').join('\n')] }), { files: [expect.anything()] }],
   ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/shortened/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],

@@ -41,7 +41,7 @@ const onSlack = (card: Card) => visibleText(renderCard(card) as never);
 /** The lines between the title and the first button, on Slack, on Discord and in the web chat. */
 const aboveButtons = (card: Card): readonly (readonly string[])[] => [
   onSlack(card).split('\n[Approve]')[0]!.split('\n').slice(1),
-  renderEmbedMessage(card)
+  renderEmbedMessage({ ...card, details: [] })
     .embeds[0]!.description!.replace(/\\(.)|\u200B/g, '$1')
     .split('\n'),
   render(card).lines.map((line) => cardTextAsString(line as never)),
@@ -85,7 +85,10 @@ test.each([
 });
 
 test('the emergency override stands beside Approve only when a guest of a failed node is brought back', () => {
-  const mainButtons = (name: string) => /^\[Approve\].*/m.exec(onSlack(waitingCard(planOf(name))))?.[0];
+  const mainButtons = (name: string) =>
+    waitingCard(planOf(name))
+      .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
+      .join(' ');
   expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
   expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
 });

@@ -15,7 +15,7 @@ const fit = ({ askedAgain = [], ...text }: Text, note = '') =>
   fitPlanToCard({ lines: [], details: [], ...text }, askedAgain, sample({ fingerprint: '0123456789', note }), '/pve ');
 
 const fileWith = (text: string) => ({ name: 'plan-r1-01234567.txt', type: 'text/plain', text });
-const ways = { command: '/pve approval show r1', detailsRef: 'r1.details' };
+const ways = { command: '/pve approval show r1' };
 
 describe('a plan', () => {
   // biome-ignore format: this is a table

@@ -2,10 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planDetailsCard } from '../../src/chat/plan-details.ts';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
-import { atDiscord } from '../support/fakes/discord-people.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 
 const SHORT = `#!/bin/sh\n${'sync\n'.repeat(20)}chmod 104 a\nPGPASSWORD=$(cat /root/.pgpw) dropdb ${'-e '.repeat(50)}production`;
@@ -51,23 +49,6 @@ async function ask(command: string) {
   await world.settled();
   return { id, chats: shown() };
 }
-
-test('details and the emergency override are below the buttons on Slack, and behind a button on Discord', async () => {
-  const { id, chats } = await ask('ct stop 120');
-  const [onSlack, onDiscord] = chats;
-  expect(onSlack).toMatch(/\[Cancel request\]\nDetails\nState: running.*\n\[Emergency override…\]$/s);
-  expect(onDiscord).toContain('[Approve] [Deny] [Cancel request] [Details]');
-  expect(onDiscord).not.toMatch(/State: running|Emergency/);
-
-  const on = atDiscord(discord, world);
-  await on('alice').clicks('Details');
-  await on('alice').reads('Details · Approval needed: stop CT 120', 'State: running');
-  expect(on('nina').sees().join()).not.toContain('State: running');
-  const elsewhere = { platform: 'discord', channel: discord.channel('alerts') } as const;
-  expect(await planDetailsCard(`${id}.details`, elsewhere, world.store)).toBeUndefined();
-  await on('alice').fills('Emergency override…', { reason: 'nobody is awake' });
-  await on('nina').reads('CT 120 staging is stopped', 'EMERGENCY OVERRIDE by alice');
-});
 
 test('a script and its arguments are shown letter for letter, also where a number is that of a hidden guest', async () => {
   const { id, chats } = await ask('script short 103 note:"slack:U000OSCAR token=abc"');

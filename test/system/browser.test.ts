@@ -158,10 +158,7 @@ describe.skipIf(!CHROMIUM)('the chat page in Chromium', () => {
 
   test('hostile text is shown as text and does nothing', async () => {
     const page = await open();
-    const known =
-      'H3 SPAN UL LI DL DIV DT DD PROGRESS P TABLE THEAD TBODY TR TH TD PRE CODE BUTTON DETAILS SUMMARY A TIME'.split(
-        ' ',
-      );
+    const known = 'H3 SPAN UL LI DL DIV DT DD PROGRESS P TABLE THEAD TBODY TR TH TD PRE CODE BUTTON A TIME'.split(' ');
     for (const [at, name] of Object.keys(hostile).entries()) {
       await say(page, `hostile name:${name}`);
       const card = page.locator('.card').nth(at);

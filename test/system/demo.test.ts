@@ -109,19 +109,19 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     const plan = await shows(page, 'create CT 100 hello on ovh1', 'Approve');
     for (const told of ['10.1.0.100', 'Replicated to ovh3 every 5 min', 'Waiting for 1 approval (Oscar or Nina)'])
       expect(plan).toContain(told);
-    await card(page, 'create CT 100').locator('summary').click();
-    const details = await shows(page, 'create CT 100');
+    await press(page, 'create CT 100', 'Details');
+    const details = await shows(page, 'Details · ', 'create CT 100');
     for (const told of ['10.1.0.100/24', 'unprivileged', 'local-zfs']) expect(details).toContain(told);
 
-    await press(page, 'create CT 100', 'Approve');
+    await press(page, 'Cancel request', 'Approve');
     await shows(page, 'someone else has to approve it');
 
     await become(page, 'Vera');
-    await press(page, 'create CT 100', 'Approve');
+    await press(page, 'Cancel request', 'Approve');
     await shows(page, 'NOT ALLOWED', 'You are a viewer');
 
     await become(page, 'Oscar');
-    await press(page, 'create CT 100', 'Approve');
+    await press(page, 'Cancel request', 'Approve');
     await page.locator('.card:visible progress, .card:visible [role=progressbar]').first().waitFor();
     const result = await shows(page, 'CT 100 hello runs on ovh1');
     expect(result).toContain('asked by Alice');

@@ -17,8 +17,6 @@ const DANGER_MARK = '⚠️';
 /** Draws a card (CardView of render.ts). `press(action, button)` is called for its buttons. */
 export function drawCard(card, press) {
   const tone = card.isPlan && card.tone === 'bad' ? DANGEROUS_PLAN : (TONES[card.tone] ?? TONES.plain);
-  const actions = card.actions.filter(({ isInDetails }) => !isInDetails);
-  const foldedActions = card.actions.filter(({ isInDetails }) => isInDetails);
   return h(
     'article',
     { class: 'card', 'data-tone': card.tone, tabindex: '-1', 'aria-live': card.tone === 'busy' ? 'off' : undefined },
@@ -37,9 +35,10 @@ export function drawCard(card, press) {
     card.picture && drawPicture(card.picture),
     card.files?.length > 0 && h('p', { class: 'files' }, card.files.map(drawFile)),
     card.cuts.length > 0 && h('p', { class: 'cuts' }, card.cuts.join(' · ')),
-    actions.length > 0 && drawActions(actions, press),
-    card.details.length + foldedActions.length > 0 && drawDetails(card.details, foldedActions, press),
+    card.actions.length > 0 && drawActions(card.actions, press),
+    card.details.length > 0 && h('div', { class: 'details' }, drawLines(card.details)),
     card.footer && h('p', { class: 'footer' }, card.footer),
+    card.tip && h('p', { class: 'footer' }, drawText(card.tip)),
   );
 }
 
@@ -66,16 +65,6 @@ function drawLines(lines) {
   const items = lines.map((line) => h('li', {}, drawText(line)));
   for (const item of items) item.classList.toggle('hurts', item.textContent.startsWith(DANGER_MARK));
   return h('ul', { class: 'lines' }, items);
-}
-
-function drawDetails(lines, actions, press) {
-  return h(
-    'details',
-    { class: 'details' },
-    h('summary', {}, 'Details'),
-    drawLines(lines),
-    actions.length > 0 && drawActions(actions, press),
-  );
 }
 
 function drawFacts(facts) {

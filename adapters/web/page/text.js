@@ -16,6 +16,7 @@ export function drawText(text) {
 
 function drawPart(part) {
   if (typeof part === 'string') return part;
+  if (part.isCode) return h('code', {}, part.says);
   if (part.isBold) return h('strong', {}, part.says);
   if (part.says !== undefined) return h('a', { href: part.url }, part.says);
   const { at, left } = part;

@@ -23,6 +23,7 @@ import { inFields } from '../../contract/slack-driver.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
+import { openedOnSlack } from '../platforms/opened-details.ts';
 import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '../platforms/slack.ts';
 import { startBackupServer } from './backup-server.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
@@ -592,7 +593,7 @@ export function somebody(slack: FakeSlack, id: string, name: string, logged: rea
 const asks = (message: SlackMessage): boolean => labels(message).includes('Approve');
 
 function labels(message: SlackMessage): string[] {
-  return message.blocks
+  return [...message.blocks, ...openedOnSlack(message).blocks]
     .filter((block) => block.type === 'actions')
     .flatMap((block) => block.elements as { text: { text: string } }[])
     .map((element) => element.text.text);

@@ -19,6 +19,7 @@ import {
 } from './discord-world.ts';
 import type { Fault } from './faults.ts';
 import { listen } from './loopback.ts';
+import { openedOnDiscord } from './opened-details.ts';
 
 export type { DiscordPerson } from './discord-driver.ts';
 export type { DiscordExchange, DiscordModal, DiscordOutcome } from './discord-exchange.ts';
@@ -59,6 +60,7 @@ export interface FakeDiscord {
   /** Copies of what everyone sees in a channel, oldest first; `as` (a user id) adds what only they see. */
   messages(channel?: string, options?: { as?: string }): DiscordMessage[];
   message(id: string): DiscordMessage;
+  /** It includes what stands behind the button Details, in place of that button. */
   visibleText(of: DiscordMessage | DiscordModal): string;
   liveMarkup(of: DiscordMessage): ReturnType<typeof liveMarkup>;
   waitFor: DiscordWorld['waitFor'];
@@ -159,12 +161,12 @@ export async function startDiscord(): Promise<FakeDiscord> {
       if (!found) throw new Error(`no message ${id}`);
       return structuredClone(found);
     },
-    visibleText: (of) => ('body' in of ? modalText(of.body) : visibleText(of)),
+    visibleText: (of) => ('body' in of ? modalText(of.body) : visibleText(openedOnDiscord(of))),
     liveMarkup,
     waitFor: world.waitFor,
     shows(where, wanted, options) {
       const hit = (one: DiscordMessage) =>
-        typeof wanted === 'string' ? visibleText(one).includes(wanted) : wanted.test(visibleText(one));
+        typeof wanted === 'string' ? discord.visibleText(one).includes(wanted) : wanted.test(discord.visibleText(one));
       return world.waitFor(() => discord.messages(where, options).findLast(hit), `"${wanted}" in ${where ?? 'ops'}`);
     },
     failNext: world.faults.next,

@@ -1,3 +1,4 @@
+import { openedOnSlack } from './opened-details.ts';
 import { answerSubmission, answerSuggestion } from './slack-answers.ts';
 import type { Delivery } from './slack-delivery.ts';
 import { type Exchange, exchange } from './slack-exchange.ts';
@@ -177,7 +178,7 @@ export function slackPerson(world: SlackWorld, delivery: () => Delivery, id: str
     },
     clicks(on, button) {
       mustSee(on);
-      const found = find(on, (one) => one.type === 'button', button);
+      const found = find(button === 'Details' ? on : openedOnSlack(on), (one) => one.type === 'button', button);
       const { text, value, style } = found.element;
       return act(on, found, { text, ...(value !== undefined && { value }), ...(style !== undefined && { style }) });
     },

@@ -6,6 +6,7 @@
 import type { PlatformClock } from './clock.ts';
 import type { Fault } from './faults.ts';
 import { listen } from './loopback.ts';
+import { openedOnSlack } from './opened-details.ts';
 import { type Delivery, type DeliveryKind, type Pending, type Retries, slackDelivery } from './slack-delivery.ts';
 import { type SlackPerson, slackPerson } from './slack-driver.ts';
 import { type Forgery, type HttpReply, httpTransport, post, type SignedRequest, signed } from './slack-http.ts';
@@ -60,6 +61,7 @@ export interface FakeSlack {
   messages(channel: string, options?: { as?: string; threadTs?: string }): SlackMessage[];
   message(ts: string): SlackMessage;
   home(user: string): SlackView | undefined;
+  /** It includes what stands behind the button Details, in place of that button. */
   visibleText(of: SlackMessage | SlackView): string;
   liveMarkup(of: SlackMessage): ReturnType<typeof liveMarkup>;
   waitFor: SlackWorld['waitFor'];
@@ -93,7 +95,8 @@ export async function startSlack(): Promise<FakeSlack> {
   const delivery: Delivery = slackDelivery(world, () =>
     http === undefined ? sockets : httpTransport(world, http, () => delivery, sent),
   );
-  const text = (of: SlackMessage | SlackView) => ('rootId' in of ? viewText(of.body) : visibleText(of));
+  const text = (of: SlackMessage | SlackView) =>
+    'rootId' in of ? viewText(openedOnSlack(of).body) : visibleText(openedOnSlack(of));
 
   const slack: FakeSlack = {
     apiUrl: `${world.origin}/api/`,

@@ -1,0 +1,125 @@
+import type { Card, CardCode, CardText, CardTextPart } from '../core/card.ts';
+import type { Command } from '../core/command.ts';
+import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { isQuote, joinText } from '../core/text/parts.ts';
+
+/**
+ * Sets the commands on a card as code, so that people see where each ends. Failures, stored plans and notes are plain
+ * strings, so a command is also recognised within a sentence. This changes only the font, and never a word.
+ */
+
+export type FindCommand = (name: string) => Pick<Command, 'options' | 'positional' | 'shortFor'> | undefined;
+
+const SEPARATOR = ' · ';
+
+export function withCommandsAsCode(card: Card, root: string, find: FindCommand): Card {
+  const mark = (text: CardText) => markCommands(text, root, find);
+  const { details, facts, footer, hints = [], lines } = card;
+  const notes = (footer?.split(SEPARATOR) ?? []).map(mark);
+  const tips = [...notes.filter((note) => typeof note !== 'string'), ...hints.map(mark)];
+  const marked = {
+    ...card,
+    lines: lines?.map(mark),
+    facts: facts?.map((fact) => ({ ...fact, value: mark(fact.value) })),
+    details: details?.map(mark),
+  };
+  if (tips.length === 0) return marked;
+  const rest = notes.filter((note) => typeof note === 'string').join(SEPARATOR);
+  return { ...marked, footer: rest || undefined, hints: [], tip: joinText(tips, SEPARATOR) };
+}
+
+const asCode = (says: string): CardCode => ({ says, isCode: true });
+
+function markCommands(text: CardText, root: string, find: FindCommand): CardText {
+  const parts = cardTextParts(joinText(cardTextParts(text).map(asSearched), ''));
+  return joinText(
+    parts.flatMap((part) => (typeof part === 'string' ? splitAtCommands(part, root, find) : [part])),
+    '',
+  );
+}
+
+/** A guest or node may be the value of a command before it, so it joins the words around it. Quotes are not searched. */
+function asSearched(part: CardTextPart): CardTextPart {
+  if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
+  if (isCommandPart(part) && !part.isAside) return asCode(part.says);
+  return isQuote(part) || 'isBold' in part || 'isCode' in part ? part : part.says;
+}
+
+const PROGRAMS =
+  'bascule|pct|qm|pvecm|pvenode|pvesh|pvesm|pvesr|pveum|ha-manager|zfs|zpool|ceph|systemctl|journalctl|smartctl';
+/** A program counts only where a sentence introduces a line to type. */
+const START = new RegExp(
+  String.raw`\{root\}|(?<![^\s(])/|(?<=(?::|\b(?:[Rr]un|[Tt]ype|with|then|check|see)) )(${PROGRAMS})(?= [a-z-])`,
+  'g',
+);
+
+function splitAtCommands(text: string, root: string, find: FindCommand): CardTextPart[] {
+  const parts: CardTextPart[] = [];
+  let end = 0;
+  for (const { 1: program, index } of text.matchAll(START)) {
+    if (index < end) continue;
+    const rest = text.slice(index);
+    const command = program ? leadingShellLine(rest) : leadingCommand(rest, root, find);
+    if (command === undefined) continue;
+    parts.push(text.slice(end, index), asCode(command));
+    end = index + command.length;
+  }
+  return [...parts, text.slice(end)];
+}
+
+const WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"'(·])+(?: |$)/y;
+const PUNCTUATION = /[.,;:!?)]$/;
+const MAX_WORDS = 40;
+
+/** Returns the words up to the end of the clause, without its punctuation. */
+function clauseWords(text: string): string[] {
+  const pattern = new RegExp(WORD);
+  const words: string[] = [];
+  for (let found = pattern.exec(text); found && words.length < MAX_WORDS; found = pattern.exec(text)) {
+    const typed = found[0].trimEnd();
+    let word = typed;
+    while (PUNCTUATION.test(word)) word = word.slice(0, -1);
+    if (word !== '') words.push(word);
+    if (word !== typed) break;
+  }
+  return words;
+}
+
+/** A sentence goes on behind a command with one of these words. */
+const SENTENCE_WORDS = new Set(
+  `after afterwards again and as at before but by can first for from has if in instead is it later no now on once or still
+   that the them then there to until was when which while will with also adds brings checks clones creates does ends
+   explains fails failed forces gives lists makes move moves opens removes restarts restores resumes says shows starts stops
+   tells undoes works`.split(/\s+/),
+);
+
+const isPlainWord = (word: string): boolean => /^[A-Za-z][a-z’']*$/.test(word);
+
+function leadingShellLine(text: string): string | undefined {
+  const words = clauseWords(text);
+  const end = words.findIndex((word) => SENTENCE_WORDS.has(word));
+  const typed = end < 0 ? words : words.slice(0, end);
+  return typed.length > 1 ? typed.join(' ') : undefined;
+}
+
+function leadingCommand(text: string, root: string, find: FindCommand): string | undefined {
+  const prefix = ['{root}', root].find((one) => text.startsWith(one));
+  if (prefix === undefined) return undefined;
+  const words = clauseWords(text.slice(prefix.length));
+  const nameLength = words.length > 1 && find(words.slice(0, 2).join(' ')) ? 2 : 1;
+  const command = find(words.slice(0, nameLength).join(' '));
+  if (!command) return undefined;
+  const { options, positional = [], shortFor } = command;
+  // The name of a command, which `help` takes, has up to two words.
+  let slots = positional.length + positional.filter((name) => options[name]?.completes === 'command').length;
+  let end = nameLength;
+  for (const word of words.slice(nameLength)) {
+    const isNext = word.startsWith('{root}') || (root !== '/' && word === root.trim());
+    if (isNext || (isPlainWord(word) && (slots <= 0 || SENTENCE_WORDS.has(word)))) break;
+    if (!word.startsWith('cluster:')) slots = /^[a-z-]+:/.test(word) ? 0 : slots - 1;
+    end += 1;
+  }
+  // On Discord, the folder `/restore` looks like a command.
+  if (prefix === '/' && shortFor && end === 1) return undefined;
+  return prefix + words.slice(0, end).join(' ');
+}

@@ -1,0 +1,123 @@
+import { createHash } from 'node:crypto';
+import { type Card, type CardButton, withoutPlanFile } from '../core/card.ts';
+import { leadingLinesWithin } from '../core/card-limits.ts';
+import type { ButtonPress, ChatPlace } from '../core/chat.ts';
+import type { Clock } from '../core/clock.ts';
+import { fail } from '../core/failure.ts';
+import type { Log } from '../core/log.ts';
+import type { CardReaders, Store, StoredDetails } from '../core/store.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
+import { moreItemsNote } from '../core/text/untrusted.ts';
+import { escalatedCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
+import { placeKey } from './places.ts';
+
+/**
+ * Neither Slack nor Discord can fold text. So the details of every card are stored when it leaves the bot, and a button
+ * shows them to the person who presses it. They are a part of that card, and open only for its readers.
+ */
+
+/** Every platform shows this many buttons. */
+const MAX_BUTTONS = 25;
+const MAX_STORED_LINES = 500;
+/** With their markup, this many characters fit one message on every platform. */
+const PAGE_LENGTH = 2_500;
+const TITLE_START = 'Details · ';
+
+type FoldedPart = Pick<StoredDetails, 'title' | 'details' | 'actions'>;
+
+/** `message` is the id of the message that is edited, if it exists already. */
+export type FoldDetails = (card: Card, readers: CardReaders, message?: string) => Promise<Card>;
+
+interface FolderParts {
+  readonly store: Pick<Store, 'saveDetails'>;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly log: Pick<Log, 'warn'>;
+}
+
+export function detailsFolder({ store, clock, log }: FolderParts): FoldDetails {
+  return async (card, readers, message) => {
+    const folded = foldedPartOf(card);
+    if (folded.details.length + folded.actions.length === 0) return card;
+    const version = shortHash(folded);
+    // An alert may be edited for months, so all edits of a message share one row.
+    const id = shortHash([readers, message ?? version]);
+    const ref = `details.${id}.${version}`;
+    try {
+      await store.saveDetails({ ...folded, id, ref, readers }, clock.now());
+    } catch (error) {
+      log.warn({ error: String(error) }, 'the details of a card could not be stored; they are shown on the card');
+      return card;
+    }
+    const shown = (card.actions ?? []).filter(({ isInDetails }) => !isInDetails);
+    const button: CardButton = { ref, label: 'Details', opensDetails: true };
+    return { ...card, details: [], actions: shown.toSpliced(MAX_BUTTONS - 1, 0, button) };
+  };
+}
+
+const shortHash = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+
+function foldedPartOf(card: Card): FoldedPart {
+  // The answer to a click has no files.
+  const { actions = [], details: all = [], title } = withoutPlanFile(card);
+  const details = all.slice(0, MAX_STORED_LINES).filter((line) => line !== '');
+  if (all.length > MAX_STORED_LINES) details.push(moreItemsNote(all.length - MAX_STORED_LINES, 'line'));
+  return { title, details, actions: actions.flatMap(({ isInDetails, ...button }) => (isInDetails ? [button] : [])) };
+}
+
+/** Answers the button Details. It resolves undefined for any other button. */
+export async function openDetails(
+  press: ButtonPress,
+  store: Pick<Store, 'details' | 'message'>,
+): Promise<Card | undefined> {
+  const [first = '', second = ''] = press.ref.split('.');
+  if (second === 'details') return openReleasedPlan(first, press.place, store);
+  if (first !== 'details') return undefined;
+  const stored = await store.details(second);
+  if (!stored || !isAmongReaders(press, stored.readers))
+    return fail('not-found', {
+      what: 'These details are not available',
+      why: 'Their message is too old, or was not posted here',
+      next: 'send the command again',
+    });
+  if (stored.ref === press.ref) return detailsCard(stored);
+  // Nobody is offered the override of a plan that their screen does not show.
+  const note = 'The message has changed. These are the details of a later version.';
+  return detailsCard({ ...stored, details: [note, ...stored.details], actions: [] });
+}
+
+function isAmongReaders({ actor, place }: ButtonPress, { platform, channel, account }: CardReaders): boolean {
+  if (place.platform !== platform) return false;
+  // Discord takes the id of a thread as a channel, and Slack that of a person.
+  return actor.id === account || (channel !== undefined && [place.channel, place.thread, actor.id].includes(channel));
+}
+
+/** What does not fit one message becomes the details of this answer, and so gets a button of its own. */
+function detailsCard({ title, details, actions }: FoldedPart): Card {
+  const fitting = Math.max(1, leadingLinesWithin(details.map(cardTextAsString), PAGE_LENGTH).length);
+  const lines = details.slice(0, fitting);
+  if (fitting < details.length) lines.push('Press Details for the rest.');
+  return {
+    title: title.startsWith(TITLE_START) ? title : TITLE_START + title,
+    tone: 'plain',
+    lines,
+    actions,
+    details: details.slice(fitting),
+    private: true,
+  };
+}
+
+/** The plans that version 0.4.0 has posted on Discord have a button that names their request. */
+async function openReleasedPlan(
+  id: string,
+  place: ChatPlace,
+  store: Pick<Store, 'message'>,
+): Promise<Card | undefined> {
+  for (const key of [requestCardKey(id), mirroredCardKey(id, place), escalatedCardKey(id, place)]) {
+    const message = await store.message(key);
+    if (!message || placeKey(message.place) !== placeKey(place)) continue;
+    if (message.place.thread === undefined || message.place.thread === place.thread)
+      return detailsCard(foldedPartOf(message.card));
+  }
+  return undefined;
+}

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import { renderEmbedMessage } from '../../adapters/discord/render.ts';
+import { renderCard } from '../../adapters/slack/render.ts';
+import { commands } from '../../handlers/index.ts';
+import { makeShortForms } from '../../src/commands/short-forms.ts';
+import type { Card, CardText } from '../../src/core/card.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { guestPart, quoted } from '../../src/core/text/parts.ts';
+import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
+import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
+
+const byName = new Map(commands.map((command) => [command.name, command]));
+const shortForms = makeShortForms(byName);
+const find = (name: string) => byName.get(name) ?? shortForms.get(name);
+
+const marked = (card: Partial<Card>, root: string) =>
+  cardWithPrefix(withCommandsAsCode({ title: 'Title', tone: 'plain', ...card }, root, find), root);
+const asMarkdown = (line: CardText, root: string) =>
+  renderEmbedMessage(marked({ lines: [line] }, root)).embeds[0]?.description;
+
+test.each([
+  'Next: `{root}alert list` shows them',
+  'Type `{root}ct unlock 117`, or run on ovh1: `pct unlock 117`',
+  'Search by a word: `{root}help disk`. All: `{root}help all`',
+  '`{root}help ct create` shows its options',
+  '`{root}ssh grant @PERSON GUEST`',
+  '`{root}ssh grant` gives access',
+  'Did you mean `{root}reboot wiki`?',
+  '`{root}node list` or `{root}recovery plan` (as an admin)',
+  'Use `{root}file show vmid:103 path:"/a b, c.txt" from:__replicate_103-0_1__` next time.',
+  '`{root}readonly off cluster:all` ends it',
+  'An admin allows changes with `bascule init --changes`',
+  'The copy is in /restore on the guest, beside /etc/hosts and /quorum/old.',
+  'Problem: ceph is slow',
+])('commands are set as code, and end where the sentence goes on: %s', (expected) => {
+  const written = expected.replaceAll('`', '');
+  for (const root of ['/pve ', '/'])
+    for (const line of [written, written.replaceAll('{root}', root)])
+      expect(asMarkdown(line, root)).toBe(expected.replaceAll('{root}', root));
+});
+
+test.each<[string, CardText, string]>([
+  ['a typed command is code as a whole', commandText('ct start', { vmid: 'first' }, 'bare'), '`/ct start first`'],
+  ['a guest may be its value', cardText`{root}ct show ${guestPart({ vmid: 103 })}`, '`/ct show 103`'],
+  ['quoted text stays text', [quoted('/ct destroy 103')], '/ct destroy 103'],
+  ['a backtick cannot end the code', '{root}ct show a`**b**', '/ct show a\\`\\*\\*b\\*\\*'],
+])('%s', (_, line, expected) => {
+  expect(asMarkdown(line, '/')).toBe(expected);
+});
+
+test('a command leaves the footer, where it could not be code, and the rest stays there', () => {
+  const line = '/pve file show 103 from:__replicate_103-0_1__';
+  const card = marked({ footer: `r1 · ${line} · off` }, '/pve ');
+  expect(renderCard(card).blocks.slice(1)).toMatchObject([
+    { type: 'context', elements: [{ text: 'r1 · off' }] },
+    { type: 'rich_text', elements: [{ elements: [{ text: line, style: { code: true } }] }] },
+  ]);
+  expect(renderEmbedMessage(card).embeds).toMatchObject([
+    { description: `-# \`${line}\``, footer: { text: 'r1 · off' } },
+  ]);
+});
