@@ -70,8 +70,8 @@ test.each(['ct create', 'ct start', 'vm migrate', 'snapshot create', 'replicatio
 
 test.each(['ct create', 'vm create'])('%s speaks of a missing replica only where the site replicates', async (name) => {
   const departing = await normalPlan(name, { replicate: 'no' });
-  expect(dangersOf(departing)).toContain('NOT replicated: only ovh1 has it');
-  expect(resultOf(departing).lines).toContain('It is not replicated: only ovh1 has it.');
+  expect(dangersOf(departing)).toContain('Not replicated: only ovh1 has its data');
+  expect(resultOf(departing).lines).toContain('The guest is not replicated: only ovh1 has its data.');
 
   const site = normal[name]![2]?.defaults ?? defaults;
   const chosen = await normalPlan(name, {}, { defaults: { ...site, ct: { ...site.ct, replicateTo: [] } } });
