@@ -17,7 +17,7 @@ export const alertAck = defineCommand({
     return {
       title: `Acknowledged: you take care of ${describeAlerts(alerts)}`,
       tone: 'good',
-      lines: ['Reminders stop. Its card still shows what happens.'],
+      lines: ['Reminders stop. The alert’s card still shows what happens.'],
     };
   },
 });

@@ -54,7 +54,7 @@ export const alertSilence = defineCommand({
   plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),
   preview(plan) {
     let atTheEnd = 'Problems that are still open when it ends are posted then.';
-    if (plan.intent.seconds === null) atTheEnd = 'It stays in the daily report until somebody ends it.';
+    if (plan.intent.seconds === null) atTheEnd = 'The silence stays in the daily report until somebody ends it.';
     return previewCard(plan, [atTheEnd], {
       dangers: [
         { code: 'caution', says: 'Nothing is posted meanwhile, but {root}alert list still shows all problems.' },
@@ -86,7 +86,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
   if ([wanted.node, wanted.vmid, wanted.kind, wanted.storage].every((value) => value === undefined))
     fail('bad-input', {
       what: NOT_SILENCED,
-      why: 'It is not said what to silence',
+      why: 'You did not say what to silence',
       next: 'add node:, vmid:, storage: or kind:',
     });
   if (seconds === undefined && reason === '')
@@ -103,7 +103,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
   if (existing)
     fail('conflict', {
       what: NOT_SILENCED,
-      why: `It is silenced already (${id}, by ${existing.by})`,
+      why: `That is already silenced (${id}, by ${existing.by})`,
       next: cardText`to end that, ${commandText('alert unsilence', { id, ...(isForAll && { cluster: ALL_CLUSTERS }) })}`,
     });
   const until: { readonly [key: string]: Json } = seconds === undefined ? {} : { until: `{until:${seconds}}` };
@@ -123,7 +123,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     intent: { id, what: isForAll ? `${what} on ${where}` : what, seconds: seconds ?? null, reason },
     guards: [],
     observations: [...(reason === '' ? [] : [{ label: 'Reason', value: reason }]), ...cover.facts],
-    risks: seconds === undefined ? [{ code: 'no-end', says: 'It has no end.' }] : [],
+    risks: seconds === undefined ? [{ code: 'no-end', says: 'This silence has no end.' }] : [],
     steps,
     reserves: [],
     locks: [`silence/${id}`],
@@ -183,7 +183,7 @@ async function coverAllClusters(wanted: SilenceOptions, context: PlanContext): P
   }
   if (denied.length > 0)
     facts.push({
-      label: 'NOT silenced',
+      label: 'Not silenced',
       value: `${denied.join(', ')}, where you may not do so now`,
       stands: 'in-summary',
     });

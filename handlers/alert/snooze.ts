@@ -29,7 +29,7 @@ export const alertSnooze = defineCommand({
     return {
       title: `Snoozed until ${formatDayNear(until, now, zone)}: ${describeAlerts(alerts)}`,
       tone: 'good',
-      lines: ['Reminders start again then. Its card still shows what happens.'],
+      lines: ['Reminders start again then. The alert’s card still shows what happens.'],
     };
   },
 });

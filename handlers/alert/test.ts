@@ -28,7 +28,7 @@ export const alertTest = defineCommand({
     const lines = sent.map(({ place, quietUntil, failed, note, answer }) => {
       if (quietUntil !== undefined)
         return `${place}: quiet hours until ${formatDayNear(quietUntil, clock.now(), zone)}`;
-      if (failed !== undefined) return `${place}: NOT posted, ${failed}`;
+      if (failed !== undefined) return `${place}: not posted, ${failed}`;
       if (note !== undefined) return `${place}: posted, but ${note}`;
       return answer === undefined ? place : `${place}: ${answer}`;
     });

@@ -37,13 +37,13 @@ export const backupAdd = defineCommand({
   plan: (wanted, context: PlanContext<NewJobIntent>) => planNewBackupJob(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
-      `It runs ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
+      `The job will run ${plan.intent.schedule} and write to ${plan.intent.storage}. Retention for each guest: ${plan.intent.keep}.`,
     ]),
   result({ intent: { job, guests, schedule, storage, keep }, observations }, run) {
     return resultCard(`Backup job ${job} created for ${countOf(guests.length, 'guest')}`, run, [
-      `It runs ${schedule}, to ${storage}, and keeps ${keep} of each guest. Until then there is no new backup.`,
+      `The job runs ${schedule}, writes to ${storage}, and keeps ${keep} of each guest. No backup is made before its next run.`,
       ...serverPruningLines(observations),
-      cardText`Guests that are made later in Proxmox join it with ${commandText('backup cover')}`,
+      cardText`To add guests that are created in Proxmox later, use ${commandText('backup cover')}`,
     ]);
   },
 });

@@ -25,11 +25,11 @@ export const backupCover = defineCommand({
   plan: (wanted, context: PlanContext<CoverIntent>) => planBackupCover(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
-      `First backup: ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
+      `First backup: ${plan.intent.schedule}, to ${plan.intent.storage}. Retention for each guest: ${plan.intent.keep}.`,
       'The other guests of the job stay in it.',
     ]),
   result(plan, run) {
-    const lines: CardText[] = [`It runs ${plan.intent.schedule}. Until then there is no new backup.`];
+    const lines: CardText[] = [`The job runs ${plan.intent.schedule}. No backup is made before its next run.`];
     const { vmid } = plan.target;
     if (vmid !== undefined) lines.push(cardText`Next, for a backup now: ${commandText('backup run', { vmid })}`);
     return resultCard(`Backup job ${plan.intent.job} now takes ${nameAddedGuests(plan)}`, run, lines);

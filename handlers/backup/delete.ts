@@ -69,11 +69,15 @@ async function plan(
   if (isOfAnotherCluster(backup))
     fail('conflict', {
       what,
-      why: `It is of a guest that another cluster has under the number ${found.vmid}`,
+      why: `The backup belongs to a guest that another cluster has under the number ${found.vmid}`,
       next: 'if you are sure, delete it from that cluster',
     });
   if (backup.protected)
-    fail('conflict', { what, why: 'It is protected', next: 'if you are sure, remove its protection in Proxmox' });
+    fail('conflict', {
+      what,
+      why: 'The backup is protected',
+      next: 'if you are sure, remove its protection in Proxmox',
+    });
   const [detail, archived] = await Promise.all([
     reader.guestDetail(found),
     readArchivedGuest(found, backup, storageNode.name, what, context),
@@ -83,7 +87,7 @@ async function plan(
   if (!isSameGuest)
     fail('conflict', {
       what,
-      why: `It may be of another guest that had the number ${found.vmid} before${backup.owner ? ', or has it in another cluster' : ''}`,
+      why: `The backup may belong to another guest that had the number ${found.vmid} before${backup.owner ? ', or has it in another cluster' : ''}`,
       next: 'if you are sure, delete it in Proxmox',
     });
   const made = formatIsoDateTimeWithZone(toMs(backup.at), zone);
@@ -113,7 +117,8 @@ function suggestVolumes(backups: readonly Backup[]): string {
 
 function lossRisks(backup: Backup, backups: readonly Backup[]): readonly PlanRisk[] {
   const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
-  if (others.length === 0) return [{ code: 'last-backup', says: 'NO other usable backup of it was found.' }];
-  if (others.every(({ at }) => at < backup.at)) return [{ code: 'newest-backup', says: 'It is its newest backup.' }];
+  if (others.length === 0) return [{ code: 'last-backup', says: 'No other usable backup of this guest was found.' }];
+  if (others.every(({ at }) => at < backup.at))
+    return [{ code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
   return [];
 }

@@ -69,7 +69,7 @@ function describeServerJob(job: ServerPruneJob, storage: string): string {
   else if (job.depth > 0) where += ` and ${countOf(job.depth, 'level')} below`;
   else where += ' only';
   let effect = `deletes nothing on ${storage}`;
-  if (!job.enabled) effect = 'DISABLED';
+  if (!job.enabled) effect = 'disabled';
   else if (deletesOnStorage(job)) effect = `prunes ${storage}`;
   return `Prune job ${job.id}, ${effect}: ${where}, keeps ${describeBackupRetention(job.keep)}, ${describeSchedule(job.schedule)}`;
 }
@@ -81,7 +81,7 @@ function jobsTable(jobs: readonly BackupJob[], guests: readonly Guest[], context
     const keeps = job.keep ? describeBackupRetention(job.keep) : 'as its storage says';
     return [name, describeNextRun(job, context), describeJobGuests(job, guests), job.storage ?? 'local', keeps];
   });
-  return { columns: ['Job', 'Next run', 'Guests', 'Storage', 'Keeps of each'], rows };
+  return { columns: ['Job', 'Next run', 'Guests', 'Storage', 'Retention'], rows };
 }
 
 const MAX_NAMED = 12;
@@ -106,7 +106,7 @@ function describeJobGuests(job: BackupJob, guests: readonly Guest[]): string {
 }
 
 function describeNextRun({ enabled, nextRun, schedule }: BackupJob, { clock, zone }: ReadContext): string {
-  if (!enabled) return 'DISABLED';
+  if (!enabled) return 'disabled';
   if (nextRun === undefined) return describeSchedule(schedule);
   return formatDayNear(toMs(nextRun), clock.now(), zone);
 }

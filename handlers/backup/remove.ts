@@ -43,7 +43,7 @@ export const backupRemove = defineCommand({
 });
 
 const describeKeptBackups = ({ storage }: JobRemovalIntent): string =>
-  `Its backups stay on ${storage}, and this job no longer prunes them.`;
+  `Existing backups stay on ${storage}, and this job no longer prunes them.`;
 
 async function plan(
   { job: wanted }: { readonly job: string },
@@ -54,7 +54,11 @@ async function plan(
   const jobs = await everything.backupJobs();
   if (/^\d+$/.test(wanted) && !jobs.some(({ id }) => id === wanted)) {
     const next = cardText`to delete one backup of that guest: ${commandText('backup delete', { vmid: wanted })}`;
-    fail('bad-input', { what: 'Nothing was removed', why: `This removes a job, and ${wanted} is none`, next });
+    fail('bad-input', {
+      what: 'Nothing was removed',
+      why: `This command removes a job, and ${wanted} is not a job`,
+      next,
+    });
   }
   const job = findBackupJob(jobs, wanted, what);
   await assertSeesGuestsOfJob(job, context, what);
@@ -67,7 +71,7 @@ async function plan(
     guards: [],
     observations: [
       { label: 'Runs', value: job.enabled ? describeSchedule(job.schedule) : 'not at all: it is disabled' },
-      { label: 'Keeps of each', value: job.keep ? describeBackupRetention(job.keep) : 'as its storage says' },
+      { label: 'Retention', value: job.keep ? describeBackupRetention(job.keep) : 'as its storage says' },
     ],
     risks: [],
     steps: [step],

@@ -45,11 +45,10 @@ export const backupRetention = defineCommand({
   version: 1,
   plan,
   preview(plan) {
-    const before = `Now it keeps ${plan.intent.before} of each guest.`;
+    const before = `The job currently keeps ${plan.intent.before} of each guest.`;
     const details = ['Protected backups always stay.'];
     if (!deletesBackups(plan)) return previewCard(plan, [before, 'No backup is deleted by this change.'], { details });
-    details.push('Backups are deleted after the next backup of each guest.');
-    return previewCard(plan, [before], {
+    return previewCard(plan, [before, 'Backups are deleted after the next backup of each guest.'], {
       dangers: [{ code: 'no-undo', says: 'Deleted backups cannot be brought back.' }],
       details,
     });
@@ -61,8 +60,10 @@ export const backupRetention = defineCommand({
       .map(({ says }) => says);
     lines.push(...serverPruningLines(plan.observations));
     if (deletesBackups(plan)) {
-      lines.push(`It deletes backups from its next run on (${schedule}).`);
-      lines.push(cardText`If that is a mistake, before then: ${commandText('backup retention', { job, keep: was })}`);
+      lines.push(`The job starts deleting backups with its next run (${schedule}).`);
+      lines.push(
+        cardText`If that is a mistake, change it back before then: ${commandText('backup retention', { job, keep: was })}`,
+      );
     }
     return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, lines);
   },
@@ -84,7 +85,7 @@ async function plan(
   if (job.keep !== undefined && was === retentionParameter(keep))
     fail('conflict', {
       what,
-      why: `It already keeps ${describeBackupRetention(keep)} of each guest`,
+      why: `The job already keeps ${describeBackupRetention(keep)} of each guest`,
       next: 'nothing to do',
     });
   const [{ known }, step] = await Promise.all([

@@ -72,7 +72,7 @@ export const backupRun = defineCommand({
       dangers: dangersOf('caution', leftOutLines(plan)),
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
       details: [
-        `${plan.intent.interrupts ? 'It runs again afterwards.' : POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`,
+        `${plan.intent.interrupts ? 'The guest runs again afterwards.' : POWER_UNCHANGED_LINE} Other changes to the guest wait until the backup is done.`,
       ],
     }),
   result: (plan, run) =>
@@ -85,7 +85,7 @@ export const backupRun = defineCommand({
 
 function leftOutLines({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] {
   if (!leftOut) return [];
-  return [`NOT backed up: ${leftOut.join(', ')}`];
+  return [`The backup does not include ${leftOut.join(', ')}`];
 }
 
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
@@ -99,7 +99,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   if (mode === 'stop' && (await readHaService(context, found)))
     fail('conflict', {
       what,
-      why: 'HA manages it, so Proxmox refuses a backup in stop mode',
+      why: 'HA manages this guest, so Proxmox refuses a backup in stop mode',
       next: 'ask again without mode:stop',
     });
   const [detail, storages, canSnapshot, allJobs] = await Promise.all([
@@ -164,14 +164,14 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
 }
 
 const INTERRUPTIONS = {
-  stop: 'Stop mode SHUTS IT DOWN. A VM starts again at once, a container only after the backup.',
-  suspend: 'In suspend mode it does not respond during a part of the backup.',
+  stop: 'Stop mode shuts the guest down. A VM starts again at once, a container only after the backup.',
+  suspend: 'In suspend mode, the guest does not respond during part of the backup.',
 };
 
 function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string {
   if (!canReadJobs) return 'unknown: the bot may not read them';
   if (jobs.length === 0) return 'no backup job';
-  return jobs.map((job) => `${job.id} (${job.enabled ? describeSchedule(job.schedule) : 'DISABLED'})`).join(', ');
+  return jobs.map((job) => `${job.id} (${job.enabled ? describeSchedule(job.schedule) : 'disabled'})`).join(', ');
 }
 
 function describeLastBackup(last: Backup | undefined, chosen: Storage, { clock }: PlanContext): string {
@@ -199,7 +199,7 @@ function suspensionRisks(
   return [
     {
       code: 'suspends',
-      says: 'It does not respond during the last part of the backup: one of its disks cannot be snapshotted.',
+      says: 'The container will not respond during the last part of the backup, because one of its disks cannot be snapshotted.',
     },
   ];
 }

@@ -33,7 +33,9 @@ export const backupSchedule = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [`Now it runs ${describeSchedule(plan.intent.was)}. Its guests and its retention stay.`]),
+    previewCard(plan, [
+      `The job currently runs ${describeSchedule(plan.intent.was)}. Its guests and retention do not change.`,
+    ]),
   result: ({ intent: { job, was, schedule } }, run) =>
     resultCard(`Backup job ${job} now runs ${describeSchedule(schedule)}`, run, [
       cardText`To undo it: ${commandText('backup schedule', { job, schedule: was })}`,
@@ -49,11 +51,11 @@ async function plan(
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
   await assertSeesGuestsOfJob(job, context, what);
   if (withoutLeadingZero(job.schedule) === withoutLeadingZero(schedule))
-    fail('conflict', { what, why: `It already runs ${describeSchedule(schedule)}`, next: 'nothing to do' });
+    fail('conflict', { what, why: `The job already runs ${describeSchedule(schedule)}`, next: 'nothing to do' });
   const runs = forecastJobRuns(schedule, context, what);
   const step = await scheduleStep(job, schedule, context, what);
   const risks = [...runs.risks, ...rarerRunsRisks(job.schedule, schedule)];
-  if (!job.enabled) risks.push({ code: 'job-disabled', says: 'The job stays DISABLED: it does not run at all.' });
+  if (!job.enabled) risks.push({ code: 'job-disabled', says: 'The job stays disabled, so it will not run at all.' });
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },

@@ -82,9 +82,9 @@ async function plan(
     compared = await planPortComparison(guest, copy, isNewest, context);
     checks.push(services.step, ...compared.steps);
   } else {
-    facts.push({ label: 'Services NOT checked', value: services.why });
+    facts.push({ label: 'Services not checked', value: services.why });
   }
-  if (compared.why) facts.push({ label: 'Ports NOT compared', value: compared.why });
+  if (compared.why) facts.push({ label: 'Ports not compared', value: compared.why });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
@@ -157,7 +157,7 @@ function preview(plan: Plan<TestIntent>): PlanPreview {
   const checking = services ? 'checks its services, ' : '';
   return {
     ...previewCard(plan, [`${guest} itself is not touched.`], {
-      summary: `Restores it as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
+      summary: `The bot restores the backup as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
       dangers: dangersOf('caution', missingFromCopyLines(plan)),
     }),
     ...rawLinesBlock(rawLines),
@@ -169,14 +169,17 @@ function result(plan: Plan<TestIntent>, run: RunRecord): Card {
   const lines: string[] = [];
   const units = failedUnitsIn(run.steps.find(({ name }) => name === 'check')?.result);
   if (units.length > 0)
-    lines.push(`The copy started. Only what has failed in the original too failed in it: ${units.join(', ')}.`);
+    lines.push(
+      `The copy started. The only services that failed have also failed in the original: ${units.join(', ')}.`,
+    );
   else if (services) lines.push('The copy started, and no service or database in it failed.');
-  else lines.push(`The copy started. Its services were NOT checked: ${whyServicesUnchecked(plan)}.`);
-  if (ports.length > 0)
-    lines.push(`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`);
+  else lines.push(`The copy started. Its services were not checked: ${whyServicesUnchecked(plan)}.`);
+  if (ports.length > 0) lines.push(`The copy listens on the same ports as the original: ${ports.join(', ')}.`);
   lines.push(...missingFromCopyLines(plan));
   if (rawLines.length > 0)
-    lines.push(`It was tested WITHOUT ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`);
+    lines.push(
+      `The copy was tested without ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`,
+    );
   lines.push('The copy was removed again.');
   return {
     ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, lines),

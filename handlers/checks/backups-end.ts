@@ -84,9 +84,9 @@ function poolFindings(guest: Guest, pool: string, jobs: readonly BackupJob[]): C
   const actions = joined === '' ? [] : [{ ...routine('backup.cover'), guest }];
   if (left === '')
     return { actions, observations: joined === '' ? [] : [{ label: 'Joins backup job', value: joined }] };
-  const rest = after.length === 0 ? 'It then has NO backup job.' : `Job ${idsOf(after)} takes it.`;
+  const rest = after.length === 0 ? 'No other job backs it up.' : `Job ${idsOf(after)} takes it.`;
   return {
-    risks: [{ code: 'backups-end', vmid: guest.vmid, says: `It DROPS OUT of backup job ${left}. ${rest}` }],
+    risks: [{ code: 'backups-end', vmid: guest.vmid, says: `The guest drops out of backup job ${left}. ${rest}` }],
     actions: [...actions, { ...LEAVES_JOB, guest }],
   };
 }
@@ -128,8 +128,8 @@ function backupGaps(
   const found = relocation.nodes.flatMap((node) => {
     const { ended, working } = jobsEndedByMove(relocation.guest, node, jobs, storages);
     if (ended.length === 0) return [];
-    let lack = 'NO backup job';
-    if (working.length > 0) lack = `NO backup to ${ended.map(backupJobStorage).join(' or ')}`;
+    let lack = 'no backup job';
+    if (working.length > 0) lack = `no backup to ${ended.map(backupJobStorage).join(' or ')}`;
     return [{ node, text: `${lack}: ${ended.map(whyJobEnds).join(', and ')}` }];
   });
   return [...Map.groupBy(found, ({ text }) => text)].map(([text, same]) => ({

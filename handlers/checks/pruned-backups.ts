@@ -33,7 +33,7 @@ import { possibleDestinations } from './changes/destinations.ts';
 
 type GuestJobChange = ChangeOf<'join-backup-job' | 'pool' | 'create' | 'move' | 'recover'>;
 
-const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may not see.';
+const HIDDEN_GUEST_LINE = 'A backup job will delete backups of a guest that you may not see.';
 
 /**
  * After each backup a job prunes all that the guest's number has on its storage, whoever made it (pve-manager 9.2,
@@ -235,7 +235,7 @@ function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): r
 const unknownRisk = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): PlanRisk => ({
   code: 'may-delete-backups',
   vmid: guest.vmid,
-  says: `A backup job may DELETE backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
+  says: `A backup job may delete backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
 });
 
 /** Each job prunes the backups of the other too, so the one that keeps less decides. */
@@ -249,7 +249,7 @@ function otherJobRisks(known: readonly Pruning[]): readonly PlanRisk[] {
     }
   }
   return [...byJob.values()].map(({ rule, storage, guests }) => {
-    const says = `Backup ${describePruneRule(rule)} also prunes on ${storage}, for ${countOf(guests, 'guest')} of this plan. Only what both jobs keep stays.`;
+    const says = `Backup ${describePruneRule(rule)} also prunes on ${storage}, for ${countOf(guests, 'guest')} of this plan. A backup stays only if both jobs keep it.`;
     return { code: `other-job-prunes:${rule.job}`, says };
   });
 }
@@ -263,7 +263,7 @@ function refuseUnknown({ storage, failure }: UnknownPruning, { what }: CheckCont
 function refuseLastGood({ guest }: Pruning, context: CheckContext): never {
   return fail('conflict', {
     what: context.what,
-    why: `The last intact backup of ${describeBackupOwner(guest, context)} would be deleted: the backup server found those that stay DAMAGED`,
+    why: `The last intact backup of ${describeBackupOwner(guest, context)} would be deleted: the backup server found the remaining ones damaged`,
     next: cardText`protect that backup in Proxmox${aside`, or make a new one with ${commandText('backup run')}`}; then ask again`,
   });
 }

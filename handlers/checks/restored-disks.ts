@@ -31,7 +31,7 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   const paths = [...new Set([...inBackup, ...inUse].map(diskLabel))];
   if (paths.length === 0) return;
   const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
-  const why = `It has ${kind} (${paths.join(', ')}), and only root can give them back`;
+  const why = `The guest has ${kind} (${paths.join(', ')}), and only root can restore them`;
   fail('no-privilege', { what, why, next: cardText`leave replace: out to get a copy without them; or ${asRoot}` });
 }
 

@@ -155,19 +155,19 @@ function chooseHolder(
     return holders.find(({ node }) => node === named) ?? fail('conflict', { what, why, next });
   }
   if (second && !second.isReplica)
-    fail('conflict', { what, why: 'Several nodes have disks of it, and nothing shows which are newer', next });
+    fail('conflict', { what, why: 'Several nodes have disks of this guest, and nothing shows which are newer', next });
   return best;
 }
 
 function describeAge(holder: DiskHolder, mayBeNewer: readonly string[], context: PlanContext): string {
   if (!holder.isReplica && mayBeNewer.length === 0) return 'the disks themselves, not a replica';
-  if (holder.taken === undefined) return 'their age is UNKNOWN';
+  if (holder.taken === undefined) return 'their age is unknown';
   return describeCopyAge(holder, context);
 }
 
 function newerDataRisks(nodes: readonly string[]): readonly PlanRisk[] {
   if (nodes.length === 0) return [];
-  const says = `${nodes.join(' or ')} may have NEWER data. A later move of the guest there overwrites it.`;
+  const says = `${nodes.join(' or ')} may have newer data. A later move of the guest there overwrites it.`;
   return [{ code: 'newer-copy', says }];
 }
 

@@ -61,14 +61,16 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const { from, to, lock, noDisksOn, replication: jobs, holds = [] } = plan.intent;
   const lines: string[] = [];
   const dangers = [];
-  if (noDisksOn) lines.push(`HA has put it on ${noDisksOn} without its disks. Only its configuration is moved.`);
+  if (noDisksOn) lines.push(`HA has put the guest on ${noDisksOn} without its disks. Only its configuration is moved.`);
   else
     dangers.push({
       code: 'destroys-data',
-      says: `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
+      says: `${from} must be switched off. If it still runs, the guest will run twice and damage its data.`,
     });
   if (lock !== null) {
-    lines.push(`It is not started: a backup held it when ${from} failed, and it has to be unlocked on ${to} first.`);
+    lines.push(
+      `The guest will not be started: a backup had locked it when ${from} failed, and it has to be unlocked on ${to} first.`,
+    );
   }
   if (jobs.length > 0) {
     const them = jobs.length === 1 ? 'it' : 'them';

@@ -91,7 +91,7 @@ interface Lack extends PlacementObstacle {
 }
 
 /** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
-export const STARTS_WITH_OLD_DATA = 'starts with OLD data, or not at all';
+export const STARTS_WITH_OLD_DATA = 'starts with old data, or not at all';
 
 /** A job that a failover has reversed looks like a new one, although its target still has the guest's old disks. */
 export const mayHaveOldDisks = ({ paused, pending }: Lack): boolean => (paused ?? pending) !== undefined;
@@ -202,10 +202,10 @@ export function describePreference({ nodes, strict, avoids, unknown }: NodePrefe
 
 /** Says why `ha set` cannot change the nodes of this guest. It writes only plain lists of preferred nodes. */
 export function whyNodesAreFixed({ rule, nodes, avoids, unknown }: HaPlacement): string | undefined {
-  if (unknown) return `Its nodes are not known, because ${unknown}`;
+  if (unknown) return `The guest’s nodes are not known, because ${unknown}`;
   if (rule === undefined) return nodes.length > 0 ? ONE_RULE_FOR_ALL : undefined;
   return avoids && `HA rule ${rule} lists the nodes to avoid, and Bascule does not edit such a rule`;
 }
 
 export const ONE_RULE_FOR_ALL =
-  'HA keeps it together with other guests, and Proxmox allows only one rule of nodes for all of them';
+  'HA keeps this guest together with other guests, and Proxmox allows only one rule of nodes for all of them';

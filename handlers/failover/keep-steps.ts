@@ -128,7 +128,7 @@ async function holdSteps(hold: HaHold, guest: Guest, setup: HaSetup, context: Pl
   if (setup.kind === 'groups') {
     const home = setup.rules.find(({ guests }) => guests.includes(haSid(guest)));
     if (!home || home.unknown)
-      fail('conflict', { what, why: home?.unknown ?? 'It is in no HA group', next: 'check Datacenter → HA' });
+      fail('conflict', { what, why: home?.unknown ?? 'The guest is in no HA group', next: 'check Datacenter → HA' });
     const group = planHaGroup(guest, home, false, setup, channel);
     steps = group.steps.map(({ undo: _, ...step }) => ({ ...step, name: `group-${vmid}` }));
     const join = haStep(name, says, setHaResourceCall(guest, group.settings, channel));

@@ -138,7 +138,7 @@ async function chooseCopy(
   if (zfsCopy)
     return fail('conflict', {
       what,
-      why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${zfsCopy.says}`,
+      why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
       next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
       needs: [from],
       otherwise: '{root}recovery plan says what to type.',
@@ -193,7 +193,7 @@ function newerCopyRisks(
     const other = copies.find((copy) => copy.node === name);
     if (!other) return [`${name} may have a newer copy: it cannot be checked now.`];
     const isNewer = other.missing.length === 0 && (other.taken ?? 0) > taken;
-    return isNewer ? [`${name} has a NEWER copy.`] : [];
+    return isNewer ? [`${name} has a newer copy.`] : [];
   });
   if (says.length === 0) return [];
   return [{ code: 'newer-copy', says: says.join(' ') }];
@@ -210,7 +210,7 @@ function refuseWithoutSsh(
   return fail('unavailable', {
     what,
     why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
-    next: `if you have SEEN that ${node} is off, on ${to}: ${lines.join(' && ')}`,
+    next: `if you have seen that ${node} is off, on ${to}: ${lines.join(' && ')}`,
   });
 }
 
@@ -222,7 +222,7 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
   if (lock === undefined || lock === 'backup') return lock ?? null;
   return fail('conflict', {
     what,
-    why: `It is locked (${lock}): its disks may be half changed`,
+    why: `The guest is locked (${lock}), so a change to its disks may be unfinished`,
     next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
     needs: [from],
     otherwise: 'You can restore its last backup: {root}backup list',
@@ -264,12 +264,12 @@ export function lostChangesRisks(
   zone: string,
 ): readonly PlanRisk[] {
   if (taken === undefined) return [];
-  const says = `What it wrote after ${formatClockTime(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
+  const says = `Data written after ${formatClockTime(taken, zone)} is missing on ${node}. Only ${from} may still have it.`;
   const risks: PlanRisk[] = [{ code: 'older-copy', says }];
   if (uneven) {
     risks.push({
       code: 'uneven-copy',
-      says: `Its disks on ${node} were copied at different times: a database that uses several of them may be damaged.`,
+      says: `The disks on ${node} were copied at different times: a database that uses several of them may be damaged.`,
     });
   }
   return risks;

@@ -28,7 +28,7 @@ export function requireQuorum(membership: Membership, what: string): PlanGuard {
     why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
     next: [
       'bring another node or the network back.',
-      `Only if you have SEEN that all the other nodes are off: on ${asked}, pvecm expected 1.`,
+      `Only if you have seen that all the other nodes are off: on ${asked}, pvecm expected 1.`,
       'If one of them still runs, the same guests then run twice and their data is damaged.',
       'HA may start its guests there within 2 min.',
     ].join(' '),
@@ -45,7 +45,7 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
     const noun = GUEST_NOUN[guest.type];
     fail('conflict', {
       what,
-      why: `Its node ${node} is online`,
+      why: `The guest’s node ${node} is online`,
       next: cardText`start it there: ${commandText(`${noun} start`, { vmid: guest.vmid })}, or move it: ${commandText(`${noun} migrate`, { vmid: guest.vmid })}`,
     });
   }
@@ -54,7 +54,7 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
     const condition = isReplicated ? '' : 'it has no replication job, so only if all its disks are on shared storage: ';
     fail('conflict', {
       what,
-      why: `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`,
+      why: `${node} is still running: it is cut off from the cluster, but answers ${sign}`,
       next: `${condition}switch ${node} off, then ask again; ${guest.vmid} may still run there`,
       nodes: [node],
     });
@@ -63,7 +63,7 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
 }
 
 const WHY_HA_WAITS = {
-  unmanaged: 'it is set to ignore it',
+  unmanaged: 'HA is set to ignore it',
   disarmed: 'HA is disarmed',
   'not-wanted': 'its wanted state is not "started"',
   stuck: 'it is frozen or in error there',
@@ -80,11 +80,11 @@ export async function requireNotManagedByHa(guest: Guest, what: string, context:
         ? `whether it starts it elsewhere is unknown: ${failover.why}`
         : `does not start it elsewhere: ${WHY_HA_WAITS[failover.because]}`;
     const next = `check Datacenter → HA. To recover it without HA, on a node that is up: ha-manager remove ${haSid(guest)}, then ask again`;
-    return fail('conflict', { what, why: `HA manages it, but ${fate}`, next });
+    return fail('conflict', { what, why: `HA manages this guest, but ${fate}`, next });
   }
   return fail('conflict', {
     what,
-    why: `HA manages it, and starts it on another node once ${guest.node} is fenced`,
+    why: `HA manages this guest, and starts it on another node once ${guest.node} is fenced`,
     next: 'wait 3 min, then check Datacenter → HA; if it is in error there, the failover card says what to do',
   });
 }
@@ -112,7 +112,7 @@ export async function requireProofNodeIsOff(
   const { asker, zone, outage } = context;
   const knownOutage = await outage(node);
   const retryCommand = commandText(`${GUEST_NOUN[type]} recover`, { vmid });
-  const next = cardText`look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand} seen:"…"`;
+  const next = cardText`check whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand} seen:"…"`;
   if (seen !== undefined) {
     if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
     const seenAt = requireSightingStillHolds(node, knownOutage?.aliveAt, what, next, context);
@@ -135,7 +135,7 @@ function requireSightingStillHolds(
   const from = previous?.intent.from ?? node;
   const seenAt = previous?.intent.seenAt ?? Math.floor(toSeconds(now()));
   if (from !== node)
-    fail('changed', { what, why: `It is on ${node} now, and what ${asker.name} saw was of ${from}`, next });
+    fail('changed', { what, why: `The guest is on ${node} now, but ${asker.name} checked ${from}`, next });
   if (aliveAt !== undefined && aliveAt > seenAt) {
     const why = `${node} was there again at ${formatClockTime(aliveAt, zone)}, after ${asker.name} had typed that it is off`;
     fail('changed', { what, why, next });

@@ -26,7 +26,7 @@ export const recoveryPlan = defineCommand({
   },
   answerFromMemory: (_options, seen, context) =>
     lastSeenCopies(seen.guests, seen, context, [
-      'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
+      'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: follow the page that was posted or printed while the cluster answered. A new one cannot be made now.',
     ]),
 });

@@ -4,7 +4,7 @@ import type { Advice, Card, CardText, NeededNodes } from './card.ts';
 import type { News } from './news.ts';
 import type { SystemReport } from './systems.ts';
 import { cardText, cardTextAsString, cardTextParts } from './text/card-text.ts';
-import { claimed, joinText, nodePart, nodesIn } from './text/parts.ts';
+import { bold, claimed, joinText, nodePart, nodesIn } from './text/parts.ts';
 
 /** While an alert says that a node must not rejoin, advice that needs this node gives way to that order on every card. */
 
@@ -106,11 +106,12 @@ export function doNotRejoinText(node: string, beginsSentence = false): CardText 
     node,
     isSafe: false,
   });
-  return [order, ' ', { ...nodePart(node), staysOff: true }];
+  return [bold(order), ' ', bold({ ...nodePart(node), staysOff: true })];
 }
 
 /** This is why a node must not rejoin although HA has not taken its guests yet. */
-export const SOON_AT_RISK = 'If HA starts its guests from their replicas, its return will delete their newest changes';
+export const SOON_AT_RISK =
+  'If HA starts the guests from their replicas, the node’s return will delete their newest changes';
 
 /** Words the order, with a link to its alert. */
 export function keepOffText({ node, alert, isSoon }: KeepOffOrder, followsLabel = false): CardText {

@@ -71,7 +71,9 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     workLeftOfAlert(incident) !== undefined;
   const back = returnedProblem(incident);
   if (back && !hasWorkLeft) {
-    const lines = ['It comes and goes, and is posted again if it lasts or gets worse. {root}alert list shows it.'];
+    const lines = [
+      'This problem comes and goes, and is posted again if it lasts or gets worse. {root}alert list shows it.',
+    ];
     return { title: `AGAIN: ${titleOf(withoutAge(back))}`, tone: TONES[incident.severity], lines };
   }
   const { lines = [], details = [], ...body } = cardBody(incident, scene);
@@ -223,7 +225,8 @@ function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): 
   const ending = incidentEnding(incident) ?? 'resolved';
 
   const lines = [...gapLines(news, scene), ...bodyOf(news)];
-  if (ending === 'unseen' && problem) lines.push(`Nothing shows that it is well. It was: ${newsHeadline(problem)}`);
+  if (ending === 'unseen' && problem)
+    lines.push(`There is no proof that the problem is fixed. The last report was: ${newsHeadline(problem)}`);
   lines.push(...unmanagedDowntimeLines(incident));
 
   const details = [...earlierHeadlines(incident, news)];

@@ -164,7 +164,7 @@ function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: rea
   const parts: string[] = [];
   if (backedUp.size > 0) parts.push(`${countOf(backedUp.size, 'guest')} OK`);
   else if (successfulRuns > 0) parts.push(`${countOf(successfulRuns, 'run')} OK`);
-  if (failed.length > 0) parts.push(`${failed.length} FAILED (${listVmidsAndNames(failed)})`);
+  if (failed.length > 0) parts.push(`${failed.length} failed (${listVmidsAndNames(failed)})`);
   if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${listVmidsAndNames(tooOld)})`);
   if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
   return {
@@ -184,7 +184,7 @@ function testLines({ tests = [], zone }: DailyReportFacts): readonly string[] {
 }
 
 function testResult({ passed, checked }: BackupTestResult): string {
-  if (!passed) return 'FAILED';
+  if (!passed) return 'failed';
   return checked ? 'passed' : 'starts, services not checked';
 }
 

@@ -74,9 +74,9 @@ function joinEqualLines(lines: readonly { readonly report: ClusterReport; readon
 function silentLines(silent: readonly ClusterReport[]): readonly CardText[] {
   return withClusters(silent, ({ open, scene }) => {
     const alert = open.find(isAboutSilentCluster);
-    if (!alert) return ['state UNKNOWN, not checked since the bot started'];
-    const link = { says: 'NO ANSWER', to: { alert: alert.id } };
-    return [cardText`${link} since ${formatDayNear(alertSince(alert), scene.now, scene.zone)}, state UNKNOWN`];
+    if (!alert) return ['state unknown, not checked since the bot started'];
+    const link = { says: 'no answer', to: { alert: alert.id } };
+    return [cardText`${link} since ${formatDayNear(alertSince(alert), scene.now, scene.zone)}, state unknown`];
   });
 }
 

@@ -44,7 +44,7 @@ export function escalationCard(
 
 /** Once a later escalation says it all, an earlier one only links to the alert. */
 export function outdatedEscalationCard(incident: Incident, { why, title }: Escalation): Card {
-  const lines = [cardText`It has changed since: ${linkToAlert(incident.id)}`];
+  const lines = [cardText`The alert has changed since: ${linkToAlert(incident.id)}`];
   return { title: `${TITLE_PREFIXES[why]}: ${title}`, tone: 'plain', lines };
 }
 

@@ -217,7 +217,7 @@ export function failoverCostLines(incident: Incident): readonly CardText[] {
 }
 
 function describeCost(move: FailoverNews): CardText {
-  if (isFailedFailover(move)) return `${vmidAndName(move.guest)}: failover FAILED`;
+  if (isFailedFailover(move)) return `${vmidAndName(move.guest)}: failover failed`;
   return describeDowntimeAndLoss(move);
 }
 
@@ -249,7 +249,7 @@ function movesTable(moves: readonly FailoverNews[]): Table {
 }
 
 function runsOnCell(move: FailoverNews): string {
-  if (isFailedFailover(move)) return 'FAILED';
+  if (isFailedFailover(move)) return 'failed';
   const node = move.to ?? '';
   return isRecoveredByHand(move) ? `${node}, by hand` : node;
 }
@@ -268,7 +268,9 @@ export function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly 
 /** When the node is up again, HA still does not start the guests that it does not manage. */
 function nodeBackLines(incident: Incident, node: string): readonly string[] {
   if (incident.state === 'resolved' || nodeUpSince(incident) === undefined) return [];
-  return unmanagedGuestNames(incident).map((names) => `${node} is back, but does not run yet: ${names}.`);
+  return unmanagedGuestNames(incident).map(
+    (names) => `${node} is back, but these guests are not running yet: ${names}.`,
+  );
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */
@@ -279,7 +281,7 @@ export function unmanagedDowntimeLines(incident: Pick<Incident, 'news'>): readon
       hasTrait(kind, 'failover') ||
       facts?.fencedAt !== undefined,
   );
-  const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have run on';
+  const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have kept running';
   return unmanagedGuestNames(incident).flatMap((names) => [
     `${state}, not managed by HA: ${names}`,
     'After a boot of its node, such a guest stays off unless it is set to start at boot.',
@@ -307,7 +309,7 @@ function failbackLines(incident: Incident, node: string): readonly CardText[] {
   if (vmids.length === 0) return [];
   const guests = vmids.length > MAX_GUEST_LINES ? `${vmids.length} guests` : vmids.join(', ');
   const claims = vmids.map((vmid) => ({ kind: 'ha', vmid, will: 'move-back', nodes: [node] }) as const);
-  return [[claimed(`HA will move ${guests} back to ${node} when that rejoins.`, ...claims)]];
+  return [[claimed(`HA will move ${guests} back to ${node} when that node rejoins.`, ...claims)]];
 }
 
 const isShownElsewhere = (kind: News['kind']): boolean =>

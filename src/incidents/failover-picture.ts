@@ -78,7 +78,7 @@ function waitingRows(incident: Incident, node: string, aliveAt: number): readonl
   if (incident.state === 'resolved' && back?.endedAt === undefined) return [];
   const upAt = back?.facts?.backBy ?? back?.endedAt;
   const says =
-    upAt === undefined ? 'no HA, still DOWN' : `no HA, ${node} back within ${formatUpperBound(upAt - aliveAt)}`;
+    upAt === undefined ? 'no HA, still down' : `no HA, ${node} back within ${formatUpperBound(upAt - aliveAt)}`;
   return unmanagedGuests(incident).map((guest) => ({
     name: vmidAndName(guest),
     says,
@@ -98,7 +98,7 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
   const { dataLoss, endedAt, guest, startedAt = nodeAliveAt } = move;
   const upAt = isFailedFailover(move) ? undefined : endedAt;
   const seconds = upAt === undefined ? undefined : downtimeOfNews({ ...move, startedAt });
-  const downtime = seconds === undefined ? 'still DOWN' : `down up to ${formatUpperBound(seconds)}`;
+  const downtime = seconds === undefined ? 'still down' : `down up to ${formatUpperBound(seconds)}`;
   const hasLostNothing = dataLoss?.seconds?.[1] === 0;
   return {
     name: vmidAndName(guest),
@@ -111,7 +111,7 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
 
 /** The text is shorter than on the card, since the bar beside it says the rest. */
 function shortLossText(loss: DataLoss | undefined): string {
-  if (!loss?.seconds) return 'lost changes UNKNOWN';
+  if (!loss?.seconds) return 'data loss unknown';
   const [, atMost] = loss.seconds;
   if (loss.isForecast) return `would lose up to ${formatUpperBound(atMost)}`;
   return atMost === 0 ? 'no saved data lost' : `lost up to ${formatUpperBound(atMost)}`;

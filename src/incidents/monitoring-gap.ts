@@ -33,8 +33,8 @@ export function monitoringGapCard(
   const ended = formatClockTime(toSeconds(until), zone, until);
   const minutes = Math.round((until - from) / toMs(MINUTE));
   const explanations = {
-    stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
-    crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,
+    stopped: `Bascule was stopped at ${began}, and has been running again since ${ended}.`,
+    crashed: `Bascule ended without being stopped at about ${began}, and has been running again since ${ended}.`,
     stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
   };
   const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];

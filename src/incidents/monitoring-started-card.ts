@@ -108,7 +108,7 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   const [first] = problems;
 
   const lines = looks.flatMap(keepOffLines);
-  if (unknown.length > 0) lines.push(`State UNKNOWN so far: ${names(unknown)}`);
+  if (unknown.length > 0) lines.push(`State unknown so far: ${names(unknown)}`);
   if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
   if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
   lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }), ONLY_CHANGES);

@@ -173,7 +173,7 @@ export function overdueRebootNews(
     if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
     const title = `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`;
     const lines: string[] = [];
-    if (isSole) lines.push('It does not answer, so its guests may still be down.');
+    if (isSole) lines.push('The node does not answer, so its guests may still be down.');
     else if (isUpdate) lines.push('No other node is updated meanwhile.');
     const says = `look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`;
     overdue.push({

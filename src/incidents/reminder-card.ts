@@ -13,7 +13,8 @@ export function reminderCard(incident: Incident, alerts: readonly Incident[], sc
   const title = sharedTitle(ownTitle, incident, alerts);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
   if (incident.state === 'resolved') {
-    if (tone === 'warning') return { title, tone, lines: ['It is over, but something is left to do', detailsLine] };
+    if (tone === 'warning')
+      return { title, tone, lines: ['The problem has ended, but something is left to do', detailsLine] };
     return { title, tone, lines: [detailsLine] };
   }
   if (incident.acknowledged) {

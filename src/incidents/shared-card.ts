@@ -99,7 +99,7 @@ function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonl
   }
   const says = 'check the network of Bascule’s own machine, then what these sites share, such as a VPN or power.';
   return [
-    'They stopped answering at the same time, so the way to them has most likely failed.',
+    'These clusters stopped answering at the same time, so the connection to them has most likely failed.',
     `Their guests may be down, or run as before. No alert about them is posted. ${others}`,
     ...adviceLines({ id: 'reach-cluster', says, needs: [] }),
     ...lines.slice(adviceIndex + 1),

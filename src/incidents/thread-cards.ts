@@ -26,9 +26,14 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
   const [first] = incident.news;
   const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
   return news.filter(
-    (item) => !isFirst(item) && !isSaidAgain(incident, item) && !isRedundantFencingMail(incident, item),
+    (item) =>
+      !isFirst(item) && !isAboutToRun(item) && !isSaidAgain(incident, item) && !isRedundantFencingMail(incident, item),
   );
 }
+
+/** The card shows that a guest is starting. The thread gets the outcome, which mostly follows within seconds. */
+const isAboutToRun = ({ kind, endedAt, facts }: News): boolean =>
+  kind === 'ha-failover' && endedAt === undefined && !facts?.error && !facts?.missingDisks;
 
 /** A problem that has only lasted longer reads as it did before. If that makes it worse, an escalation says so. */
 function isSaidAgain({ news: history }: Incident, news: News): boolean {

@@ -105,7 +105,8 @@ function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
 
   const lines = news.lines.filter(isShown);
   const isCut = !isShown(title) || lines.length < news.lines.length;
-  if (isCut && !isAboutGuests(news) && visible.length > 0) lines.unshift(`It concerns ${listVmidsAndNames(visible)}.`);
+  if (isCut && !isAboutGuests(news) && visible.length > 0)
+    lines.unshift(`This alert concerns ${listVmidsAndNames(visible)}.`);
   const subject = describeNewsSubject(isAboutGuests(news) ? trimmed : { ...trimmed, guests: [] });
   const shownTitle = isShown(title) ? title : `${problemLabel(trimmed)}: ${subject}`;
   return { ...trimmed, ...worded(shownTitle, lines, advice && visibleAdvice(advice, sightWithNames)), offers };

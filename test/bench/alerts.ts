@@ -50,7 +50,7 @@ export async function benchAlerts(): Promise<readonly Alarm[]> {
   ]);
   const bot = await openBot(folder, slack, clusters);
   try {
-    const isSeen = () => texts(slack, 'Monitoring started').length === 2 && texts(slack, 'UNKNOWN so far').length === 0;
+    const isSeen = () => texts(slack, 'Monitoring started').length === 2 && texts(slack, 'unknown so far').length === 0;
     await slack.waitFor(isSeen, 'the first looks, on the cards of both channels', 60_000);
     // What is stamped with the very second of the first look counts as found by it.
     await systemClock.wait(2000);

@@ -33,10 +33,10 @@ test('joining a job that prunes takes an admin and a second person, and deletes 
   await world.oscar.says('backup cover 110');
   await world.oscar.reads('NOT ALLOWED', 'it counts as backup retention');
   await world.alice.says('backup cover 110');
-  const card = await world.alice.reads('Approval needed', 'DELETES 5 backups of CT 110 metabase');
+  const card = await world.alice.reads('Approval needed', 'will delete 5 backups of CT 110 metabase');
   expect(/With its next run: (.*)\. Over/.exec(card)?.[1]?.split(', ')).toHaveLength(3);
   await world.alice.confirms('110');
-  await world.oscar.clicks('Approve', 'DELETES 5 backups');
+  await world.oscar.clicks('Approve', 'will delete 5 backups');
   await world.becomes('done', 'backup cover');
   await night();
   expect(backupsOf(110).filter(({ ctime }) => ctime < Date.now() / 1000 - DAY / 2)).toHaveLength(2);
@@ -48,7 +48,7 @@ test('an operator is told for which guests a job deletes backups, and how to add
   addBackups(120, [90]);
   await world.oscar.says('backup cover vmid:110,115,120');
   const card = await world.oscar.reads('NOT ALLOWED', 'For 2 guests it counts as backup retention');
-  expect(card).toMatch(/^Backup job .* DELETES 3 backups of CT 110 metabase on backups\.$/m);
+  expect(card).toMatch(/^Backup job .* will delete 3 backups of CT 110 metabase on backups\.$/m);
   expect(card).toContain('backup cover job:backup-nightly vmid:115');
   expect(card.match(/operator/g)).toHaveLength(1);
 });
@@ -59,8 +59,8 @@ test('an operator backs a guest up, and then adds it to the job alone', async ()
   await world.oscar.clicks('Run it');
   await world.becomes('done', 'backup run');
   await world.oscar.says('backup cover vmid:110');
-  await world.oscar.reads('in time deletes 1 backup of CT 110 metabase');
-  await world.oscar.clicks('Run it', 'in time deletes');
+  await world.oscar.reads('will eventually delete 1 backup of CT 110 metabase');
+  await world.oscar.clicks('Run it', 'will eventually delete');
   await world.becomes('done', 'backup cover');
 });
 
@@ -70,11 +70,11 @@ test('one more backup than was approved asks again, and one fewer does not', asy
   await world.alice.says('rules fix vmid:110 rule:backup');
   await world.alice.confirms('110');
   addBackups(110, [1]);
-  await world.oscar.clicks('Approve', 'DELETES 2 backups');
-  await world.alice.reads('Asked again', 'DELETES 3 backups');
+  await world.oscar.clicks('Approve', 'will delete 2 backups');
+  await world.alice.reads('Asked again', 'will delete 3 backups');
   await world.alice.confirms('110');
   backupsOf(110)[0]!.protected = true;
-  await world.oscar.clicks('Approve', 'DELETES 3 backups');
+  await world.oscar.clicks('Approve', 'will delete 3 backups');
   await world.becomes('done', 'rules fix');
 });
 
@@ -85,7 +85,7 @@ test('the number of a destroyed guest is passed over, and asked for by name it i
   await world.oscar.reads('create CT 105 shop');
   await world.alice.says('ct create hostname:other node:ovh1 vmid:100');
   const card = await world.alice.reads('create CT 100 other', "The number 100 was another guest's");
-  expect(card).toContain('DELETES 1 backup of the earlier guest 100');
+  expect(card).toContain('will delete 1 backup of the earlier guest 100');
   expect((await world.request('ct create')).risk).toBe('destructive');
 });
 
@@ -106,7 +106,7 @@ test('a drain names the guests whose only backup job is bound to that node', asy
   world = await openWorld({ ssh: true, automations: [] });
   Object.assign(world.simulator.world.state.backupJobs.get('backup-nightly')!, { vmid: 'all', node: 'ovh2' });
   await world.oscar.says('node drain ovh2');
-  const card = await world.oscar.reads('CT 103 nutrition, CT 104 mongodb', 'have NO backup job');
+  const card = await world.oscar.reads('CT 103 nutrition, CT 104 mongodb', 'have no backup job');
   expect(card.match(/job backup-nightly only takes guests on ovh2/g)).toHaveLength(1);
 });
 

@@ -28,7 +28,7 @@ describe('joining a backup job', () => {
     const plan = await planOf('backup cover', { vmid: '110,117' }, withBackups([365, 30, 1], nightly()));
     expect(said(plan)).toBe(
       [
-        'Backup job nightly (keeps the last 2) DELETES 3 backups of CT 110 metabase on backups. With its next run: Sat 15 Nov 2025 (2 GiB), Fri 16 Oct 2026 (2 GiB). Over the following runs: Sat 14 Nov 2026 (2 GiB).',
+        'Backup job nightly (keeps the last 2) will delete 3 backups of CT 110 metabase on backups. With its next run: Sat 15 Nov 2025 (2 GiB), Fri 16 Oct 2026 (2 GiB). Over the following runs: Sat 14 Nov 2026 (2 GiB).',
         'To keep one, protect it in Proxmox first.',
       ].join(' '),
     );
@@ -37,13 +37,13 @@ describe('joining a backup job', () => {
 
   test('counts the rule of the storage, and every job of a pool that the guest joins', async () => {
     const byStorage = { ...withBackups([9], nightly({ keep: undefined })), backupRule: { daily: 7 } };
-    expect(said(await cover(byStorage))).toContain('(keeps 7 daily) DELETES 1 backup');
+    expect(said(await cover(byStorage))).toContain('(keeps 7 daily) will delete 1 backup');
     const pooled = withBackups(
       [9],
       nightly({ pool: 'web', keep: 'all' }),
       backupJob('short', [], { pool: 'web', keep: { last: 1 } }),
     );
-    expect(said(await cover(pooled))).toContain('job short (keeps the last 1) DELETES 1 backup');
+    expect(said(await cover(pooled))).toContain('job short (keeps the last 1) will delete 1 backup');
   });
 
   test('stays routine where nothing goes that would stay otherwise', async () => {
@@ -71,7 +71,7 @@ describe('joining a backup job', () => {
   test('names young backups that only rotate out, and stays routine', async () => {
     const plan = await cover(withBackups([1, 0.01], nightly({ keep: { daily: 3 } })));
     expect(said(plan)).toContain(
-      'in time deletes 2 backups of CT 110 metabase on backups, as it does its own. Not with its next run, but with later ones: Sat 14 Nov 2026 (2 GiB), Sun 15 Nov 2026 (2 GiB).',
+      'will eventually delete 2 backups of CT 110 metabase on backups, as it does its own. Not with its next run, but with later ones: Sat 14 Nov 2026 (2 GiB), Sun 15 Nov 2026 (2 GiB).',
     );
     expect([plan.risks[0]?.items?.length, losers(plan)]).toEqual([2, []]);
   });
@@ -116,7 +116,7 @@ describe('a new rule', () => {
   test('names a second job that prunes the same guests on the same storage', async () => {
     const plan = await shorter(withBackups([1], own, backupJob('weekly', [110], { keep: { last: 1 } })));
     expect(said(plan)).toBe(
-      'Backup job weekly (keeps the last 1) also prunes on backups, for 1 guest of this plan. Only what both jobs keep stays.',
+      'Backup job weekly (keeps the last 1) also prunes on backups, for 1 guest of this plan. A backup stays only if both jobs keep it.',
     );
   });
 
@@ -181,7 +181,7 @@ describe('a move', () => {
     const world = withBackups([], backupJob('own', [110]));
     world.storages['ovh4'] = world.storages['ovh4']!.filter(({ id }) => id !== 'backups');
     expect(said(await move(world))).toBe(
-      'On ovh4, CT 110 metabase has NO backup job: job own cannot use backups there.',
+      'On ovh4, CT 110 metabase has no backup job: job own cannot use backups there.',
     );
   });
 });

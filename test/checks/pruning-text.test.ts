@@ -70,8 +70,8 @@ describe('the summary of deleted backups', () => {
 
   // biome-ignore format: this is a table
   test.each<[string, Partial<Pruning>, RegExp]>([
-    ['names no other cluster for our own', {}, /^Backup job nightly \(keeps .+\) DELETES 1 backup of CT 103 on pbs\.$/],
-    ['does not shout of a rotation', { onlyRotates: true }, /\) in time deletes 1 backup of CT 103 on pbs/],
+    ['names no other cluster for our own', {}, /^Backup job nightly \(keeps .+\) will delete 1 backup of CT 103 on pbs\.$/],
+    ['does not shout of a rotation', { onlyRotates: true }, /\) will eventually delete 1 backup of CT 103 on pbs/],
     ['counts one of another cluster', { first: foreign(1), later: days(9) }, /pbs\. Of these, 1 is of .*CLUSTER\.$/],
     ['counts two', { first: foreign(2) }, /pbs\. Of these, 2 are of .*CLUSTER\.$/],
     ['counts those of an unknown owner apart', { first: backups(1, 2, 'unknown'), later: days(9) }, /pbs\. Of these, 2 may be/],
@@ -93,8 +93,10 @@ describe('the danger of deleted backups', () => {
   test('names a guest that loses backups on two storages, each job once, and the oldest backup', () => {
     const second = { storage: 'nas', ofServer: [rule('p', { onlyPrunes: true })], first: days(2, 3), later: days(4) };
     const { says, facts } = withLongName(loss({ first: days(5), onlyRotates: true }), loss(second));
-    expect(says).toMatch(/^Backup job nightly \([^)]+\) with the Backup Server's job p \([^)]+\) DELETES 4 backups/);
-    expect(says).toMatch(/of CT 103 x+, 3 of them with its next run\. The oldest is of Tue 2 Jan 2024\. To keep/);
+    expect(says).toMatch(
+      /^Backup job nightly \([^)]+\) with the Backup Server's job p \([^)]+\) will delete 4 backups/,
+    );
+    expect(says).toMatch(/of CT 103 x+, 3 of them with its next run\. The oldest is from Tue 2 Jan 2024\. To keep/);
     expect(facts.map(({ label }) => label.slice(0, 17))).toEqual(Array(3).fill('Deleted of CT 103'));
   });
 

@@ -173,7 +173,7 @@ describe('a recovery', () => {
     world.jobs.push(job('103-1', 'ovh1', 'ovh2'));
     const plan = await recovered(world);
     expect(plan.title).toContain('on ovh2');
-    expect(says(plan)).toContain('ovh3 has a NEWER copy');
+    expect(says(plan)).toContain('ovh3 has a newer copy');
   });
 });
 

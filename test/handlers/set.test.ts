@@ -174,10 +174,10 @@ describe('a pool', () => {
     const backupJobs = [backupJob('of-web', [], { pool: 'web' }), backupJob('of-data', [], { pool: 'data' })];
     const world = worldWith({ pool: 'web' }, { backupJobs });
     const left = await plan({ pool: 'none' }, world);
-    expect(left.risks).toMatchObject([{ says: 'It DROPS OUT of backup job of-web. It then has NO backup job.' }]);
+    expect(left.risks).toMatchObject([{ says: 'The guest drops out of backup job of-web. No other job backs it up.' }]);
     expect(actions(left)).toEqual(['guest.set disruptive', 'backup.remove disruptive']);
     const moved = await plan({ pool: 'data' }, world);
-    expect(moved.risks).toMatchObject([{ says: 'It DROPS OUT of backup job of-web. Job of-data takes it.' }]);
+    expect(moved.risks).toMatchObject([{ says: 'The guest drops out of backup job of-web. Job of-data takes it.' }]);
     expect(actions(moved)).toContain('backup.cover routine');
   });
 

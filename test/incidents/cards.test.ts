@@ -61,7 +61,7 @@ test('the guests of a node that was only unreachable are not said to have been d
   const stillDown = { stillDown: [{ vmid: 117, name: 'wiki' }] };
   const back = news({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back, after 5 min' });
   const linesAfter = (facts: News['facts']) => drawnCard(of(news({ phase: 'opens', facts }), back), scene).lines;
-  expect(linesAfter(stillDown)).toContain('Was unreachable, but may have run on, not managed by HA: 117 wiki');
+  expect(linesAfter(stillDown)).toContain('Was unreachable, but may have kept running, not managed by HA: 117 wiki');
   expect(linesAfter({ ...stillDown, fencedAt: T })).toContain('Was down, not managed by HA: 117 wiki');
 });
 

@@ -43,7 +43,7 @@ test('the report counts the backups since the one before: those that failed once
     const { lines = [] } = dailyReportCard({ ...scene, now, notes: emptyDailyNotes(now - 86_400_000) });
     return lines.map(cardTextAsString).find((line) => line.startsWith('Backups'));
   };
-  expect(on(0.5)).toBe('Backups: 1 guest OK, 1 FAILED (103)');
+  expect(on(0.5)).toBe('Backups: 1 guest OK, 1 failed (103)');
   expect(on(1.5)).toBe('Backups: none seen');
 });
 

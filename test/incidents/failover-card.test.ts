@@ -13,7 +13,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(lines).toEqual([
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
-    'Only ovh2 may still have the lost changes of 103, 110. When it rejoins the cluster, replication will delete them.',
+    'Only ovh2 may still have the lost changes of 103, 110. When the node rejoins the cluster, replication will delete them.',
     'Next: do not start or reconnect ovh2 before the lost changes are kept.',
     'To keep them: {root}replication keep node:ovh2',
   ]);
@@ -59,7 +59,7 @@ test('the button asks what somebody saw, unless HA has fenced the node since it 
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
-  expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
+  expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but these guests are not running yet: 117 wiki.');
   const offers = incidentOffers(up, scene, () => true);
   expect(offers[1]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
@@ -77,7 +77,7 @@ test('what is not known, what failed and what was not lost is said as it is', ()
   );
   expect(title).toBe('Failover from ovh2: 105 c DOWN, 103 a and 104 b run on ovh3');
   expect(lines?.slice(0, 3)).toEqual([
-    '103 a: lost changes UNKNOWN (no replica on ovh3).',
+    '103 a: data loss unknown (no replica on ovh3).',
     '104 b lost only what was not yet written to shared storage.',
     '105 c did not start on ovh3: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
   ]);
@@ -98,7 +98,7 @@ test('a replica that may be newer than the one that was seen is called so', () =
 test('sixty guests are a table and one line', () => {
   const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), scene);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
-  expect(card.lines?.[0]).toBe('Each lost up to 1 min 10 s of changes.');
+  expect(card.lines?.[0]).toBe('Each guest lost up to 1 min 10 s of changes.');
   expect(card.table?.rows).toHaveLength(60);
   expect(card.table?.rows[0]).toEqual(['100 g0', 'ovh3', 'at most 2 min 3 s', 'lost up to 1 min 10 s of changes']);
 });
@@ -128,9 +128,9 @@ test('a guest that was restarted says since when it was down in the zone of the 
 });
 
 test.each([
-  ['shared storage ceph', [0, 0], 'Each lost only what was not yet written to shared storage.'],
-  ['its own disks', [0, 0], 'Each lost no changes.'],
-  ['no replica on ovh3', null, 'Lost changes are UNKNOWN.'],
+  ['shared storage ceph', [0, 0], 'Each guest lost only what was not yet written to shared storage.'],
+  ['its own disks', [0, 0], 'Each guest lost no changes.'],
+  ['no replica on ovh3', null, 'How much data was lost is unknown.'],
 ] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
   const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
   expect(drawnCard(of(...moves), scene).lines?.[0]).toBe(line);

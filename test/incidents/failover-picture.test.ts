@@ -23,7 +23,7 @@ test('it comes once nothing starts any more, the worst first, and says in words 
   );
   expect(picture?.alt).toBe(
     'ovh2: last sign of life 13:41:21, fenced by 13:43:21. ' +
-      '104 mongodb: last copy 13:37:50, lost up to 3 min 41 s, still DOWN. ' +
+      '104 mongodb: last copy 13:37:50, lost up to 3 min 41 s, still down. ' +
       '103 nutrition: last copy 13:40:11, lost up to 1 min 20 s, down up to 2 min 3 s, runs again by 13:43:24. ' +
       '110 metabase: no saved data lost, down up to 2 min 10 s, runs again by 13:43:31.',
   );
@@ -51,7 +51,7 @@ test('of many guests it shows the worst, and says how many are left', () => {
 test('a guest without HA has a row too: still down, and later only when its node was back', () => {
   const { guest: _, ...ofNode } = nutrition;
   const lost: News = { ...ofNode, kind: 'node-lost', facts: { stillDown: [{ vmid: 117, name: 'wiki' }] } };
-  expect(pictureOf(lost, nutrition)?.alt).toMatch(/ 117 wiki: no HA, still DOWN\.$/);
+  expect(pictureOf(lost, nutrition)?.alt).toMatch(/ 117 wiki: no HA, still down\.$/);
   const back: News = { ...ofNode, kind: 'node-back', phase: 'ends', endedAt: T + 600, facts: {} };
   const { picture } = incidentCard({ ...of(lost), state: 'resolved', news: [lost, nutrition, back] }, scene);
   expect(picture?.alt).toMatch(/ 117 wiki: no HA, ovh2 back within 10 min\.$/);

@@ -59,7 +59,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
   expect(card).toContain('Not managed by HA, not started elsewhere: 104 mongodb');
   expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
-  expect(card).toContain('HA will move 105 back to ovh2 when that rejoins.');
+  expect(card).toContain('HA will move 105 back to ovh2 when that node rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
   expect(card).toContain('105 ledger lost only what was not yet written to shared storage vmstore');
   expect(card).toMatch(/106 photos: rootfs lost up to \d.* of changes \(.* cut off\); mp0 on shared folder/);
@@ -77,9 +77,10 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(3);
   const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === thread.ts);
   const lines = below.map((one) => world.slack.visibleText(one));
-  // Each guest moves once and runs again once, however often its times are known better.
-  for (const said of ['103 nutrition from ovh2 to ovh3, starting', '103 nutrition from ovh2 to ovh3, was down'])
-    expect(lines.filter((line) => line.includes(said))).toHaveLength(1);
+  // Each guest has one line, however often its times are known better.
+  expect(lines.filter((line) => line.includes('103 nutrition from ovh2 to ovh3'))).toEqual([
+    expect.stringContaining('was down'),
+  ]);
   await vera.says('alert list');
   await vera.reads('open problems', 'Failover from ovh2', 'alert show id:');
 
@@ -92,7 +93,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await goesOn(10);
   await alice.reads(
     'Failover from ovh2',
-    '103 nutrition. When it rejoins the cluster, the HA failback will delete them',
+    '103 nutrition. When the node rejoins the cluster, the HA failback will delete them',
   );
   await oscar.clicks('Acknowledge', 'Failover from ovh2');
   await alice.reads('Failover from ovh2', 'Acknowledged by oscar');

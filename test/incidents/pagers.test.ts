@@ -155,7 +155,7 @@ test('a critical test alert rings too, and says so', async () => {
   expect(got.map(({ state }) => state)).toEqual(['alerting', 'ok']);
   answers = 401;
   await world.alice.says('alert test severity:critical');
-  await world.alice.reads('pager phone: NOT posted, it answered HTTP 401');
+  await world.alice.reads('pager phone: not posted, it answered HTTP 401');
 });
 
 const back = () => lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' });

@@ -162,7 +162,7 @@ describe('when and where', () => {
     await tick();
     await world.oscar.reads(
       'Daily report, cluster off: 2 open problems',
-      'Backups: 2 guests OK, 1 FAILED (117 wiki), 1 without a backup job (120)',
+      'Backups: 2 guests OK, 1 failed (117 wiki), 1 without a backup job (120)',
     );
     await world.restart();
     await tick();

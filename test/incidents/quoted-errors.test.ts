@@ -119,7 +119,7 @@ describe('a start that fails after a failover', () => {
     const loss = news.findLast(({ kind }) => kind === 'ha-failover-failed')?.dataLoss;
     expect(loss?.seconds?.[1]).toBeGreaterThanOrEqual(loss!.lastAlive! - loss!.lastSync!);
     expect(shown).toMatch(/Started from the copy on ovh1, it would lose up to \d/);
-    expect(JSON.stringify(cards)).not.toMatch(/changes UNKNOWN|lost up to|Started from replica|an old error/);
+    expect(JSON.stringify(cards)).not.toMatch(/data loss unknown|lost up to|Started from replica|an old error/);
   });
 });
 

@@ -48,13 +48,13 @@ test('a silent cluster is named on the first card and in the report, and holds u
   });
   const started = start.messages.filter(({ title }) => title.includes('Monitoring started'));
   expect(started.map(({ text }) => text)).toEqual([
-    expect.stringContaining('State UNKNOWN so far: s2\nNo existing problems: s1, s3'),
+    expect.stringContaining('State unknown so far: s2\nNo existing problems: s1, s3'),
   ]);
   expect(start.messages.find(({ calls }) => calls)?.title).toContain('NO ANSWER from cluster s2');
   await world.until('08:00', 24);
   expect(reports(OPS)).toEqual([
     expect.stringMatching(
-      /1 NOT answering.*\ns2: NO ANSWER since Tue 07:30, state UNKNOWN\nNo open problems: s1, s3\n/,
+      /1 NOT answering.*\ns2: no answer since Tue 07:30, state unknown\nNo open problems: s1, s3\n/,
     ),
   ]);
 });
@@ -71,7 +71,7 @@ test('after a start, a first check that hangs holds the report up for two minute
   await world.startBot();
   expect(reports(OPS)).toEqual([]);
   await world.passes(2);
-  expect(reports(OPS)).toEqual([expect.stringContaining('s3: state UNKNOWN, not checked since the bot started')]);
+  expect(reports(OPS)).toEqual([expect.stringContaining('s3: state unknown, not checked since the bot started')]);
 });
 
 test('a report is posted once, also if the bot ends before it has noted that for every cluster', async () => {

@@ -265,7 +265,9 @@ export class Promises {
       Date.now() / 1000 - backup.ctime < 86_400 &&
       this.#deeds
         .slice(since)
-        .some(({ card }) => ['in time deletes', String(backup.vmid), dayOf(backup)].every((one) => card.match(one)));
+        .some(({ card }) =>
+          ['will eventually delete', String(backup.vmid), dayOf(backup)].every((one) => card.match(one)),
+        );
     const isDeleted = ({ volid }: SimulatedVolume) =>
       this.#deeds.some(
         ({ text, approvers }) => approvers.length > 0 && text.startsWith('backup delete') && text.includes(volid),

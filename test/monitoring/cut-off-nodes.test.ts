@@ -24,7 +24,7 @@ test('a node that answers without quorum is cut off and still runs, however long
   expect(texts.length).toBeGreaterThan(0);
   for (const text of texts) {
     expect(text).toContain('Node CUT OFF: ovh2 still runs, without quorum');
-    expect(text).toContain('Its guests may still run: do not start them elsewhere.');
+    expect(text).toContain('The node’s guests may still run: do not start them elsewhere.');
     expect(text).not.toMatch(/UNREACHABLE|LOST|DOWN/);
   }
 });
@@ -32,7 +32,9 @@ test('a node that answers without quorum is cut off and still runs, however long
 test('one that gives no answer is unreachable, and its guests may still run', () => {
   const last = told(cutOff(false).observations).at(-1)!;
   expect(last.text).toMatch(/^Node UNREACHABLE: ovh2, for /);
-  expect(last.text).toContain('Its guests may still run: start them elsewhere only if you SAW that ovh2 is off.');
+  expect(last.text).toContain(
+    'The node’s guests may still run: start them elsewhere only if you have seen that ovh2 is off.',
+  );
 });
 
 test('a node that was cut off and answered all the time was never down, nor were its guests', () => {

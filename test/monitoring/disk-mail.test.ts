@@ -97,7 +97,7 @@ describe('a forwarded mail', () => {
     expect(gone!.text).toBe(
       [
         'Disk NOT FOUND on ovh2: /dev/sdc, unable to open ATA device',
-        'It has failed or lost its connection.',
+        'The disk has failed or lost its connection.',
         'Next: check its cable, and replace it if it stays away (ST4000, serial Z1).',
       ].join('\n'),
     );

@@ -82,7 +82,7 @@ test('mixed: disk by disk', () => {
   expect(left.loss.seconds).toBeNull();
   expect(left.loss.basis).toBe('rootfs: replication job 103-0 -> ovh3; mp0: no replica on ovh3');
   expect(describeDataLoss(left.loss)).toBe(
-    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 lost changes UNKNOWN (no replica on ovh3)',
+    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 data loss unknown (no replica on ovh3)',
   );
 });
 
@@ -98,7 +98,7 @@ test('a guest that HA took to a node without its disks: the card says where they
   expect(starting.dataLoss).toMatchObject({ seconds: [247, 257], isForecast: true });
   const lines = incidentCard(of(starting), scene).lines!.map(cardTextAsString).join('\n');
   expect(lines).toContain(
-    '103 robotoff has NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',
+    '103 robotoff has no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',
   );
   const [offer] = incidentOffers(of(starting), scene, () => true);
   expect(offer).toMatchObject({ command: 'ct recover', options: { vmid: '103', target: 'ovh1' } });

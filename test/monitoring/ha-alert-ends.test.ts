@@ -91,7 +91,7 @@ test.each([
       Object.assign(memory.world.guests, { 103: { vmid: 103, node: 'ovh2', tags: [], status } });
       return detectNews(memory, one).news;
     });
-  expect(news.find(({ kind }) => kind === 'service-error')?.text.includes('disabled STOPS it')).toBe(warns);
+  expect(news.find(({ kind }) => kind === 'service-error')?.text.includes('disabled stops it')).toBe(warns);
 });
 
 test('an end that does not say how does not compile', () => {

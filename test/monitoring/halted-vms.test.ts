@@ -23,7 +23,7 @@ describe('a VM that QEMU has halted', () => {
     expect(told!.text).toBe(
       [
         'VM HALTED: 200 win on ovh1, a disk could not be written',
-        'It stands still until it is resumed. Mostly its storage is full.',
+        'The VM is paused until it is resumed. The usual cause is a full storage.',
         'Next: free space on the storage of its disks, then resume it.',
       ].join('\n'),
     );

@@ -78,7 +78,7 @@ describe('a task that does not end', () => {
     expect(polls((limit - 1) * HOURS - 5, { lock }, tasks)).toEqual([]);
     expect(polls(4, { lock, status: 'stopped' }, tasks)).toEqual([]);
     expect(polls(2, { lock, status: 'stopped' }, tasks)).toEqual([LOCKED]);
-    expect(last().text).toContain(`Its task (${type}) has been running for ${limit} h`);
+    expect(last().text).toContain(`The guest’s task (${type}) has been running for ${limit} h`);
     expect(last().offers).toEqual([{ label: 'Stop the task', command: 'task stop', options: { id: hanging.upid } }]);
     expect(polls(30, { lock, status: 'stopped' }, tasks)).toEqual([DOWN]);
     expect(polls(3, { lock, status: 'stopped' }, { status: 500 })).toEqual([]);

@@ -71,7 +71,7 @@ describe('the QDevice', () => {
     const { told, watch } = looks(up, down, up, down, down, down, up);
     expect(told).toEqual(['', '', '', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
     expect(watch.news[0]!.text).toContain(
-      'QDevice NOT CONNECTED: 10.0.0.9:5403\nIts state is Disconnected: its vote does not count.',
+      'QDevice NOT CONNECTED: 10.0.0.9:5403\nThe QDevice’s state is Disconnected, so its vote does not count.',
     );
   });
 
@@ -79,7 +79,7 @@ describe('the QDevice', () => {
     expect(looks({}, {}, {}).told).toEqual(['', '', '']);
     const { told, watch } = looks(device('Connected'), {}, {}, {}, device('Connected'));
     expect(told).toEqual(['', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
-    expect(watch.news[0]!.text).toContain('It was removed, or its service on the node stopped');
+    expect(watch.news[0]!.text).toContain('The QDevice was removed, or its service on the node stopped');
   });
 
   test.each([

@@ -81,7 +81,7 @@ describe('a replication job', () => {
     for (const { endpoint, data, at, ...more } of line.until(180).observations) watch.sees(endpoint, data, at, more);
     expect(watch.news.find(({ kind }) => kind === 'replication-direction-switched')).toMatchObject({
       severity: 'info',
-      text: 'Replication now runs from ovh3 to ovh2: 103-0\nIts guest was moved.',
+      text: 'Replication now runs from ovh3 to ovh2: 103-0\nThe guest was moved.',
       facts: { cause: 'planned migration' },
     });
   });
@@ -316,8 +316,8 @@ describe('a replication job', () => {
         text: [
           'Replication FAILED once: 103 to ovh3',
           cause,
-          'It has never run successfully.',
-          'It tries again by itself.',
+          'The job has never run successfully.',
+          'Proxmox will try again by itself.',
         ].join('\n'),
       },
     ]);

@@ -62,7 +62,7 @@ describe('a guest on two nodes', () => {
     lists(watch, 10, vm);
     const { text } = counts(watch, 11, 200)[0]!;
     expect(text).toContain('Still RUNS on ovh2: 200 win, which now belongs to ovh3');
-    expect(text).toContain('Do NOT start it on ovh3 now');
+    expect(text).toContain('Do not start it on ovh3 now');
     expect(text).toContain('kill $(cat /run/qemu-server/200.pid)');
   });
 

@@ -78,7 +78,7 @@ describe('the config', () => {
 test('a silence must say what about, and of what there is', async () => {
   const refused = async (options: Record<string, string>) =>
     (await refusalOf('alert silence', options, fourNodes())).why;
-  expect(await refused({})).toBe('It is not said what to silence');
+  expect(await refused({})).toBe('You did not say what to silence');
   expect(await refused({ kind: 'backup-failed' })).toBe('Without an end, a reason is needed');
   expect(await refused({ node: 'ovh9', for: '1h' })).toBe('There is no node ovh9');
   expect((await refusalOf('alert unsilence', { id: 's234567' }, fourNodes())).why).toContain(

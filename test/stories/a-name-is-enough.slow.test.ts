@@ -247,7 +247,7 @@ describe('a silence for all clusters', () => {
   test('leaves out a cluster in which the person may not silence, and needs the approval that another wants', async () => {
     const plan = await answer('oscar', 'alert silence kind:backup-too-old cluster:all for:1h');
     expect(plan).toContain('Approval needed: silence backup-too-old on 2 clusters');
-    expect(plan).toMatch(/NOT silenced.*s6/);
+    expect(plan).toMatch(/Not silenced.*s6/);
     await alice.clicks('Approve', 'silence backup-too-old');
     await confirms(oscar, 'silence backup-too-old', 'Silenced: backup-too-old on 2 clusters');
     expect(await answer('alice', 'alert list')).toContain('on z1, s1: backup-too-old');

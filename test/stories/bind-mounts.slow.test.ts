@@ -180,12 +180,12 @@ test('every card about snapshots, backups, copies or sizes names the bind mounts
     ['backup calendar', 'night', among],
     ['replication list', 'NOT replicated', among],
     ['storage space ovh2 local-zfs', 'NOT in these sizes', among],
-    ['recovery plan', 'If its node fails', among],
+    ['recovery plan', 'If their node fails', among],
     ['ct resize 103 disk:+1G', 'NOT in these sizes', own],
     ['backup run 103', 'Older backups are kept', own],
   ] as const)
     await answer(line, title, said);
   await world.becomes('waiting', 'backup run');
   await world.oscar.clicks('Run it', 'Older backups are kept');
-  await world.oscar.reads('is backed up to', `NOT backed up: ${own}`);
+  await world.oscar.reads('is backed up to', `The backup does not include ${own}`);
 });

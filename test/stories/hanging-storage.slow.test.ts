@@ -52,7 +52,7 @@ test('cards come with what the other storages hold, and name the one that was no
 
 test('a restore takes a backup of another storage, and its approval holds when the storage answers again', async () => {
   await open();
-  await answer('ct restore 102', 'Approval needed', 'on pbs', 'A NEWER backup may be on');
+  await answer('ct restore 102', 'Approval needed', 'on pbs', 'A newer backup may be on');
   world.simulator.switchStorage('backups', true);
   await world.nina.clicks('Approve');
   const { plan } = await world.becomes('done', 'ct restore');

@@ -53,5 +53,5 @@ test('a new node checks the services of a backup, and the plan says why not in a
   await world.oscar.says('backup test 110');
   await world.oscar.reads('CT 110', 'checks its services');
   await world.oscar.says('backup test 103');
-  await world.oscar.reads('CT 103', 'Services NOT checked', 'bascule setup node --privileged');
+  await world.oscar.reads('CT 103', 'Services not checked', 'bascule setup node --privileged');
 });

@@ -99,16 +99,16 @@ describe('where another cluster backs up a guest with the same number', () => {
     const foreign = backedUp(1, 'payroll', 'payroll');
     for (const days of [40, 41, 42]) backedUp(24 * days, 'payroll', 'payroll');
     await answer('backup list', 'Backup OVERDUE for 1 of 1', 'Another cluster has backups under the same number');
-    await answer('backup list 100', '1 backup, the last successful one is too old', 'of ANOTHER CLUSTER');
+    await answer('backup list 100', '1 backup, the last successful one is too old', 'of another cluster');
     await answer('show 100', '9 d ago on backups');
     expect(await answer('storage space off1 backups', '4 backups under 100')).not.toContain('pvesm free');
-    await answer(`backup delete 100 volume:${foreign}`, 'It is of a guest that another cluster has');
-    await answer(`backup delete 100 volume:${own}`, 'NO other usable backup');
+    await answer(`backup delete 100 volume:${foreign}`, 'The backup belongs to a guest that another cluster has');
+    await answer(`backup delete 100 volume:${own}`, 'No other usable backup');
     await answer(`ct restore 100 from:${foreign}`, 'another guest with the number 100, in another cluster');
     await answer('ct restore 100', 'restore a copy of CT 100 shop', own);
     await answer('file versions 100 /etc/hostname', "4 backups of another cluster's guest");
     await answer('ct destroy 100', 'The last successful backup is 9 d old');
-    await answer('backup retention nightly keep:keep-last=1', 'DELETES', 'of a guest of ANOTHER CLUSTER');
+    await answer('backup retention nightly keep:keep-last=1', 'will delete', 'to a guest of another cluster');
     expect(world.alice.sees().join()).not.toContain('payroll');
   });
 
@@ -128,10 +128,14 @@ describe('where another cluster backs up a guest with the same number', () => {
     await open({ 100: 'shop' });
     const own = backedUp(50, notes);
     const foreign = backedUp(1, notes, 'shop');
-    await answer('backup list', 'Backup UNKNOWN for 1 of 1', 'owner UNKNOWN');
+    await answer('backup list', 'Backup UNKNOWN for 1 of 1', 'owner unknown');
     await answer('ct destroy 100', "may be of another cluster's guest");
     expect(await answer('ct restore 100', 'restore a copy of CT 100 shop', own)).not.toContain('UNKNOWN');
-    await answer(`ct restore 100 from:${foreign}`, 'restore a copy of CT 100 shop', 'Whose backup this is, is UNKNOWN');
+    await answer(
+      `ct restore 100 from:${foreign}`,
+      'restore a copy of CT 100 shop',
+      'The owner of this backup is unknown',
+    );
     await monitors(27);
     await world.alice.reads('No backup FOUND: 100 shop', 'do not count');
   });
@@ -141,8 +145,12 @@ describe('where another cluster backs up a guest with the same number', () => {
     const own = backedUp(50, 'shop');
     const foreign = backedUp(30, 'shop', 'shop');
     expect(await answer(`file show 100 /etc/hostname from:${own}`, own, 'Type: file')).not.toContain('UNKNOWN');
-    await answer(`file show 100 /etc/hostname from:${foreign}`, 'Type: file', 'Whose backup this is, is UNKNOWN');
-    await answer(`file restore 100 /etc/hostname from:${foreign}`, 'save a copy', 'Whose backup this is, is UNKNOWN');
+    await answer(`file show 100 /etc/hostname from:${foreign}`, 'Type: file', 'The owner of this backup is unknown');
+    await answer(
+      `file restore 100 /etc/hostname from:${foreign}`,
+      'save a copy',
+      'The owner of this backup is unknown',
+    );
     await answer('backup run 100', 'back up CT 100 shop');
     await world.alice.clicks('Run it', 'back up CT 100 shop');
     await world.becomes('done', 'backup run');
@@ -154,7 +162,7 @@ describe('where another cluster backs up a guest with the same number', () => {
     world.guest(100)!.running = true;
     backedUp(1, 'payroll', 'payroll');
     backedUp(1, undefined, 'wiki', 300);
-    await answer('recovery plan', '| 100 shop | **NONE found** |', "ANOTHER CLUSTER's guests: 100 shop");
+    await answer('recovery plan', '| 100 shop | **none found** |', "another cluster's guests: 100 shop");
     expect(await answer('backup calendar', 'Backups of 1 guest')).not.toContain('do not count');
   });
 
@@ -170,7 +178,7 @@ test('the guest of another cluster is restored here on purpose, and its number i
   await open({ 300: 'payroll' });
   const foreign = backedUp(1, 'payroll', 'payroll', 300);
   await answer('backup list payroll', '1 backup of CT 300 payroll, which another cluster has');
-  await answer('ct restore payroll', 'restore CT 300 payroll on off1, as 101', 'ANOTHER CLUSTER', foreign);
+  await answer('ct restore payroll', 'restore CT 300 payroll on off1, as 101', 'another cluster', foreign);
   await answer('ct restore 300 replace:yes', 'with its old number', 'Another cluster uses the number 300');
 });
 

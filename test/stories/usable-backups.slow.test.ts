@@ -17,7 +17,7 @@ test('the fragment of a crashed backup does not stand in for the only good one',
   await world.alice.says('backup list 102');
   await world.alice.reads('1 backup, the last successful one is too old');
   await world.alice.says(`backup delete vmid:102 volume:${good.volid}`);
-  await world.alice.reads('NO other usable backup');
+  await world.alice.reads('No other usable backup');
 });
 
 test('a guest whose only backup is damaged has no usable one', async () => {

@@ -92,7 +92,7 @@ test('when a whole site has died, the page brings the quorum back and then its g
   const refused = await shells.type(first!.on, first!.lines);
   expect(refused.code).not.toBe(0);
   expect(running().filter((name) => name.startsWith('mongodb'))).toEqual([]);
-  const expected = /Only when you have SEEN that all missing nodes are off, type `(.*?)`/.exec(page)![1]!;
+  const expected = /Only when you have seen that all missing nodes are off, type `(.*?)`/.exec(page)![1]!;
   expect(await shells.type('ovh1', expected)).toEqual(FINE);
   expect(await shells.type(first!.on, first!.lines)).toEqual(FINE);
   expect(running()).toContain('mongodb on ovh1');

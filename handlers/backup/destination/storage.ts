@@ -31,7 +31,11 @@ export function pickBackupStorage(
   let wanted = named ?? enabledFirst.find((job) => job.storage !== undefined)?.storage;
   if (fitting.length === 1) wanted ??= first.id;
   if (wanted === undefined) {
-    return fail('bad-input', { what, why: `No backup job names a storage for it, and ${node} has several`, next });
+    return fail('bad-input', {
+      what,
+      why: `No backup job names a storage for this guest, and ${node} has several`,
+      next,
+    });
   }
   // Only people misspell. A job's storage that this node lacks is not the one with a similar name.
   const chosen =
@@ -110,7 +114,7 @@ export function assertRoomForBackup(
     return fail('conflict', { what, why, next });
   }
   if (last && chosen.type !== 'pbs' && free < last.size * 1.2) {
-    const why = `Its last backup has ${formatBytes(last.size)}, and ${formatBytes(free)} are free on ${id}`;
+    const why = `The guest’s last backup takes ${formatBytes(last.size)}, and ${formatBytes(free)} are free on ${id}`;
     return fail('conflict', { what, why, next });
   }
   return [{ code: `room:${node}/${id}`, says: `storage ${id} of ${node} answers and has room` }];

@@ -82,5 +82,5 @@ function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: Back
   if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
-  return backups.some(isOwnBackup) ? 'only DAMAGED ones' : 'none found';
+  return backups.some(isOwnBackup) ? 'only damaged ones' : 'none found';
 }

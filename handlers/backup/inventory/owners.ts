@@ -8,8 +8,8 @@ import { attempt } from '../../cluster/reading/attempt.ts';
 /** This file is about backups that are not known to be this cluster's, or intact. Its texts name no other cluster and no guest of one. */
 
 export const OWNER_NOTES: Readonly<Record<OtherOwner, string>> = {
-  'another-cluster': 'of ANOTHER CLUSTER',
-  unknown: 'owner UNKNOWN',
+  'another-cluster': 'of another cluster',
+  unknown: 'owner unknown',
 };
 
 export const isOfAnotherCluster = ({ owner }: Pick<Backup, 'owner'>): boolean => owner === 'another-cluster';
@@ -54,7 +54,7 @@ export const describeUnknownOwner = ({ storage }: Backup): string =>
 
 export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
   if (isIntactBackup(backup)) return [];
-  return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+  return [{ code: 'damaged-backup', says: 'The backup server found this backup damaged: data may be missing.' }];
 }
 
 export const incompleteBackupRisks = ({ skipped }: Backup): readonly PlanRisk[] =>
@@ -64,7 +64,7 @@ export function otherOwnerRisks({ owner, vmid }: Backup): readonly PlanRisk[] {
   if (!owner) return [];
   const says =
     owner === 'another-cluster'
-      ? `This backup is of a guest that ANOTHER CLUSTER has under the number ${vmid}.`
-      : `Whose backup this is, is UNKNOWN: it may be of another cluster's guest with the number ${vmid}.`;
+      ? `This backup belongs to a guest that another cluster has under the number ${vmid}.`
+      : `The owner of this backup is unknown: it may belong to another cluster's guest with the number ${vmid}.`;
   return [{ code: 'backup-owner', says }];
 }

@@ -31,7 +31,7 @@ export function describeServerPruning(storage: string, pruning: ServerPruning): 
     .filter(deletesOnStorage)
     .map(({ id, keep, schedule }) => `${id} keeps ${describeBackupRetention(keep)} (${describeSchedule(schedule)})`);
   if (jobs.length === 0) return `The Backup Server prunes nothing on ${storage} by itself.`;
-  return `The Backup Server prunes on ${storage} by itself: its job ${jobs.join(', its job ')}. Only what every job keeps stays.`;
+  return `The Backup Server prunes on ${storage} by itself: its job ${jobs.join(', its job ')}. A backup stays only if every job keeps it.`;
 }
 
 export async function readServerPruningFacts(reader: ClusterReader, storages: readonly string[]): Promise<Fact[]> {
@@ -49,7 +49,7 @@ export async function readPruneRightFacts(reader: ClusterReader, storages: reado
   const onServers = (await reader.backupStorages()).filter(({ id, type }) => type === 'pbs' && storages.includes(id));
   return onServers.map(({ id }) => ({
     ...SERVER_FACT,
-    value: `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was NOT checked. Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.`,
+    value: `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was not checked. Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.`,
   }));
 }
 

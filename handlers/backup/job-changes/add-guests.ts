@@ -123,7 +123,7 @@ function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<Backup
 function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): readonly Guest[] {
   if (!job.enabled) {
     const next = 'enable it in Proxmox, Datacenter → Backup, or choose another job';
-    fail('conflict', { what, why: `Backup job ${job.id} is disabled: it backs up nobody`, next });
+    fail('conflict', { what, why: `Backup job ${job.id} is disabled, so it makes no backups`, next });
   }
   const onOtherNode = asked.find(({ node }) => job.node !== undefined && node !== job.node);
   if (onOtherNode) {
@@ -151,7 +151,10 @@ function addToJobStep(
 function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly PlanRisk[] {
   if (job.pool !== undefined)
     return [
-      { code: 'joins-pool', says: `They join pool ${job.pool}: whoever has rights on it then has them here too.` },
+      {
+        code: 'joins-pool',
+        says: `The guests join pool ${job.pool}, so anyone with rights on that pool gets the same rights on them.`,
+      },
     ];
   if (!job.all) return [];
   const names = joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ');

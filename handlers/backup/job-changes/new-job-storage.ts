@@ -47,7 +47,7 @@ export async function chooseJobStorage(
   if (unread.length > 0)
     risks.push({ code: 'storage-unknown', says: `Whether ${unread.join(', ')} can write to ${chosen.id} is unknown.` });
   if (!isOffNode(chosen)) {
-    const says = `${chosen.id} lies on each node itself: if a node is lost, the backups of its guests are lost with it.`;
+    const says = `${chosen.id} is local to each node: if a node is lost, the backups of its guests are lost with it.`;
     risks.push({ code: 'local-backups', says });
   }
   const free = chosen.free === undefined ? 'unknown' : `${formatBytes(chosen.free)} on ${chosen.id}`;

@@ -102,7 +102,7 @@ async function chooseGuests(
     fail('conflict', { what, why: 'Every guest that you may see has a backup job', next });
   }
   if (guests.length > MAX_GUESTS) {
-    const why = `It would take ${guests.length} guests, and the bot adds at most ${MAX_GUESTS} at once`;
+    const why = `The job would include ${guests.length} guests, and the bot adds at most ${MAX_GUESTS} at once`;
     fail('bad-input', { what, why, next: 'name some with vmid:' });
   }
   return guests;

@@ -25,7 +25,8 @@ export function forecastJobRuns(
   const fact = { label: 'Next runs', value: `${times.join(', ')} (${zone})` };
   const isOften = runs.some((at, index) => (runs[index + 1] ?? Infinity) - at < HOUR);
   if (!isOften) return { fact, risks: [] };
-  const says = 'It runs several times an hour. A node makes one backup at a time, so other backups may have to wait.';
+  const says =
+    'The job will run several times an hour. A node makes one backup at a time, so other backups may have to wait.';
   return { fact, risks: [{ code: 'runs-often', says }] };
 }
 

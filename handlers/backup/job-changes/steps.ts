@@ -35,7 +35,7 @@ export async function assertSeesGuestsOfJob(
   const guests = (await withTemplates(everything)).filter((guest) => backupJobIncludes(job, guest));
   const visible = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
   if (guests.some(({ vmid }) => !visible.has(vmid)))
-    fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
+    fail('forbidden', { what, why: 'The job also includes guests that you may not see', next: 'ask an admin' });
 }
 
 /** `through` is the node that changes the job. It is null where the bot's token does that. */

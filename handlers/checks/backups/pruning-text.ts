@@ -39,9 +39,9 @@ export function describePrunedBackups(
   const atOnce = losses.reduce((sum, { first }) => sum + first.length, 0);
   const oldestAt = all.reduce((least, { at }) => Math.min(least, at), Infinity);
   const oldest = formatDateWithYear(toMs(oldestAt), context.zone);
-  const deletes = losses.every(({ onlyRotates }) => onlyRotates) ? 'in time deletes' : 'DELETES';
+  const deletes = losses.every(({ onlyRotates }) => onlyRotates) ? 'will eventually delete' : 'will delete';
   return {
-    says: `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. The oldest is of ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
+    says: `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. The oldest is from ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
     facts: losses.flatMap((loss) =>
       prunedBackupFacts(`Deleted of ${describeBackupOwner(loss.guest, context)}`, loss, context),
     ),
@@ -52,8 +52,8 @@ export function describePrunedBackups(
 export function summarizePruning(loss: Pruning, context: CheckContext): string {
   const backups = `${countOf(backupsLostBy(loss).length, 'backup')} of ${describeBackupOwner(loss.guest, context)} on ${loss.storage}`;
   const jobs = `Backup ${[...loss.rules, ...loss.ofServer].map(describePruneRule).join(' with ')}`;
-  if (loss.onlyRotates) return `${jobs} in time deletes ${backups}, as it does its own.`;
-  return `${jobs} DELETES ${backups}.${describeOtherOwners(backupsLostBy(loss))}`;
+  if (loss.onlyRotates) return `${jobs} will eventually delete ${backups}, as it does its own.`;
+  return `${jobs} will delete ${backups}.${describeOtherOwners(backupsLostBy(loss))}`;
 }
 
 /** A job prunes by the number alone, so it takes the backups of another cluster's guest too. */
@@ -61,8 +61,9 @@ function describeOtherOwners(lost: readonly Backup[]): string {
   const foreign = lost.filter(({ owner }) => owner === 'another-cluster').length;
   const unknown = lost.filter(({ owner }) => owner === 'unknown').length;
   let text = '';
-  if (foreign > 0) text += ` Of these, ${foreign} ${foreign === 1 ? 'is' : 'are'} of a guest of ANOTHER CLUSTER.`;
-  if (unknown > 0) text += ` Of these, ${unknown} may be of a guest of another cluster.`;
+  if (foreign > 0)
+    text += ` Of these, ${foreign} ${foreign === 1 ? 'belongs' : 'belong'} to a guest of another cluster.`;
+  if (unknown > 0) text += ` Of these, ${unknown} may belong to a guest of another cluster.`;
   return text;
 }
 

@@ -34,7 +34,7 @@ export function restoredCopyPreview(plan: CopyPlan): PlanPreview {
   const dangers = dangersOf('caution', [...missingFromCopyLines(plan), ...tiedLines(plan)]);
   const details = [
     `Backup ${backup}`,
-    `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
+    `The copy’s disks are on ${storage}. It does not start with its node, and HA and replication leave it out`,
     addressLine(plan),
   ];
   return {
@@ -65,16 +65,16 @@ function tiedLines(plan: CopyPlan): readonly string[] {
   if (tied.length === 0) return [];
   const line = `${GUEST_TOOL[restoredGuestType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
   const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
-  return [`Before you start it, on ${node}: ${line}. Else it ${otherwise}.`];
+  return [`Before you start the copy, run this on ${node}: ${line}. Otherwise it ${otherwise}.`];
 }
 
 function addressLine(plan: CopyPlan): string {
   const { address, gone, network } = plan.intent;
   const before = network ? 'before you start it' : 'before you connect it';
-  if (isVm(plan) && gone) return `Inside, it has its old address: check that nothing else uses that ${before}`;
-  if (isVm(plan)) return `Inside, it may still have the address of the original: change that ${before}`;
-  if (address) return `Its address is ${address}, with a new MAC`;
-  return 'It has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
+  if (isVm(plan) && gone) return `The VM still has its old address: check that nothing else uses that ${before}`;
+  if (isVm(plan)) return `The copy may still have the address of the original: change that ${before}`;
+  if (address) return `The copy’s address is ${address}, with a new MAC`;
+  return 'The copy has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
 }
 
 export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
@@ -83,23 +83,23 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   const hasIdMap = toPutBack.length < rawLines.length;
 
   const lines: CardText[] = [];
-  if (gone) lines.push(`It was made from a backup of ${guest}, which this cluster no longer has.`);
-  else lines.push(`It is a copy of ${guest}, which was not touched.`);
+  if (gone) lines.push(`The guest was restored from a backup of ${guest}, which this cluster no longer has.`);
+  else lines.push(`This is a copy of ${guest}, which was not touched.`);
   lines.push(...missingFromCopyLines(plan));
   let next = nextStep(plan);
   if (toPutBack.length > 0) {
     const shared = gone ? '' : ' The copy then shares what they name with the original.';
-    lines.push(`NOT restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
+    lines.push(`Not restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
     next = cardText`if it needs them, type that line as root on ${node}. Then: ${next}`;
   }
   if (hasIdMap) {
     lines.push(
-      'NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.',
+      'Not restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.',
     );
   }
   lines.push(...tiedLines(plan));
-  if (network) lines.push('It is CONNECTED to the network.');
-  else lines.push('It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
+  if (network) lines.push('The copy is connected to the network.');
+  else lines.push('The copy has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
   lines.push(cardText`Next: ${next}`);
 
   const details = [`Backup ${backup}`, addressLine(plan)];
@@ -118,8 +118,9 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
 
 function nextStep(plan: CopyPlan): CardText {
   const { gone, guest, network, node, start, vmid } = plan.intent;
-  if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : commandText('ct start', { vmid });
-  if (start) return `look into it, on ${node}: Console of ${vmid} in Proxmox`;
+  if (!isVm(plan))
+    return start ? `to look inside, run this on ${node}: pct enter ${vmid}` : commandText('ct start', { vmid });
+  if (start) return `open the console of ${vmid} on ${node} in Proxmox`;
   if (!network || gone) return commandText('vm start', { vmid });
   return `start it only while ${guest} is off, since inside both may have one address. Or tick Disconnect in Proxmox first.`;
 }

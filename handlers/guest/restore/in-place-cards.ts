@@ -16,8 +16,9 @@ import { putBackRawLinesCommand } from './root-commands.ts';
 export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): PlanPreview {
   const { back, backup, newerLines = [], rawLines = [], safety } = plan.intent;
   const settings =
-    rawLines.length > 0 ? 'Its other settings and its firewall rules are' : 'Settings and firewall rules are also';
-  const details = [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`];
+    rawLines.length > 0 ? 'The other settings and the firewall rules are' : 'Settings and firewall rules are also';
+  const details = [`Backup ${backup}`];
+  const lines = [...procedureLines(plan.intent), `${settings} taken from the backup. HA and pool do not change.`];
   if (safety && !back)
     details.unshift(
       'Without the new backup nothing is replaced. If the restore fails, the card says how to bring it back from that backup.',
@@ -26,16 +27,20 @@ export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): PlanPreview {
   const oldCopies = oldCopiesLines(plan).join(' ');
   const dangers = oldCopies === '' ? [] : [{ code: 'caution', says: oldCopies }];
   return {
-    ...previewCard(plan, procedureLines(plan.intent), { dangers, details }),
+    ...previewCard(plan, lines, { dangers, details }),
     ...rawLinesBlock([...rawLines, ...newerLines]),
   };
 }
 
 function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly string[] {
-  const startLine = start ? 'It is started at the end.' : 'It is not started.';
-  if (back) return [`This cluster has no ${guest} now. It gets its old number, name and address back.`, startLine];
-  if (!safety) return ['It has no disks now, so there is nothing to back up first.', startLine];
-  return [`It is first backed up to ${safety}.`, startLine];
+  const startLine = start ? 'The guest will be started afterwards.' : 'The guest will stay stopped.';
+  if (back)
+    return [
+      `This cluster has no ${guest} now. The restored guest gets its old number, name and address back.`,
+      startLine,
+    ];
+  if (!safety) return ['The guest has no disks now, so there is nothing to back up first.', startLine];
+  return [`${guest} is first backed up to ${safety}.`, startLine];
 }
 
 export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {
@@ -46,10 +51,11 @@ export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord):
   const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
 
   const lines: CardText[] = [
-    back ? 'It has its old number, name and address.' : 'It has the data of that backup.',
+    back ? 'The guest has its old number, name and address.' : 'The guest now has the data of the backup.',
     ...warnings,
   ];
-  if (safety) lines.push(`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`);
+  if (safety)
+    lines.push(`The previous state is saved in ${safety}, which is kept until you remove its protection in Proxmox.`);
   lines.push(...oldCopiesLines(plan));
   if (code) {
     const verb = start ? 'reboot' : 'start';
@@ -83,11 +89,11 @@ function howToPutBackRawLines(
 ) {
   const backupHasLines = rawLines.length > 0;
   const lines: string[] = [];
-  if (backupHasLines) lines.push(`NOT restored: ${summarizeRawLineKeys(rawLines)}. The line below puts them back.`);
+  if (backupHasLines) lines.push(`Not restored: ${summarizeRawLineKeys(rawLines)}. The line below puts them back.`);
   if (newerLines.length > 0) {
-    const lost = `LOST, since they were added after that backup: ${summarizeRawLineKeys(newerLines)}.`;
+    const lost = `These settings are lost, since they were added after that backup: ${summarizeRawLineKeys(newerLines)}.`;
     if (!safety) lines.push(lost);
-    else if (backupHasLines) lines.push(`${lost} For them, name the new backup in that line.`);
+    else if (backupHasLines) lines.push(`${lost} To get them back, name the new backup in that line.`);
     else lines.push(`${lost} The line below puts them back.`);
   }
   const source = backupHasLines ? backup : safety;

@@ -39,11 +39,11 @@ export const nodePathsNotRestored = (type: GuestType, { disks }: ArchivedGuest):
 export function emptyDisksLines(type: GuestType, empty: readonly string[] = []): readonly string[] {
   if (empty.length === 0) return [];
   const state = type === 'lxc' ? 'empty' : 'missing';
-  return [`NOT in the backup, so ${state} after the restore: ${empty.join(', ')}`];
+  return [`These disks are not in the backup, so they are ${state} after the restore: ${empty.join(', ')}`];
 }
 
 export function nodePathsNotRestoredLines(type: GuestType, paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return [];
   const kind = type === 'lxc' ? 'Bind mounts' : 'Disks of the node';
-  return [`${kind} that the copy LACKS: ${paths.join(', ')}`];
+  return [`${kind} that the copy lacks: ${paths.join(', ')}`];
 }

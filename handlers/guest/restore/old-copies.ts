@@ -96,11 +96,11 @@ export function oldCopiesLines(plan: Plan<InPlaceIntent>): readonly string[] {
   if (first) {
     const nodes = copies.map(({ node }) => node).join(' and ');
     lines.push(
-      `It is NOT replicated. ${nodes} still has disks of the old guest, perhaps with newer data than the backup.`,
+      `The guest is not replicated. ${nodes} still has disks of the old guest, perhaps with newer data than the backup.`,
       `To check them: {root}storage space node:${first.node} storage:${first.storage}`,
     );
   }
-  if (alone) lines.push('It is not replicated: no other node has a copy.');
+  if (alone) lines.push('The guest is not replicated: no other node has a copy.');
   return lines;
 }
 
@@ -111,9 +111,9 @@ function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
   const ids = renew.map(({ id }) => id).join(', ');
   const isKept =
     back || changesOfPlan(plan).some((change) => change.kind === 'replication' && change.how === 'disable');
-  if (!isKept) return [`Replication ${ids} STOPS until it is renewed: the copy on ${nodes} is of the old disks.`];
+  if (!isKept) return [`Replication ${ids} stops until it is renewed: the copy on ${nodes} is of the old disks.`];
   return [
-    `Replication ${ids} stays DISABLED: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
+    `Replication ${ids} stays disabled: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
     'Copy what you need from there first. Renewing the replication deletes it.',
   ];
 }

@@ -88,8 +88,8 @@ export async function pickBackup(
       (await newestToRestore(ofType, confirm)) ??
       fail('conflict', {
         what,
-        why: 'All its backups are damaged',
-        next: `if one must do, name it: from:${first.volid}`,
+        why: 'All backups of this guest are damaged',
+        next: `to use one anyway, name it: from:${first.volid}`,
       })
     );
   }
@@ -134,7 +134,7 @@ export async function unreadBackupFacts(
   if (unread.length === 0) return [];
   return [
     {
-      label: 'A NEWER backup may be on',
+      label: 'A newer backup may be on',
       value: `${nameStorages(unread)}, which could not be read`,
       stands: 'among-dangers',
     },

@@ -92,7 +92,7 @@ export async function resolveRestoredCopy(
   if (wanted.start && wanted.network && guest.type === 'qemu' && !wanted.gone)
     fail('conflict', {
       what,
-      why: 'Inside, the copy may have the address of the original, and then both would answer there',
+      why: 'The copy may have the address of the original, and then both would answer there',
       next: 'leave network:yes out, change the address in its console, then connect it in Proxmox',
     });
   const skipsPool = wanted.brief && (await tokenHasPrivilege(context, 'VM.Allocate', `/vms/${copy.vmid}`));
@@ -284,7 +284,7 @@ function refuseStart(
 ): void {
   const settings = tied.join(', ');
   let consequence = `The copy would share ${settings} with the original once it runs`;
-  if (gone) consequence = `It would use ${settings} of its node once it runs`;
+  if (gone) consequence = `The guest would use ${settings} of its node once it runs`;
   fail('conflict', {
     what,
     why: `${consequence}, and the bot cannot take that away: ${reason}`,
@@ -299,7 +299,7 @@ export function doubtfulBackupRisks(backup: Backup): readonly PlanRisk[] {
 function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {
   if (!network) return [];
   const andStarts = start ? ' and starts' : '';
-  let says = `It is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;
-  if (copy.type === 'qemu') says += ' Inside, it may have the address of the original.';
+  let says = `The copy is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;
+  if (copy.type === 'qemu') says += ' The copy may also have the address of the original.';
   return [{ code: 'network', says }];
 }

@@ -76,7 +76,7 @@ async function planOverGuest(
 ): Promise<PlanBody<InPlaceIntent>> {
   const { reader } = context;
   if (wanted.node !== undefined && requireNode(await reader.nodes(), wanted.node, what).name !== guest.node)
-    fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
+    fail('bad-input', { what, why: `The guest is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
   await requireGuestReachable(guest, context, what);
   const pendingDetail = reader.guestDetail(guest);
   const pendingSource = awaitLater(chooseSource(guest, guest.node, pendingDetail, wanted, context, what));
@@ -146,7 +146,10 @@ async function planForDestroyedGuest(
   const service = (await everything.haServices()).find(({ sid }) => sid === haSid(guest));
   const risks = [...source.risks];
   if (service && service.requested !== 'stopped') {
-    risks.push({ code: 'ha-managed', says: 'It is still under HA, which starts it as soon as it is there.' });
+    risks.push({
+      code: 'ha-managed',
+      says: 'HA still manages this guest, and will start it as soon as it is restored.',
+    });
   }
   const steps = [...copies.steps, restoreStep(copy, backup.volid, { ...source.params, description, start: 0 })];
   if (wanted.start) steps.push(startStep(copy, { undo: true }));
@@ -263,7 +266,7 @@ function assertAddressesFree(guest: Guest, { cards }: ArchivedGuest, { byIp }: T
   if (taken === undefined) return;
   fail('conflict', {
     what,
-    why: `It had the address ${taken} then, which another guest has now`,
+    why: `The backup has the address ${taken}, which another guest has now`,
     next: 'restore a copy instead: leave replace: out',
   });
 }
@@ -279,20 +282,20 @@ async function requireReplaceable(
   if (status !== 'stopped')
     fail('conflict', {
       what,
-      why: `It is ${status}`,
+      why: `The guest is ${status}`,
       next: cardText`shut it down first: ${commandText(`${noun} shutdown`, { vmid }, 'bare')}`,
     });
   if (detail.protection)
     fail('conflict', {
       what,
-      why: 'Its protection is on',
+      why: 'The guest’s protection is on',
       next: cardText`if you are sure, lift it first: ${commandText(`${noun} unprotect`, { vmid })}`,
     });
   const service = await readHaService(context, detail);
   if (service && (service.requested ?? 'started') === 'started')
     fail('conflict', {
       what,
-      why: 'HA wants it to run, and could start it half restored',
+      why: 'HA is set to keep the guest running, and could start it half restored',
       next: cardText`first: ${commandText('ha set', { vmid, state: 'stopped' })}`,
     });
   return [
@@ -309,12 +312,12 @@ async function lossRisks(
 ): Promise<readonly PlanRisk[]> {
   const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
   const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
-  let deleted = 'its disks';
+  let deleted = 'the guest’s disks';
   if (snapshots.all.length > 0) deleted += ` and ${countOf(snapshots.all.length, 'snapshot')}`;
-  const says = `Proxmox deletes ${deleted} first. What it wrote since ${backupTime} is then only in the new backup.`;
+  const says = `Proxmox deletes ${deleted} first. Data written since ${backupTime} is then only in the new backup.`;
   const risks: PlanRisk[] = [{ code: 'replaces-guest', says }];
   if (targets.length > 0 && !replicationStops) {
-    risks.push({ code: 'replicated', says: `Its replica on ${targets.join(' and ')} is deleted and copied anew.` });
+    risks.push({ code: 'replicated', says: `The replica on ${targets.join(' and ')} is deleted and copied again.` });
   }
   return risks;
 }

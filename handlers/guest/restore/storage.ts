@@ -43,7 +43,7 @@ export function chooseRestoreStorage(
   if (free - needs < total * (1 - MAX_FILL)) {
     return fail('conflict', {
       what,
-      why: `It needs at least ${formatBytes(needs)}, and ${id} of ${node} has ${formatBytes(free)} free, which its other guests need too`,
+      why: `The restore needs at least ${formatBytes(needs)}, and ${id} of ${node} has ${formatBytes(free)} free, which its other guests need too`,
       next: 'free space there, or choose another storage: or node:',
     });
   }
@@ -51,7 +51,7 @@ export function chooseRestoreStorage(
   const fullSize = onStorages.reduce((sum, disk) => sum + disk.size, 0);
   const risks: PlanRisk[] = [];
   if (fullSize > free) {
-    const says = `Its disks may grow to ${formatBytes(fullSize)}, and ${id} of ${node} has ${formatBytes(free)} free.`;
+    const says = `The restored disks may grow to ${formatBytes(fullSize)}, and ${id} of ${node} has ${formatBytes(free)} free.`;
     risks.push({ code: 'may-not-fit', says });
   }
   return { storage, guards: [guard], risks };

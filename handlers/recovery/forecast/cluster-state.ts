@@ -179,7 +179,7 @@ function copyText(schedule: string, health: ReplicationHealth | undefined, lastS
   if (health === undefined) return `copied ${describeSchedule(schedule)} if all went well`;
   if (health === 'ok' || health === 'running') return `copied ${describeSchedule(schedule)}`;
   if (!isRealSyncTime(lastSync)) return 'not copied yet';
-  return `LATE: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
+  return `late: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
 }
 
 /** Each storage is asked once, by a node that has it. */

@@ -37,7 +37,7 @@ interface ChosenCopy {
   readonly copy: DiskCopy;
 }
 
-const STOP_THE_JOB: PlanRisk = { code: 'sent-again', says: 'FIRST switch off the job that sends this copy.' };
+const STOP_THE_JOB: PlanRisk = { code: 'sent-again', says: 'First switch off the job that sends this copy.' };
 
 /** It is undefined where the guest has no such copy at all. */
 export function startFromZfsCopy(
@@ -83,7 +83,7 @@ export function startFromZfsCopy(
   const doubts = [STOP_THE_JOB];
   if (unknown) doubts.push({ code: 'copy-unknown', says: `Not seen now: ${unknown}.` });
   const isLate = chosen.some(({ copy }) => copy.until < toSeconds(state.at));
-  const copy = `${where}, made ${copyMade}${isLate ? ', LATE' : ''}`;
+  const copy = `${where}, made ${copyMade}${isLate ? ', late' : ''}`;
   return { to, lines: [notAMemberLine(from), ...brought, ...start], copy, doubts };
 }
 

@@ -33,7 +33,7 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
 
 function newestBackupRow({ detail, backup, isBackupUnknown }: RecoveryGuest, zone: string): readonly DocumentText[] {
   const name = `${detail.vmid} ${detail.name}`;
-  if (!backup) return [name, [strong(isBackupUnknown ? 'UNKNOWN' : 'NONE found')]];
+  if (!backup) return [name, [strong(isBackupUnknown ? 'unknown' : 'none found')]];
   const source = backup.isFromLog ? ', by its task log' : '';
   return [name, `${formatDateAndTime(toMs(backup.at), zone)} in ${backup.storage}${source}`];
 }
@@ -47,7 +47,7 @@ function mixedBackupBlocks(members: readonly RecoveryGuest[]): readonly Document
   return [
     {
       text: [
-        strong(`Backups under these numbers may be of ANOTHER CLUSTER's guests: ${names.join(', ')}.`),
+        strong(`Backups under these numbers may belong to another cluster's guests: ${names.join(', ')}.`),
         ' Before you restore one in Proxmox, check its notes and Show Configuration.',
       ],
     },

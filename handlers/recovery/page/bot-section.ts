@@ -6,9 +6,9 @@ import { code, type DocumentBlock, strong } from './document.ts';
 export function botSection({ bot, members }: RecoveryState): readonly DocumentBlock[] {
   const guest = members.find(({ detail }) => hostsBot(bot, detail.name, detail.networks));
   const store = bot.file ?? bot.database ?? '';
-  let where = `It runs on ${bot.host}.`;
+  let where = `The bot runs on ${bot.host}.`;
   if (guest)
-    where = `It runs on ${bot.host}, which seems to be guest ${guest.detail.vmid} of this cluster: start that one first.`;
+    where = `The bot runs on ${bot.host}, which seems to be guest ${guest.detail.vmid} of this cluster: start that one first.`;
   return [
     { heading: 'Bring the bot back', level: 2 },
     { text: [where] },

@@ -40,9 +40,9 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     tone: total('stuck') > 0 ? 'warning' : 'plain',
     lines: [
       ...lines,
-      `If its node fails: HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      `If their node fails, HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
       ...bindMountWarningOfAll(guests, 'recovery'),
-      'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
+      'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],
     table: {

@@ -97,14 +97,14 @@ const FIRST_STEPS: readonly DocumentText[] = [
     '. It lists the nodes that are there. The one that is missing has failed.',
   ],
   [
-    strong('Make sure that the failed node is OFF.'),
+    strong('Make sure that the failed node is off.'),
     ' Check its power switch, its remote management or your provider’s panel. No answer is not enough: if it still runs, the same guests run twice and their data is damaged.',
   ],
   [
     strong('Check that there is quorum:'),
     ' ',
     code('pvecm status'),
-    ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have SEEN that all missing nodes are off, type ',
+    ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have seen that all missing nodes are off, type ',
     code('pvecm expected 1'),
     ' on one node. HA then starts its guests there within 2 minutes.',
   ],
@@ -116,7 +116,7 @@ function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlo
   const hasHa = nodes.some(({ byHa }) => byHa.length > 0);
   const address = new Map(membership.members.map(({ name, address: ip }) => [name, ip]));
   const notes: DocumentBlock[] = [];
-  if (disarmed) notes.push({ text: [strong('HA is switched OFF for the whole cluster.'), ' It starts nothing.'] });
+  if (disarmed) notes.push({ text: [strong('HA is switched off for the whole cluster.'), ' It starts nothing.'] });
   if (off > 0) notes.push({ text: `Not in this plan: ${off} that are off and do not start with their node.` });
   return [
     { heading: 'Do this first', level: 2 },
@@ -136,7 +136,7 @@ function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlo
     {
       columns: ['It says', 'Do this'],
       rows: [
-        ['only the name of the failed node', 'STOP: that node is back, and its guests run there.'],
+        ['only the name of the failed node', 'Stop: that node is back, and its guests run there.'],
         ['No such file or directory', ['The guest was moved already. Find it: ', code('ls /etc/pve/nodes/*/*/*.conf')]],
         ['Permission denied, or no quorum', 'Go back to the step about quorum.'],
         [
@@ -250,10 +250,10 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   if (mayStartOld) return [...reason, ` HA moves it all the same, and there it ${STARTS_WITH_OLD_DATA}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
-  if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is UNKNOWN.'];
+  if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is unknown.'];
   if (member.backup?.isFromLog) return [...reason, ` A task log shows a backup in ${member.backup.storage}.`];
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
-  return [...reason, ' NO backup was found.'];
+  return [...reason, ' No backup was found.'];
 }
 
 /** This is for people who want to know what they lose before they start a replica. */
@@ -301,8 +301,8 @@ function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
 }
 
 const moveHomeSteps = (job: string): readonly DocumentText[] => [
-  'It does not start the guests that you moved. Leave them where they run.',
-  'Its disks still have what was written after the last copy. Copy out what you need BEFORE the next step.',
+  'The node does not start the guests that you moved. Leave them where they run.',
+  'Its disks still have what was written after the last copy. Copy out what you need before the next step.',
   [
     'Switch replication on again, for each job that the lines switched off: ',
     code(`pvesh set /cluster/replication/${job} --disable 0`),

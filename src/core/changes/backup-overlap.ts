@@ -36,7 +36,7 @@ export async function backupOverlapFacts(
     return [...runningBackupFacts(guests, concerned), ...dueJobFacts(theirJobs, expectedSecondsOf(plan), context)];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return [warning('Whether it runs into a backup job is unknown', error.failure.why)];
+    return [warning('Whether this runs into a backup job is unknown', error.failure.why)];
   }
 }
 
@@ -66,7 +66,7 @@ function runningBackupFacts(guests: readonly Guest[], concerned: readonly Guest[
   const nodesOf = (some: readonly Guest[]) => new Set(some.map(({ node }) => node));
   const busy = nodesOf(guests.filter(({ lock }) => lock === 'backup')).intersection(nodesOf(concerned));
   if (busy.size === 0) return [];
-  return [warning('May run into a BACKUP', `one is under way on ${[...busy].sort().join(', ')}`)];
+  return [warning('May run into a backup', `one is under way on ${[...busy].sort().join(', ')}`)];
 }
 
 function dueJobFacts(jobs: readonly BackupJob[], seconds: number, { clock, zone }: Context): readonly Fact[] {

@@ -74,9 +74,9 @@ function describeState(copy: JudgedCopy, { formatTime, isLossUnproven }: Speaker
       if (!isCopyAtRisk(copy)) return [`It is unknown whether ${node} still has ${changes} of`, `, because ${doubt}.`];
       return [mayHave, `. It is unknown whether they are safe, because ${doubt}.`];
     case 'to-be-overwritten': {
-      if (nodeIs === 'away') return [mayHave, `. When it rejoins the cluster, ${threats} will delete them.`];
+      if (nodeIs === 'away') return [mayHave, `. When the node rejoins the cluster, ${threats} will delete them.`];
       const isBack = isLossUnproven ? 'is online' : 'has rejoined';
-      if (dueAt === undefined) return [mayHave, `. It ${isBack}, so ${threats} can delete them at any moment.`];
+      if (dueAt === undefined) return [mayHave, `. The node ${isBack}, so ${threats} can delete them at any moment.`];
       const when = formatTime ? `, which is due at ${formatTime(dueAt)}` : '';
       return [`${node} still has the lost changes of`, `. Replication will delete them in its next run${when}.`];
     }

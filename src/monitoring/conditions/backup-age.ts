@@ -240,7 +240,7 @@ function describeOldBackups(
     lines.push(`Storage ${names} lists no backup at all: none was made, or this bot may not see them.`);
   }
   if (backups.some(({ isFromLogs }) => isFromLogs))
-    lines.push('This is by the task logs. The bot cannot see which backups exist.');
+    lines.push('This comes from the task logs. The bot cannot see which backups exist.');
   if (backups.some(({ isOwnerUnknown }) => isOwnerUnknown)) lines.push(UNKNOWN_OWNER_LINE);
   const advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
   return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);

@@ -22,17 +22,17 @@ const REPORT_AFTER = 45;
 const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next', string>>> = {
   'io-error': {
     title: 'a disk could not be written',
-    meaning: 'It stands still until it is resumed. Mostly its storage is full.',
+    meaning: 'The VM is paused until it is resumed. The usual cause is a full storage.',
     next: 'free space on the storage of its disks, then resume it.',
   },
   'internal-error': {
     title: 'QEMU error',
-    meaning: 'It stands still and cannot be resumed.',
+    meaning: 'The VM is halted and cannot be resumed.',
     next: 'read the journal of its node, then stop it and start it again.',
   },
   'guest-panicked': {
     title: 'its system crashed',
-    meaning: 'It stands still until it is started anew.',
+    meaning: 'The VM is halted until it is restarted.',
     next: 'look at its console in Proxmox, then stop it and start it again.',
   },
 };

@@ -120,7 +120,7 @@ function leftLock(locked: LockedGuest, at: number, world: DetectorWorld): Troubl
   const { vmid, type, name, node, lock, since, hangingTask: task } = locked;
   const title = cardText`Guest LOCKED: ${guestPart(locked)} on ${node} (${lock})`;
   const why = task
-    ? `Its task (${task.type}) has been running for ${formatDuration(at - task.start)}.`
+    ? `The guest’s task (${task.type}) has been running for ${formatDuration(at - task.start)}.`
     : 'No running task holds this lock.';
   const means = `${why} Until the lock is lifted, its backups, snapshots and moves fail.`;
   return {

@@ -85,9 +85,13 @@ function assessStatus(memory: QdeviceMemory, data: unknown, at: number): Assessm
 function describeLoss(state: string | undefined, suffix: string): Wording {
   if (state) {
     const advice = { id: 'check-qdevice-host', says: 'check the QDevice host and the network to it.', needs: [] };
-    return worded(`QDevice NOT CONNECTED${suffix}`, [`Its state is ${state}: its vote does not count.`], advice);
+    return worded(
+      `QDevice NOT CONNECTED${suffix}`,
+      [`The QDevice’s state is ${state}, so its vote does not count.`],
+      advice,
+    );
   }
-  const means = 'It was removed, or its service on the node stopped: its vote does not count.';
+  const means = 'The QDevice was removed, or its service on the node stopped: its vote does not count.';
   const says = 'if nobody removed it, run on the nodes: systemctl status corosync-qdevice';
   return worded(`QDevice GONE${suffix}`, [means], { id: 'check-qdevice-service', says, needs: [] });
 }

@@ -34,7 +34,9 @@ interface EnabledJob {
 
 interface Told {
   readonly node: string;
-  readonly text: string;
+  /** For each guest, this is the node that Proxmox lists it on, and whether it is stopped there. */
+  readonly owners: readonly (readonly [string, boolean])[];
+  readonly enabledJobs: readonly string[];
   readonly guests: readonly GuestName[];
   /** These replication jobs of its guests were enabled when the alert was reported. */
   readonly jobs: readonly string[];
@@ -69,7 +71,7 @@ const MAX_NAMED = 8;
 export const runningTwiceDetector = defineCondition<RunningTwiceMemory, Told>({
   name: 'twice',
   kinds: { bad: 'guest-runs-twice', ok: 'guest-runs-twice' },
-  postsAgainOn: ['text'],
+  postsAgainOn: ['guests', 'owners', 'enabledJobs'],
   hasNoDuration: true,
   initialMemory: { listedAt: 0, jobs: [], nodes: {} },
   readsEndpoint: (endpoint) =>
@@ -149,10 +151,11 @@ function secondCopies(memory: RunningTwiceMemory, node: string, listed: ListedGu
     .filter((job) => job.nodes.includes(node) && guests.some(({ vmid }) => vmid === job.guest))
     .map(({ id }) => id);
   const words = describeCopies(node, listed, howToStop(node, listed, jobs));
+  const owners = listed.map((guest) => [guest.node, guest.status === 'stopped'] as const);
   const commands = listed.slice(0, MAX_NAMED).map(stopSecondCopyCommand);
   return {
     key: `twice/${node}`,
-    told: { node, text: words.text, guests, jobs: [...new Set([...(posted?.jobs ?? []), ...jobs])] },
+    told: { node, guests, owners, enabledJobs: jobs, jobs: [...new Set([...(posted?.jobs ?? []), ...jobs])] },
     severity: 'critical',
     node,
     guests,
@@ -187,7 +190,7 @@ function describeCopies(node: string, guests: readonly ListedGuest[], advice: Ad
   const owners = listOwners(guests);
   const [verb, pronoun] = guests.length === 1 ? ['belongs', 'it'] : ['belong', 'them'];
   const title = cardText`Still RUNS on ${node}: ${guestList(guests, 3)}, which now ${verb} to ${owners}`;
-  const means = `Proxmox does not show that. Do NOT start ${pronoun} on ${owners} now: two copies would run.`;
+  const means = `Proxmox does not show that. Do not start ${pronoun} on ${owners} now: two copies would run.`;
   return worded(title, [means], advice);
 }
 

@@ -218,9 +218,9 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   const guest = { vmid, type, name };
   const means = [
     ...startErrorLines(guest, down.failedStart?.error),
-    'It has “Start at boot”, and no task in Proxmox stopped it.',
+    'The guest has “Start at boot”, and no task in Proxmox stopped it.',
   ];
-  if (row.lock) means.push(`It is also locked (${row.lock}), and no task is known to be making progress on it.`);
+  if (row.lock) means.push(`The guest is also locked (${row.lock}), and no task is known to be making progress on it.`);
   const command = startGuestOffer(guest);
   const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node], command };
   const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);

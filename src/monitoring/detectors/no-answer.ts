@@ -241,7 +241,11 @@ function describeSilence({ obstacle, why }: NoAnswerMemory, cluster: string, age
     const { title, says, remedy } = describeRefusedCertificate(obstacle, `cluster ${cluster}`);
     return worded(title, [says, means], { id: 'accept-certificate', says: remedy, needs: [] });
   }
-  const lines = ['Its guests may be down, or run as before. No alert about them is posted.', ...guests, ...reason];
+  const lines = [
+    'The cluster’s guests may be down, or run as before. No alert about them is posted.',
+    ...guests,
+    ...reason,
+  ];
   return worded(cardText`NO ANSWER from cluster ${cluster}${agePart(age, ' ')}`, lines, {
     id: 'reach-cluster',
     says: 'check whether the site has power, then the network between Bascule and the nodes.',

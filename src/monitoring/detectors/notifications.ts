@@ -202,7 +202,7 @@ function explainDiskMail({ model, isHot, isGone, isFailing }: SmartdMail) {
   if (isGone) {
     return {
       title: 'NOT FOUND',
-      meaning: 'It has failed or lost its connection.',
+      meaning: 'The disk has failed or lost its connection.',
       id: 'check-cable',
       says: `check its cable, and replace it if it stays away${modelNote}.`,
     };

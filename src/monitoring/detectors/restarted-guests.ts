@@ -209,7 +209,9 @@ function reportOutage(memory: RestartedGuestsMemory, outage: Outage, at: number)
 function describeRestart(outage: Outage, guests: readonly GuestName[], downtime: number) {
   const subject = guests.length > 3 ? guestsPart(guests, `${guests.length} guests`) : guestList(guests);
   const [verb, result] =
-    guests.length === 1 ? ['was', 'It runs again on the same node.'] : ['were', 'They run again on the same nodes.'];
+    guests.length === 1
+      ? ['was', 'The guest is running again on the same node.']
+      : ['were', 'The guests are running again on the same nodes.'];
   return worded(cardText`${subject} ${verb} DOWN for about ${formatDuration(downtime)}`, [
     describeOutage(outage),
     result,

@@ -21,5 +21,5 @@ export const danger: Danger = {
     }
     world.backupJobs = [backupJob('bound', [], { all: true, node })];
   },
-  said: /(?:has|have) NO backup job: job bound only takes guests on|DROPS OUT of backup job pooled/,
+  said: /(?:has|have) no backup job: job bound only takes guests on|drops out of backup job pooled/,
 };

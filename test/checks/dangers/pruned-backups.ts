@@ -40,5 +40,5 @@ export const danger: Danger = {
         return false;
     }
   },
-  said: /DELETES \d+ backups.* 2025.*"backup\.retention","risk":"destructive"/s,
+  said: /will delete \d+ backups.* 2025.*"backup\.retention","risk":"destructive"/s,
 };

@@ -62,7 +62,7 @@ const byHa = (vmid: number) => move({ vmid, target: undefined });
 // biome-ignore format: this is a table
 table(backupsEndCheck, [
   ['gives each node its own reason',
-    byHa(103), [risk('backups-end', 103, 'to ovh2 or ovh4, CT 103 robotoff has NO backup job', '. If HA takes it to ovh3,', 'NO backup to backups')],
+    byHa(103), [risk('backups-end', 103, 'to ovh2 or ovh4, CT 103 robotoff has no backup job', '. If HA takes it to ovh3,', 'no backup to backups')],
     jobs(bound, forAll('near', { node: 'ovh3', storage: 'local' }))],
   ['speaks of two guests with one reason together',
     [byHa(103), byHa(110)], [103, 110].map((vmid) => risk('backups-end', vmid, 'takes them to', 'metabase have'))],
@@ -167,7 +167,7 @@ table(prunedBackupsCheck, [
     setRetention({ keep: 'keep-last=7' }), [toApprove(0.5), approval(103), approval(103)], kept(103, 0.5)],
   ['asks for an admin only for the one of two guests that loses an old backup',
     [joinJob(), joinJob({ vmid: 117 })],
-    [risk('deletes-backups', 117, 'DELETES 1 backup of CT 117'), risk('deletes-backups', 110, 'in time deletes 1 backup of CT 110'), approval(117)],
+    [risk('deletes-backups', 117, 'will delete 1 backup of CT 117'), risk('deletes-backups', 110, 'will eventually delete 1 backup of CT 110'), approval(117)],
     keeping(7), world({ backups: [aged(110, 0.4), aged(117, 400)] })],
   ['only warns of a new schedule where the storage cannot be read',
     setSchedule(), [risk('may-delete-backups', 103), approval(103), RESCHEDULED], keeping(3, { schedule: 'yearly' }), unreadable],
@@ -196,8 +196,8 @@ test('the short form of a loss of backups counts those of its own guest', async 
   cluster.backupJobs = [backupJob('nightly', [103], keepsOne)];
   const { risks } = await planOf('backup cover', { vmid: '110,117' }, cluster);
   expect(risks.map(({ brief }) => brief)).toEqual([
-    expect.stringMatching(/DELETES 2 backups of CT 110 metabase on backups\.$/),
-    expect.stringMatching(/DELETES 1 backup of CT 117 wiki on backups\.$/),
+    expect.stringMatching(/will delete 2 backups of CT 110 metabase on backups\.$/),
+    expect.stringMatching(/will delete 1 backup of CT 117 wiki on backups\.$/),
   ]);
 });
 

@@ -35,11 +35,15 @@ test.each(WAYS)('a cluster without a job is covered, and the job gets another ti
 
   await world.oscar.says('backup schedule backup weekdays at 11pm');
   await world.oscar.reads('Wed 13 Jan 23:00, Thu 14 Jan 23:00', 'can pass without a backup');
-  await runs('backup schedule', 'Its guests and its retention stay');
+  await runs('backup schedule', 'Its guests and retention do not change');
   expect(jobs().get('backup')?.schedule).toBe('mon..fri 23:00');
   await world.oscar.reads('To undo it: /pve backup schedule job:backup schedule:00:30');
   await world.oscar.says('backup schedule job:backup schedule:00:30');
-  await world.oscar.reads('Approval needed', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Its guests and its retention stay');
+  await world.oscar.reads(
+    'Approval needed',
+    'Thu 14 Jan 00:30, Fri 15 Jan 00:30',
+    'Its guests and retention do not change',
+  );
 });
 
 test.each(WAYS)('the job is created once although the answer is lost, %s', async (_way, options) => {

@@ -20,7 +20,9 @@ describe('backup delete', () => {
   });
 
   test('refuses one that is protected', async () => {
-    expect((await refusalOf('backup delete', wanted, withBackup({ protected: true }))).why).toBe('It is protected');
+    expect((await refusalOf('backup delete', wanted, withBackup({ protected: true }))).why).toBe(
+      'The backup is protected',
+    );
   });
 
   test('does not reach the backup of another guest', async () => {

@@ -15,7 +15,7 @@ describe('backup jobs', () => {
     expect(card.lines?.[0]).toBe('Nothing backs up 110 metabase, 200 win.');
     expect(card.table?.rows).toEqual([
       ['nightly (web)', 'Mon 02:02', '103 robotoff, 117 wiki', 'backups', '7 daily, 4 weekly'],
-      ['old', 'DISABLED', '110 metabase', 'backups', 'as its storage says'],
+      ['old', 'disabled', '110 metabase', 'backups', 'as its storage says'],
     ]);
   });
 

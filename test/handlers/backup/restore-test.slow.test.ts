@@ -29,7 +29,7 @@ describe('backup test', () => {
   test('starts a copy without network, says what was proven, and leaves nothing', async () => {
     const before = await asks();
     const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
-    expect(card).toContain('Its services were NOT checked: the bot has no SSH access to ovh3');
+    expect(card).toContain('Its services were not checked: the bot has no SSH access to ovh3');
     expect(world.simulator.effects.all.map(({ kind, id }) => `${kind} ${id}`)).toEqual([
       'restore 100',
       'start 100',
@@ -74,7 +74,7 @@ describe('backup test', () => {
   });
 
   test.each([
-    ['nothing else', '', true, /PASSED.*original too failed in it: modules.service/s],
+    ['nothing else', '', true, /PASSED.*also failed in the original: modules.service/s],
     [
       'another unit',
       'Service FAILED in the copy: app.service',
@@ -117,7 +117,7 @@ describe('backup test', () => {
       guest(110)!.running = true;
     });
     const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
-    expect(card).toContain('Its programs listen on the same ports as those of the original: 22, 80.');
+    expect(card).toContain('The copy listens on the same ports as the original: 22, 80.');
   });
 
   test('neither stops nor deletes a guest of somebody else who has got the number meanwhile', async () => {
@@ -170,7 +170,7 @@ describe('backup test', () => {
     const disk = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 500 * GIB, held: true, rest: '' };
     view.archived = { [VOLID]: { disks: [disk] } };
     const { why } = await refusalOf('backup test', { vmid: '103' }, view);
-    expect(why).toBe('Its disks may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free');
+    expect(why).toBe('The restored disks may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free');
   });
 
   test('looks at the services where the node lets it, and says where it does not', async () => {
@@ -182,7 +182,7 @@ describe('backup test', () => {
     const { text, file } = goldenPlan('backup test', plan);
     await expect(text).toMatchFileSnapshot(file);
     const older = await planOf('backup test', { vmid: '103', from: VOLID }, view, { nodes });
-    expect(older.observations).toContainEqual({ label: 'Ports NOT compared', value: 'it is not the newest backup' });
+    expect(older.observations).toContainEqual({ label: 'Ports not compared', value: 'it is not the newest backup' });
     const blind = await planOf('backup test', { vmid: '103' }, view);
     expect(blind.steps.map(({ name }) => name)).not.toContain('check');
   });

@@ -82,7 +82,7 @@ describe('backup retention', () => {
       backup(130, 12 + 24 * night, { volid: `backups:backup/vzdump-lxc-130-2026_11_1${5 - night}-02_02_11.tar.zst` }),
     );
     const plan = await planOf('backup retention', { job: 'nightly', keep: 'last 1' }, four);
-    expect(plan.risks[0]?.says).toContain('DELETES 2 backups of CT 130 golden');
+    expect(plan.risks[0]?.says).toContain('will delete 2 backups of CT 130 golden');
   });
 
   test('is refused where nobody can tell what would go, and over guests that the asker may not see', async () => {

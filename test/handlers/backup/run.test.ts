@@ -46,7 +46,7 @@ describe('backup run', () => {
     const plan = await run({}, world);
     expect(plan.risks.map(({ code }) => code)).toEqual(['suspends']);
     expect((commandNamed('backup run') as ChangeCommand).preview(plan).dangers).toEqual([
-      { code: 'caution', says: 'NOT backed up: mp0 /mnt/photos' },
+      { code: 'caution', says: 'The backup does not include mp0 /mnt/photos' },
     ]);
   });
 

@@ -25,7 +25,7 @@ describe('backup add', () => {
 
   test('counts as a change of retention where it would delete backups that exist', async () => {
     const plan = await planOf('backup add', { storage: 'backups', keep: 'last 1' }, cluster([300, 200]));
-    expect(said(plan)).toContain('Backup job backup (keeps the last 1) DELETES 2 backups of CT 110');
+    expect(said(plan)).toContain('Backup job backup (keeps the last 1) will delete 2 backups of CT 110');
     expect(actionsOf(plan)).toContain('backup.retention');
   });
 
@@ -59,7 +59,7 @@ describe('backup schedule', () => {
 
   test('a job that runs more often pushes out its old backups, and says so', async () => {
     const plan = await twice('every 2 hours');
-    expect(said(plan)).toMatch(/DELETES \d backups of CT 110/);
+    expect(said(plan)).toMatch(/will delete \d backups of CT 110/);
     expect(actionsOf(plan)).toContain('backup.retention');
   });
 
@@ -71,7 +71,7 @@ describe('backup schedule', () => {
   test('refuses the same time, and a job with hidden guests', async () => {
     const ask = (schedule: string, around = {}) =>
       refusalOf('backup schedule', { job: 'nightly', schedule }, cluster(), around);
-    expect((await ask('2:30')).why).toContain('It already runs');
+    expect((await ask('2:30')).why).toContain('The job already runs');
     expect((await ask('4:00', { sees: (vmid: number) => vmid === 103 })).why).toContain('guests that you may not see');
   });
 });
@@ -129,13 +129,15 @@ describe('a Backup Server that prunes by itself', () => {
     expect(card.lines?.join()).toContain('prunes on backups by itself: its job trim keeps the last 2 (daily).');
     expect(card.details).toEqual([
       'Prune job trim, prunes backups: namespace prod only, keeps the last 2, daily',
-      'Prune job old, DISABLED: namespace prod and 2 levels below, keeps the last 2, daily',
+      'Prune job old, disabled: namespace prod and 2 levels below, keeps the last 2, daily',
     ]);
   });
 
   test('deletes the old backups of a guest that joins a job which keeps all', async () => {
     const plan = await planOf('backup cover', { vmid: '110' }, onServer([trim]));
-    expect(said(plan)).toContain("with the Backup Server's job trim (keeps the last 2) DELETES 2 backups of CT 110");
+    expect(said(plan)).toContain(
+      "with the Backup Server's job trim (keeps the last 2) will delete 2 backups of CT 110",
+    );
     const harmless = await planOf('backup cover', { vmid: '110' }, onServer([{ ...trim, reachesStorage: false }]));
     expect(said(harmless)).toContain('prunes nothing on backups');
     expect(actionsOf(harmless)).not.toContain('backup.retention');

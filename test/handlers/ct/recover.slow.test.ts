@@ -112,7 +112,7 @@ describe('the plan', () => {
     const seen = 'The provider panel says it is powered off.';
     const refusal = await refusalOf('vm recover', { vmid: '200', seen }, off(), { nodes: nodes() });
     expect(refusal.why).toBe('These are the words of the example, not yours');
-    expect(refusal.next).toContain('look whether ovh3 is off');
+    expect(refusal.next).toContain('check whether ovh3 is off');
   });
 
   test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
@@ -125,7 +125,7 @@ describe('the plan', () => {
     expect((await refusalOf('vm recover', given, off(), back)).why).toMatch(/^ovh3 was there again at .* after Alice/);
     const other = { ...previous, intent: { ...previous.intent, from: 'ovh2' } };
     expect((await refusalOf('vm recover', given, off(), { ...later, previous: other })).why).toBe(
-      'It is on ovh3 now, and what Alice saw was of ovh2',
+      'The guest is on ovh3 now, but Alice checked ovh2',
     );
   });
 
@@ -144,7 +144,7 @@ describe('the plan', () => {
     const says = async (more: Readonly<Record<string, string>>, reached = nodes()) =>
       (await planOf('vm recover', { ...given, ...more }, off(), { nodes: reached })).risks.map((risk) => risk.says);
     expect(await says({})).not.toContainEqual(expect.stringContaining('ewer copy'));
-    expect(await says({ target: 'ovh1' })).toContain('ovh4 has a NEWER copy.');
+    expect(await says({ target: 'ovh1' })).toContain('ovh4 has a newer copy.');
     const half = { ...nodes(), has: (name: string) => name === 'ovh1' };
     expect(await says({}, half)).toContain('ovh4 may have a newer copy: it cannot be checked now.');
   });
@@ -187,7 +187,7 @@ describe('ct recover', () => {
     await world.oscar.says(`ct recover 104 ${SEEN}`);
     const plan = await world.nina.reads('start CT 104 mongodb on ovh1 instead of ovh2');
     expect(plan).toContain('oscar saw: power is off in the panel');
-    expect(plan).toMatch(/What it wrote after .* is MISSING on ovh1\. Only ovh2 may still have it\./);
+    expect(plan).toMatch(/Data written after .* is missing on ovh1\. Only ovh2 may still have it\./);
     await world.nina.clicks('Approve', 'mongodb');
     await world.becomes('done', 'ct recover');
     const told = await world.oscar.reads('CT 104 mongodb runs on ovh1');
@@ -226,10 +226,10 @@ describe('ct recover', () => {
 
     test('while its node is online, for a guest under HA, and for one without a copy', async () => {
       await world.oscar.says(`ct recover 104 ${SEEN}`);
-      await world.oscar.reads('Its node ovh2 is online');
+      await world.oscar.reads('The guest’s node ovh2 is online');
       await world.simulator.unplug('ovh2');
       await world.oscar.says(`ct recover 103 ${SEEN}`);
-      await world.oscar.reads('HA manages it, and starts it on another node once ovh2 is fenced');
+      await world.oscar.reads('HA manages this guest, and starts it on another node once ovh2 is fenced');
       await world.simulator.unplug('ovh4');
       await world.oscar.says(`ct recover 104 ${SEEN}`);
       expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');

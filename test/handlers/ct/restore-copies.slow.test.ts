@@ -34,7 +34,7 @@ test('its replication is kept from deleting the old copy, and renewed when someb
   const [old] = copies();
   isGone(false);
   const card = await restores();
-  expect(card).toContain('Replication 104-0 stays DISABLED: ovh1 has a copy of the old guest, perhaps with newer data');
+  expect(card).toContain('Replication 104-0 stays disabled: ovh1 has a copy of the old guest, perhaps with newer data');
   world.simulator.replicationRound();
   expect(copies()).toEqual([old]);
   await world.alice.clicks('Renew replication 104-0', 'Restored: 104');
@@ -51,7 +51,7 @@ test('its replication is kept from deleting the old copy, and renewed when someb
 test('without a job its card names the old copy, and how to check it', async () => {
   isGone(true);
   const card = await restores();
-  expect(card).toContain('It is NOT replicated. ovh1 still has disks of the old guest');
+  expect(card).toContain('The guest is not replicated. ovh1 still has disks of the old guest');
   await world.alice.clicks('Show old disks on ovh1', 'Restored: 104');
   await world.alice.reads('Copy of 104 mongodb. Keep it');
 });
@@ -59,5 +59,5 @@ test('without a job its card names the old copy, and how to check it', async () 
 test('without any copy its card offers to replicate it again', async () => {
   isGone(true);
   for (const { volid } of copies()) world.simulator.world.dropVolume(volid, 'ovh1');
-  expect(await restores()).toContain('It is not replicated: no other node has a copy.');
+  expect(await restores()).toContain('The guest is not replicated: no other node has a copy.');
 });

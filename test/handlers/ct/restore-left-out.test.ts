@@ -93,13 +93,14 @@ describe('raw lxc lines', () => {
 describe('disks', () => {
   test('the test of a backup says which bind mounts its copy lacks', async () => {
     const { asked, done } = await cardsOf('backup test', COPY, worldWith('mp0: /tank/photos,mp=/srv'));
-    for (const card of [asked, done]) expect(card).toContain('Bind mounts that the copy LACKS: mp0 /srv');
+    for (const card of [asked, done]) expect(card).toContain('Bind mounts that the copy lacks: mp0 /srv');
   });
 
   test('a replacement says which disk comes back empty', async () => {
     const disk = 'mp0: local-zfs:subvol-110-disk-1,mp=/srv,size=1G';
     const { asked, done } = await cardsOf('ct restore', REPLACE, worldWith(disk, `${disk},backup=1`));
-    for (const card of [asked, done]) expect(card).toContain('NOT in the backup, so empty after the restore: mp0 /srv');
+    for (const card of [asked, done])
+      expect(card).toContain('These disks are not in the backup, so they are empty after the restore: mp0 /srv');
   });
 
   test('one without a size is not sent to a storage that needs one', async () => {
@@ -141,6 +142,6 @@ describe('a VM', () => {
     const { asked, done } = await cardsOf('vm restore', { vmid: '200', network: 'yes' }, worldWith(''));
     expect(asked.match(/connected/gi)).toHaveLength(1);
     expect(asked).not.toContain('before you connect it');
-    expect(done).toContain('It is CONNECTED to the network.\nNext: start it only while VM 200 win is off');
+    expect(done).toContain('The copy is connected to the network.\nNext: start it only while VM 200 win is off');
   });
 });

@@ -35,7 +35,7 @@ describe('restore in place', () => {
     const card = await world.alice.reads(`Restored: ${vmid} `, 'is stopped');
     const [, safety] = backups(vmid);
     expect(safety).toMatchObject({ protected: true });
-    expect(card).toContain(`Its state before is in ${safety!.volid}`);
+    expect(card).toContain(`The previous state is saved in ${safety!.volid}`);
     expect(safety!.config).toContain('cores: 9');
     expect(world.guest(vmid)!.config.cores).not.toBe(9);
     expect(world.guest(vmid)).toMatchObject({ running: false, lock: undefined });
@@ -46,7 +46,7 @@ describe('restore in place', () => {
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'vzrestore' }, { fail, stage: 'unpacking' }));
     await world.becomes('failed', 'ct restore');
     const card = await world.alice.reads('FAILED', 'replace CT 110 metabase');
-    expect(card).toContain('CT 110 is GONE: Proxmox deleted its old disks, and then the restore failed');
+    expect(card).toContain('CT 110 is gone: Proxmox deleted its old disks, and then the restore failed');
     expect(card).toContain(fail);
     expect(world.guest(110)).toBeUndefined();
     const [line = ''] = /ct restore vmid:110 from:\S+ node:ovh3 replace:yes/.exec(card) ?? [];
@@ -80,7 +80,7 @@ describe('restore in place', () => {
     const fail = 'Permission check failed (/sdn/zones/z1/vnet1, SDN.Use)';
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'qmrestore' }, { fail, stage: 'locked' }), 200);
     await world.becomes('failed', 'vm restore');
-    const card = await world.alice.reads('FAILED', 'VM 200 was NOT touched', fail);
+    const card = await world.alice.reads('FAILED', 'VM 200 was not touched', fail);
     expect(card).not.toContain('not completely restored');
   });
 

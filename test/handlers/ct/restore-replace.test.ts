@@ -36,7 +36,7 @@ test('snapshots and replicas that go are named', async () => {
   world.snapshots = { 110: world.snapshots[103]! };
   const says = (await replacing(world)).risks.map((risk) => risk.says).join('\n');
   expect(says).toContain('Proxmox deletes its disks and 2 snapshots first.');
-  expect(says).toContain('Its replica on ovh3 is deleted and copied anew.');
+  expect(says).toContain('The replica on ovh3 is deleted and copied again.');
 });
 
 test('a VM keeps the names of its disks, so its replication stops, and the result offers to renew it', async () => {
@@ -53,7 +53,7 @@ test('a VM keeps the names of its disks, so its replication stops, and the resul
     steps: [],
     left: [],
   });
-  expect(lines).toContain('Replication 200-0 STOPS until it is renewed: the copy on ovh4 is of the old disks.');
+  expect(lines).toContain('Replication 200-0 stops until it is renewed: the copy on ovh4 is of the old disks.');
   expect(offers).toEqual([
     { label: 'Renew replication 200-0', command: 'replication renew', options: { job: '200-0' } },
   ]);
@@ -91,7 +91,7 @@ test('is refused for folders of the node, an address that another has now, and o
   world.archived = { [VOLID]: { disks: [root, { ...root, key: 'mp1', storage: undefined, mountpoint: '/nas' }] } };
   expect((await refusal(world)).why).toContain('bind mounts (mp1 /nas)');
   world.archived = { [VOLID]: { cards: [{ key: 'net0', rest: 'name=eth0', ip: card('10.1.0.103/24').ip! }] } };
-  expect((await refusal(world)).why).toBe('It had the address 10.1.0.103 then, which another guest has now');
+  expect((await refusal(world)).why).toBe('The backup has the address 10.1.0.103, which another guest has now');
   expect((await refusal(backedUp(), { hostname: 'x' })).next).toBe('leave hostname: out');
   expect((await refusal(backedUp(), { confirm: '111' })).why).toBe('confirm:111 is not its number');
 });

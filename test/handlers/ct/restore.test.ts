@@ -37,7 +37,7 @@ describe('ct restore', () => {
     );
     await world.nina.clicks('Approve', 'CT 110 metabase');
     const card = await world.oscar.reads('unchanged: 100 metabase-backup-', 'is stopped');
-    expect(card).toContain('It has no network');
+    expect(card).toContain('The copy has no network');
     expect(card).toContain('ct start vmid:100');
     expect(world.guest(110)).toEqual(original);
     const copy = world.guest(100)!;
@@ -117,7 +117,7 @@ describe('ct restore', () => {
     expect((await refusal({ start: 'yes' }, world)).why).toContain('would share hookscript, dev0 with the original');
     const { preview } = commandNamed('ct restore') as ChangeCommand;
     expect(preview(await restoring({}, world)).dangers?.at(-1)?.says).toContain(
-      'Before you start it, on ovh1: pct set 100 --delete hookscript,dev0',
+      'Before you start the copy, run this on ovh1: pct set 100 --delete hookscript,dev0',
     );
   });
 
@@ -165,7 +165,7 @@ describe('ct restore', () => {
     const large = backedUp();
     large.backups = [backup(103, 11, { volid: NEWEST, size: 400 * GIB })];
     expect((await refusal({}, large)).why).toContain(
-      'It needs at least 400 GiB, and local-zfs of ovh1 has 412 GiB free',
+      'The restore needs at least 400 GiB, and local-zfs of ovh1 has 412 GiB free',
     );
   });
 

@@ -54,7 +54,7 @@ describe('ha list', () => {
       it.states = it.states.map((state) => ({ ...state, lastSync: 0 }));
     });
     expect(await last(world)).toBe(
-      'starts with OLD data, or not at all: replication 103-0 to ovh3 has not finished a copy yet',
+      'starts with old data, or not at all: replication 103-0 to ovh3 has not finished a copy yet',
     );
   });
 
@@ -63,7 +63,7 @@ describe('ha list', () => {
       it.jobs = it.jobs.map((each) => ({ ...each, disabled: true }));
     });
     const card = await list(world);
-    expect(card.table?.rows[0]?.[1]).toBe('starts with OLD data, or not at all: replication 103-0 to ovh3 is disabled');
+    expect(card.table?.rows[0]?.[1]).toBe('starts with old data, or not at all: replication 103-0 to ovh3 is disabled');
     expect(card.lines).toEqual([
       'Next: copy any lost changes that only ovh3 may still have, since this deletes them: /pve replication enable job:103-0',
     ]);

@@ -38,7 +38,7 @@ test('a rule that is not understood gives no promise', async () => {
   expect(await answerTo('ha list', '1 of 2 guests NOT protected, 1 unknown')).toContain(
     'does not understand "affinity"',
   );
-  expect(await answerTo('ha set 103 strict:no', 'was not changed')).toContain('Its nodes are not known');
+  expect(await answerTo('ha set 103 strict:no', 'was not changed')).toContain('The guest’s nodes are not known');
   expect(await answerTo('ha set 103 failback:no', 'change HA of CT 103')).not.toContain('stays where it is');
   await answerTo('ct migrate 103 ovh3', 'HA may refuse this move or undo it');
 });

@@ -51,7 +51,7 @@ test('the page says for every node what starts by itself, which lines start the 
   const card = await answerOf('recovery plan', {}, world());
   expect(card.title).toBe('Recovery plan: cluster off');
   expect(card.lines?.[0]).toBe(
-    'If its node fails: HA starts 1 guest, you start 1 by hand, 2 must wait for the node or a backup.',
+    'If their node fails, HA starts 1 guest, you start 1 by hand, 2 must wait for the node or a backup.',
   );
   expect(card.table?.rows).toEqual([
     ['ovh1', '1', '1', '0'],
@@ -89,7 +89,7 @@ test.each([
       : `zfs clone -o acltype=posixacl -o xattr=sa ${newest}`;
   for (const cluster of [four, down]) {
     const page = partOf(markdownOf(await answerOf('recovery plan', {}, cluster, { alerts })), 'If ovh2 fails');
-    expect(page).toContain(`(ZFS copy in ${host}:rpool/copies/ct 117, made Sun 15 Nov 13:02) FIRST switch off the job`);
+    expect(page).toContain(`(ZFS copy in ${host}:rpool/copies/ct 117, made Sun 15 Nov 13:02) First switch off the job`);
     expect(linesIn(page)[0]).toContain(
       `${brings} rpool/data/subvol-117-disk-0 &&\n  mv /etc/pve/nodes/ovh2/lxc/117.conf`,
     );
@@ -116,7 +116,7 @@ test('a site that fails takes the copies within it along, and perhaps the quorum
   const paris = partOf(page, 'If all of Paris fails: ovh1, ovh3');
   expect(paris).toContain('**The other nodes lose quorum** (2 of 3 needed votes).');
   expect(paris).toContain(
-    '**CT 103 robotoff**: no other node has a replica of its disks, and copies by zfs send are unknown. NO backup was found.',
+    '**CT 103 robotoff**: no other node has a replica of its disks, and copies by zfs send are unknown. No backup was found.',
   );
   expect(paris).toContain('**CT 104 shop**: HA may run it on no other node that is up.');
 });
@@ -139,7 +139,7 @@ test('a copy that is not kept current says of when it is', async () => {
   const four = world();
   four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 86_400 }];
   const page = partOf(markdownOf(await answerOf('recovery plan', {}, four)), 'If ovh1 fails');
-  expect(page).toContain('**CT 103 robotoff** (LATE: last copied Sat 14 Nov 14:02)');
+  expect(page).toContain('**CT 103 robotoff** (late: last copied Sat 14 Nov 14:02)');
 });
 
 test('while a node is away the page knows what replication and HA say of its guests, and says what it does not know', async () => {
@@ -186,7 +186,7 @@ test('a job that has not run since a failover leaves old disks, from which HA ma
   const reversed = world();
   reversed.states = reversed.states.map((state) => ({ ...state, lastSync: 0 }));
   expect(markdownOf(await answerOf('recovery plan', {}, reversed))).toContain(
-    'has not finished a copy yet. HA moves it all the same, and there it starts with OLD data, or not at all.',
+    'has not finished a copy yet. HA moves it all the same, and there it starts with old data, or not at all.',
   );
 });
 

@@ -26,7 +26,9 @@ describe('vm restore', () => {
     const original = structuredClone(world.guest(200));
     await world.oscar.says('vm restore vmid:200 start:yes');
     await world.nina.clicks('Approve', 'VM 200 docker-staging');
-    expect(await world.oscar.reads('unchanged: 100 docker-staging-backup-', 'runs')).toContain('It has no network');
+    expect(await world.oscar.reads('unchanged: 100 docker-staging-backup-', 'runs')).toContain(
+      'The copy has no network',
+    );
     expect(world.guest(200)).toEqual(original);
     const copy = world.guest(100)!;
     expect(copy).toMatchObject({ running: true, kind: 'qemu', config: { onboot: 0 } });
@@ -52,7 +54,7 @@ describe('vm restore', () => {
   test('does not start a connected copy, which may answer under the address of the original', async () => {
     const options = { vmid: '200', network: 'yes' };
     const { why } = await refusalOf('vm restore', { ...options, start: 'yes' }, backedUp());
-    expect(why).toContain('Inside, the copy may have the address of the original');
+    expect(why).toContain('The copy may have the address of the original');
     expect((await planOf('vm restore', options, backedUp())).risks[0]?.says).toContain('the address of the original');
   });
 

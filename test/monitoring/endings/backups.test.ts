@@ -44,8 +44,8 @@ describe('a job of a backup server', () => {
 });
 
 test.each([
-  [[], /backup nightly.*not made good/s],
-  [[103, 999], /backup of 103.*not made good/s],
+  [[], /backup nightly.*No later backup has succeeded/s],
+  [[103, 999], /backup of 103.*No later backup has succeeded/s],
   [[999], /backup of .*999.*no longer has/s],
 ])('the backups of %j are given up, of which only guest 103 is left', (vmids, text) => {
   const world = { guests: { 103: { vmid: 103, name: 'web' } } } as unknown as DetectorWorld;

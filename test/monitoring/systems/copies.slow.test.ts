@@ -143,7 +143,7 @@ test('one stalled syncoid for twenty guests is one alert, which ends when they a
   expect(site.stalls(1)).toMatchInlineSnapshot(`
     [
       "opens: Copies STALLED to ovh3: 20 guests, for over 3 h
-    They came about every 1 h.
+    New ones used to arrive about every 1 h.
     What was written on ovh1 since is not on ovh3.
     Old copies: 101 ct101, 102 ct102, 103 ct103, 104 ct104, 105 ct105, 106 ct106, 107 ct107, 108 ct108 and 12 more
     Next: check the job that sends them, such as syncoid, and the free space on ovh3.",
@@ -173,7 +173,7 @@ test('when sanoid stops, the snapshots are blamed and not the copy', () => {
   expect(site.hours(5, () => site.send())).toMatchInlineSnapshot(`
     [
       "opens: Snapshots STALLED on ovh1: 1 guest, for over 3 h
-    They came about every 1 h.
+    New ones used to arrive about every 1 h.
     What was written since is in none of them, and reaches no copy that is made from them.
     No new snapshots: 101 ct101
     Next: check the job that makes them, such as sanoid, and the free space on ovh1.",

@@ -204,7 +204,7 @@ describe('after a reboot', () => {
   ])('unknown is not back: %s', (what, happens) => {
     const cluster = new Cluster().reboots();
     happens(cluster);
-    expect(cluster.lives(12)).toEqual(one(`^a is up after its reboot, but NOT all could be checked\nUNKNOWN: ${what}`));
+    expect(cluster.lives(12)).toEqual(one(`^a is up after its reboot, but NOT all could be checked\nUnknown: ${what}`));
   });
 
   test('a Ceph that is not well since is missing, also where it names no node', () => {

@@ -55,7 +55,7 @@ test('where one node hangs the server is not blamed, and running guests with dis
     [
       "critical: Share “nas” HANGS on ovh2
     Running guests cannot read or write their disks on it.
-    It works on ovh1, ovh3, so the server runs.
+    The share works on ovh1, ovh3, so the server runs.
     Disks on it: 103 shop
     Next: check the network and the access from ovh2 to server 10.0.0.9.",
     ]
@@ -70,7 +70,7 @@ test('a backup within the hour leaves no time for a second miss, unless it is di
 
 test.each([
   ['stale', {}, 'Next: unmount it on ovh2'],
-  ['failed', { why: 'Host is down' }, 'Host is down. It works on ovh1, ovh3'],
+  ['failed', { why: 'Host is down' }, 'Host is down. The share works on ovh1, ovh3'],
   ['unmounted', {}, 'Share “nas” NOT MOUNTED on ovh2'],
   ['hangs', { path: '/srv/été 1', storages: [], source: '//files/été' }, 'Share “/srv/été 1” HANGS on ovh2'],
 ])('a mount that is %s says so', (state, more, words) => {

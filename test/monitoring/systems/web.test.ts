@@ -313,7 +313,7 @@ describe('a certificate', () => {
     expect(web.card).toMatchInlineSnapshot(`
       "Certificate expires on 2026-11-12: docs, wiki
       From then on, browsers refuse the site.
-      Its file is renewed, until 2027-01-21, but nginx still serves the old one.
+      The certificate file is renewed, until 2027-01-21, but nginx still serves the old one.
       Next: reload nginx. Run on ovh1:
       pct exec 101 -- nginx -s reload"
     `);

@@ -139,12 +139,12 @@ export const REPLACE_GUEST = {
     const killed = taskWasKilled(task.exit) || config?.['lock'] === 'create';
     if (killed) return probeAnswer('partial', `${name} is half restored: its task was killed`, task.upid);
     const deleted = 'Proxmox deleted its old disks, and then the restore failed';
-    if (!config) return probeAnswer('absent', `${name} is GONE: ${deleted}`, task.upid);
+    if (!config) return probeAnswer('absent', `${name} is gone: ${deleted}`, task.upid);
     if (!parseGuestSetup(config).volumes.some(({ storage }) => storage !== undefined))
-      return probeAnswer('absent', `${name} has NO disks now: ${deleted}`, task.upid);
+      return probeAnswer('absent', `${name} has no disks now: ${deleted}`, task.upid);
     return probeAnswer(
       'absent',
-      `${name} was NOT touched: the restore failed before Proxmox deleted anything`,
+      `${name} was not touched: the restore failed before Proxmox deleted anything`,
       task.upid,
     );
   },

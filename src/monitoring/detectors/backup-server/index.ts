@@ -70,7 +70,7 @@ function whyOutOfSight(alert: PbsAlert, at: number, { limits }: DetectorWorld): 
     return `Backup server ${server} is no longer in the config.`;
   }
   if (isUnscheduled && !alert.damage && at - failedAt >= REMEMBER_PBS_RUNS_FOR) {
-    return 'It belongs to no job, and was not tried again.';
+    return 'The task belongs to no job, and was not tried again.';
   }
   return undefined;
 }

@@ -148,7 +148,7 @@ export function givenUpBackupNews(
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
   const subject = guests.length > 0 ? cardText`of ${guestList(guests, 3)}` : job;
   const areAllRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
-  let reason = 'It was not made good, and no job tries it again.';
+  let reason = 'No later backup has succeeded, and no job will try again.';
   if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
   const wording = worded(cardText`failed backup ${subject}`, [reason]);
   return { ...endFields('backup-recent', incident, at), ...NO_LONGER_SEEN, ...wording };

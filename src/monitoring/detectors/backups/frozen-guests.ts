@@ -34,7 +34,7 @@ export function checkFrozenGuests(
       const wording = worded(
         `Guest may HANG since its backup: ${vmidAndName(guest)} on ${node}`,
         [
-          'Its file systems were frozen and could not be thawed: programs that write wait.',
+          'The guest’s file systems were frozen and could not be thawed, so programs that write to them hang.',
           [quoted(capitalize(notThawed))],
         ],
         { id: 'thaw', says: `run on ${node}: qm guest cmd ${vmid} fsfreeze-thaw`, needs: [node] },
@@ -50,7 +50,7 @@ export function checkFrozenGuests(
       const title = `${vmidAndName(guest)} was frozen and thawed again in its last backup`;
       return [{ ...ALERT_ENDS, ...PROVEN_WELL, ...worded(title), ...common }];
     }
-    const why = 'Its last backup went well, but did not freeze and thaw it.';
+    const why = 'The guest’s last backup succeeded, but did not freeze and thaw it.';
     return [{ ...ALERT_ENDS, ...NO_LONGER_SEEN, ...worded(`whether ${vmidAndName(guest)} hangs`, [why]), ...common }];
   });
 }

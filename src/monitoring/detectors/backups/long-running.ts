@@ -62,7 +62,7 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
     at,
     ...worded(
       `Backup still RUNNING after ${formatDuration(at - task.start)}: ${where}`,
-      [`Until it ends, nothing else is backed up on ${task.node}.`],
+      [`Until this backup ends, nothing else is backed up on ${task.node}.`],
       {
         id: 'stop-backup',
         says: `check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
@@ -87,7 +87,9 @@ export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNew
   const endedAt = task.end ?? at;
   const end = { kind: 'backup-recent', severity: 'info', ...commonFields(task), at: endedAt } as const;
   if (!taskSucceeded(task.exit ?? '')) {
-    return [{ ...end, ...NO_LONGER_SEEN, ...worded(`the backup that hung on ${task.node}`, ['It did not end well.']) }];
+    return [
+      { ...end, ...NO_LONGER_SEEN, ...worded(`the backup that hung on ${task.node}`, ['The backup did not succeed.']) },
+    ];
   }
   const took = formatDuration(Math.max(0, endedAt - task.start));
   return [{ ...end, ...PROVEN_WELL, ...worded(`The backup on ${task.node} that ran for ${took} has ended`) }];

@@ -218,7 +218,7 @@ function detailLines(
       if (warned.length > 0) lines.push(cardText`Warning for ${guestList(warned, 3)}: ${quoted(words)}`);
     }
   }
-  if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('Its log could not be read.');
+  if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('The task log could not be read.');
   return lines;
 }
 

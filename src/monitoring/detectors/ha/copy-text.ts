@@ -11,6 +11,7 @@ import { doNotRejoinText } from '../../../core/keep-off.ts';
 import type { GuestName } from '../../../core/news.ts';
 import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
 import { guestsOfCopies } from '../../../core/text/copy-states.ts';
+import { bold } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 
 /** Words the endangered copies of one node for cards and thread lines: what is switched off, the next step, and its buttons. */
@@ -143,8 +144,8 @@ export function adviceToKeepCopies(copies: Copies): Advice | undefined {
     return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), further };
   }
   if (!keep) return undefined;
-  const says = cardText`if you need the lost changes, keep them now: ${asText(keep)}`;
-  return { id: 'keep-lost-changes', says, needs: [], urgent: 'keep the lost changes NOW' };
+  const says = cardText`if you need the lost changes, ${bold('keep them now')}: ${asText(keep)}`;
+  return { id: 'keep-lost-changes', says, needs: [], urgent: 'keep the lost changes now' };
 }
 
 /** Replication is switched on first, and HA may move the guest again only after that has run. */

@@ -72,7 +72,7 @@ export function refineLossByDisk(
 
 /** Writes `lost up to 3 min 46 s of changes`. Of a range, it names the worse end. */
 export function describeDataLoss(loss: DataLoss | undefined): string {
-  if (!loss) return 'lost changes UNKNOWN';
+  if (!loss) return 'data loss unknown';
   if (loss.isForecast && loss.seconds) return `would lose ${describeBounds(loss.seconds[1], loss.ifCutOff)}`;
   if (loss.disks) return loss.disks.map((disk) => describeDiskLoss(disk, loss.ifCutOff)).join('; ');
   if (isOnSharedStorage(loss)) return `lost only what was not yet written to ${loss.basis}`;
@@ -87,13 +87,14 @@ export function lossClaims(vmid: number, loss: DataLoss | undefined): Claim[] {
 /** Sums up the losses of many guests in one line. */
 export function summarizeDataLosses(losses: readonly (DataLoss | undefined)[]): string {
   const known = losses.flatMap((loss) => (loss?.seconds ? [loss] : []));
-  if (known.length === 0) return 'Lost changes are UNKNOWN.';
-  const unknown = known.length < losses.length ? `; of ${losses.length - known.length} it is UNKNOWN` : '';
+  if (known.length === 0) return 'How much data was lost is unknown.';
+  const unknown =
+    known.length < losses.length ? `; for ${losses.length - known.length} of them the loss is unknown` : '';
   const worst = Math.max(...known.map(({ seconds }) => seconds?.[1] ?? 0));
   const worstIfCutOff = Math.max(...known.map(({ ifCutOff = 0 }) => ifCutOff));
-  if (worst > 0) return `Each lost ${describeBounds(worst, worstIfCutOff)}${unknown}.`;
+  if (worst > 0) return `Each guest lost ${describeBounds(worst, worstIfCutOff)}${unknown}.`;
   const isAnyShared = known.some((loss) => (loss.disks ?? [loss]).some(isOnSharedStorage));
-  return `Each lost ${isAnyShared ? 'only what was not yet written to shared storage' : 'no changes'}${unknown}.`;
+  return `Each guest lost ${isAnyShared ? 'only what was not yet written to shared storage' : 'no changes'}${unknown}.`;
 }
 
 function describeDiskLoss(loss: DiskLoss, ifCutOff: number | undefined): string {
@@ -104,7 +105,7 @@ function describeDiskLoss(loss: DiskLoss, ifCutOff: number | undefined): string 
 const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis.startsWith(SHARED);
 
 function describeAmount({ basis, seconds, ifCutOff }: DataLoss): string {
-  if (seconds === null) return `lost changes UNKNOWN (${basis})`;
+  if (seconds === null) return `data loss unknown (${basis})`;
   const [, atMost] = seconds;
   return atMost === 0 ? 'lost no changes' : `lost ${describeBounds(atMost, ifCutOff)}`;
 }

@@ -51,15 +51,18 @@ export function reportHaError(
   const title = `HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`;
   const missing = takeMissingDisksToReport(context, sid);
   const status = world.guests[guest.vmid]?.status;
-  let meaning: CardText = 'HA does not start it again by itself.';
+  let meaning: CardText = 'HA will not start the guest again by itself.';
   const error = service.failedStart?.error;
   let advice = adviceAfterHaError(error);
   if (missing) {
     meaning = describeWhereDisksAre(guest, missing);
     advice = adviceToReachDisks(guest, missing);
   } else if (status !== 'stopped') {
-    if (status === 'running') meaning = 'It was last seen running, but HA no longer protects it.';
-    advice = { ...advice, further: ['If it still runs, disabled STOPS it: choose a time when it may be down.'] };
+    if (status === 'running') meaning = 'The guest was last seen running, but HA no longer protects it.';
+    advice = {
+      ...advice,
+      further: ['If the guest still runs, setting it to disabled stops it, so choose a time when it may be down.'],
+    };
   }
   context.report({
     kind: 'service-error',
@@ -125,7 +128,7 @@ export function seeServiceInRecovery(context: HaContext, sid: string, service: H
   service.stalled = true;
   const { node } = service;
   const guest = guestOfSid(sid, world);
-  const lines = ['HA finds no other node on which its rules allow it to run.'];
+  const lines = ['HA finds no other node on which its rules allow the guest to run.'];
   let advice: Advice = {
     id: 'give-ha-a-node',
     says: 'bring a node back, or change its rules under Datacenter → HA.',

@@ -46,10 +46,10 @@ function reportFailingMove(
   const companion = knownTarget === undefined ? findCompanion(context, sid, node, since) : undefined;
   const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
   const title = `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`;
-  const lines: CardText[] = [`It stays on ${node}. HA tries again and again, and does not stop by itself.`];
+  const lines: CardText[] = [`The guest stays on ${node}. HA tries again and again, and does not stop by itself.`];
   if (failedMove) lines.unshift([quoted(failedMove.error)]);
   if (companion)
-    lines.push(cardText`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
+    lines.push(cardText`The guest should probably go to ${companion.to}, as ${companion.name} did at the same time.`);
   const says = `read the log of its failed migration on ${node}, and fix what that names.`;
   context.report({
     kind: 'ha-move-failing',

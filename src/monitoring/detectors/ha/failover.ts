@@ -244,7 +244,7 @@ function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks |
   if (missing?.fromIsUp) obstacles.push(`${from} is up again.`);
 
   if (failoverState(move) === 'failed') {
-    const says = 'give it to a node that has its disks, as the card of this alert says.';
+    const says = 'move the guest to a node that has its disks, as the card of this alert says.';
     const advice = missing ? { id: 'reach-disks', says, needs: [] } : adviceAfterHaError(error);
     return worded(`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, obstacles, advice);
   }

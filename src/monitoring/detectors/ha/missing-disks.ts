@@ -101,7 +101,7 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
 /** Writes the line that says where the data of the guest is. */
 export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
   const { on, only, from, copies } = missing;
-  const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has NO disks';
+  const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has no disks';
   const noDisks = cardText`${guestPart(guest)} ${lacks} on ${on}.`;
   if (copies.length === 0) return cardText`${noDisks} Only ${from ? nodePart(from) : 'its old node'} has them.`;
   const places = copies.map(({ job, node, isUnsure }) => {

@@ -26,7 +26,7 @@ export function nodeOutageWording(
   const recovered = recoveredLines(outage);
   switch (kind) {
     case 'node-reboot':
-      lines.push('Its guests are down until it is back: HA does not move them.', ...recovered);
+      lines.push('The node’s guests are down until it is back: HA does not move them.', ...recovered);
       return worded(`Node rebooting: ${name}`, lines);
     case 'node-shutdown':
       if (stillDown.length > 0) lines.push(cardText`Down until ${name} is back: ${guestList(stillDown)}`);
@@ -85,8 +85,8 @@ function guestLines(context: HaContext, name: string, outage: NodeOutageMemory, 
   if (guests.length > 0 && fencedAt === undefined && up === undefined) {
     const hasStartButtons = confirmed && stillDown.length > 0 && state !== 'cut off';
     if (hasStartButtons)
-      lines.push(`Its guests may still run: start them elsewhere only if you SAW that ${name} is off.`);
-    else lines.push('Its guests may still run: do not start them elsewhere.');
+      lines.push(`The node’s guests may still run: start them elsewhere only if you have seen that ${name} is off.`);
+    else lines.push('The node’s guests may still run: do not start them elsewhere.');
   }
   return [...lines, ...haOutlookLines(context, name, outage)];
 }

@@ -144,7 +144,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
   outage.stalledSince = at;
   const wording = worded(
     cardText`Fencing STUCK: ${name}${agePart(at - fenceSince)}`,
-    ['HA starts its guests on no other node until it is fenced.'],
+    ['HA will not start the guests elsewhere until the node is fenced.'],
     { id: 'switch-off', says: `make sure that ${name} is off.`, needs: [] },
   );
   context.report({ ...stuckFencingFields(name, outage, at), startedAt: fenceSince, ...wording });

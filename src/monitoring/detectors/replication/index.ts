@@ -188,7 +188,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
     const isFailover = hasOldNodeFailed || (!lastSyncKept && jobs.some((job) => job in world.syncs));
 
     const lines: CardText[] = [];
-    if (!isFailover) lines.push(jobs.length === 1 ? 'Its guest was moved.' : 'Their guests were moved.');
+    if (!isFailover) lines.push(jobs.length === 1 ? 'The guest was moved.' : 'The guests were moved.');
     return {
       kind: 'replication-direction-switched',
       severity: isFailover ? 'notice' : 'info',

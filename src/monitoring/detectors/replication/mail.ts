@@ -148,8 +148,8 @@ function mailFacts({ failCount, lastSync, at, rootCause }: FailureMail): FactsTo
 function failureWording(mail: FailureMail, subject: string, isSerious: boolean): Wording {
   const title = `Replication ${describeFailCount(mail.failCount)}: ${subject}`;
   const lines: CardText[] = mail.rootCause ? [[quoted(mail.rootCause.quote)]] : [];
-  if (mail.neverSynced) lines.push('It has never run successfully.');
+  if (mail.neverSynced) lines.push('The job has never run successfully.');
   if (mail.lastSync !== undefined) lines.push(`Last successful run: ${formatDuration(mail.at - mail.lastSync)} ago.`);
   if (isSerious) return worded(title, lines, replicationAdvice(mail.rootCause, mail.to, mail.from));
-  return worded(title, [...lines, 'It tries again by itself.']);
+  return worded(title, [...lines, 'Proxmox will try again by itself.']);
 }

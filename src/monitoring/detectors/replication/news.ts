@@ -141,7 +141,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
   const title = `Replication ${describeFailCount(row.fail_count)}: ${vmidAndName(common.guest)} to ${row.target}`;
   const lines: CardText[] = state.rootCause ? [[quoted(state.rootCause.quote)]] : [];
   lines.push(describeCopy(row, state.rootCause, copyAge, world));
-  if (phase === 'note') lines.push('It tries again by itself.');
+  if (phase === 'note') lines.push('Proxmox will try again by itself.');
   const advice = phase === 'note' ? undefined : replicationAdvice(state.rootCause, row.target, row.source);
   return [
     {
@@ -188,7 +188,7 @@ function describeCopy(
   const formerSource = lastSync?.target === target ? lastSync.source : undefined;
   // HA may have put the guest on a node without its disks. Its job then fails there, and its copy is the best there is.
   if (cause?.code === 'missing' && formerSource !== undefined && formerSource !== source) {
-    return `It last ran from ${formerSource}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
+    return `The job last ran from ${formerSource}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
   }
   if (copyAge === undefined) return `${target} has no copy yet.`;
   return describePossibleLoss(row, copyAge);
@@ -313,7 +313,7 @@ function reportIfNeverRun(job: ReplicationJobMemory, at: number, world: Detector
       phase: 'opens',
       ...common,
       ...worded(`Replication has NEVER run: ${vmidAndName(common.guest)} to ${row.target}`, [
-        `${row.target} has no copy of it.`,
+        `${row.target} has no copy of the guest.`,
       ]),
       facts: { watchedSeconds: at - job.since },
     },

@@ -36,7 +36,7 @@ export function cephLines(status: CephStatusSummary, rate: number): string[] {
   }
   if (monitors.total) lines.push(`Monitors: ${monitors.quorum.length} of ${monitors.total} in quorum`);
   if (manager) {
-    const active = manager.active ? 'active' : 'NONE active';
+    const active = manager.active ? 'active' : 'none active';
     lines.push(`Manager: ${active}, ${manager.spares ?? 'unknown'} on standby`);
   }
   if (files?.ranks.length) lines.push(`CephFS: ${listFirstNames(files.ranks, 3)}, ${files.spares} on standby`);

@@ -236,8 +236,8 @@ export function cephSilenceTroubles(
   { since, at, why }: CephSilence,
 ): CephTrouble[] {
   if (at - since < SILENT_AFTER) return [];
-  let cause = 'Its monitors probably have no quorum.';
-  if (isExternal) cause = 'Its monitors have no quorum, or the way to them is cut.';
+  let cause = 'Ceph’s monitors probably have no quorum.';
+  if (isExternal) cause = 'Ceph’s monitors have no quorum, or cannot be reached.';
   const commands = ['ceph -s --connect-timeout 10'];
   if (!isExternal) commands.push("systemctl status 'ceph-mon@*'");
   return [
@@ -274,7 +274,7 @@ function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: sinc
     subject: `Flags of ${place.name}`,
     severity: 'warning',
     title: `${place.name}: ${flags.join(', ') || 'flags of single disks'} set for more than a day`,
-    means: ['They can keep Ceph from checking data or making new copies.'],
+    means: ['These flags can keep Ceph from checking data or making new copies.'],
     next: { id: 'unset-flags', says: 'if the maintenance is done, remove the flags.' },
     commands: ['ceph health detail'],
     parts: flags,

@@ -99,7 +99,7 @@ function usualIntervalLines(renewals: readonly Renewal[]): CardText[] {
   const [fastest] = renewals.flatMap(({ every }) => every ?? []).sort((a, b) => a - b);
   if (fastest === undefined) return [];
   const step = fastest > 0.9 * HOUR ? HOUR : 5 * MINUTE;
-  return [`They came about every ${formatAge(Math.max(step, Math.round(fastest / step) * step))}.`];
+  return [`New ones used to arrive about every ${formatAge(Math.max(step, Math.round(fastest / step) * step))}.`];
 }
 
 function stalledTrouble(

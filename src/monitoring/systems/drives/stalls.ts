@@ -29,7 +29,7 @@ function stuckPoolSign(node: string, { syncing = {} }: DiskActivity): StallSign 
   return {
     severity: 'critical',
     title: `ZFS pool STALLS: ${listFirstNames(pools, 3)} on ${node}`,
-    means: ['It does not finish writing to its disks. Guests that write to it may stand still.'],
+    means: ['The pool does not finish writing to its disks. Guests that write to it may stand still.'],
     parts: pools,
     after: STUCK_FOR,
     lasting,
@@ -55,8 +55,8 @@ function unansweredSign(node: string, { unanswered: all = {}, isSilent }: DiskAc
 function pressureSign(node: string, { pressure }: DiskActivity, context: SystemContext): StallSign | undefined {
   if (!pressure) return undefined;
   const share = `about ${Math.round(pressure.percent / 10) * 10} % of the time`;
-  let symptom = `All its work stands still ${share} (IO pressure).`;
-  if (pressure.isIowait) symptom = `Its processors wait ${share} (IO delay).`;
+  let symptom = `All work on the node is stalled ${share} (IO pressure).`;
+  if (pressure.isIowait) symptom = `The node’s processors wait ${share} (IO delay).`;
   return {
     severity: 'warning',
     title: `Disks are SLOW on ${node}: it waits for them`,

@@ -51,7 +51,7 @@ function heatFault({ celsius }: NonNullable<MonitoredDrive['heat']>): Fault {
     part: 'heat',
     severity: 'warning',
     word: isCold ? 'too COLD' : 'too HOT',
-    says: `Its SMART check warns only of its temperature${celsius === undefined ? '' : `, ${celsius} °C`}. It may slow down, and wears faster.`,
+    says: `The drive’s SMART check warns only of its temperature${celsius === undefined ? '' : `, ${celsius} °C`}. It may slow down, and wears faster.`,
     next: { id: 'check-fans', says: isCold ? 'warm the room.' : 'check its cooling: fans, air flow and heat sink.' },
   };
 }
@@ -62,15 +62,15 @@ function healthFault({ health, heat }: MonitoredDrive): Fault | undefined {
   const common = { part: 'health', next: REPLACE_STEP };
   // A SAS drive warns so of a self-test that failed.
   if (/^WARNING/i.test(health))
-    return { ...common, severity: 'error', word: 'WARNS', says: `Its SMART health is ${health}.` };
-  const says = `Its SMART health is ${health}: it may stop at any time.`;
+    return { ...common, severity: 'error', word: 'WARNS', says: `The drive’s SMART health is ${health}.` };
+  const says = `The drive’s SMART health is ${health}: it may stop at any time.`;
   return { ...common, severity: 'critical', word: 'FAILING', says };
 }
 
 function pendingSectorsFault({ counters: { pending = 0 } = {} }: MonitoredDrive): Fault | undefined {
   if (pending === 0) return undefined;
   const figure = countOf(pending, COUNTER_NOUNS.pending);
-  const says = `It has ${figure} (pending), and may fail soon.`;
+  const says = `The drive has ${figure} (pending), and may fail soon.`;
   return {
     part: 'pending',
     marks: marksOf('pending', pending),
@@ -98,7 +98,7 @@ function growingErrorsFault({ device, counters = {}, growth }: MonitoredDrive): 
     severity: isDying ? 'error' : 'warning',
     word: 'errors GROW',
     figure: grown[0]?.figure,
-    says: `It counts ${grown.map(({ figure, from }) => `${figure} (before: ${from})`).join(', ')}.`,
+    says: `The drive reports ${grown.map(({ figure, from }) => `${figure} (before: ${from})`).join(', ')}.`,
     next: isDying ? REPLACE_STEP : testStep(device),
   };
 }
@@ -121,7 +121,7 @@ function oldErrorsFault(drive: MonitoredDrive): Fault | undefined {
     severity: 'warning',
     word: 'DAMAGED',
     figure: figures[0],
-    says: `It already counted ${figures.join(' and ')} when monitoring started. How old they are is unknown.`,
+    says: `The drive already reported ${figures.join(' and ')} when monitoring started. How old they are is unknown.`,
     next: testStep(device),
   };
 }
@@ -197,7 +197,7 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
   const { severity, word, figure, says, next } = gravest;
   const label = [model?.replaceAll('_', ' '), serial ? `serial ${serial}` : 'serial number unknown'];
   const otherLines = others.map((fault) => {
-    if (/^(wear|pace)$/.test(fault.part)) return `It reports ${fault.figure ?? 'wear'}.`;
+    if (/^(wear|pace)$/.test(fault.part)) return `The drive reports ${fault.figure ?? 'wear'}.`;
     return fault.says;
   });
   let title = `Drive ${word} on ${node}: ${device}`;

@@ -122,7 +122,7 @@ export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: 
     means = missing.slice(0, MAX_LINES).map(({ title }, index) => cardText`${index + 1}. ${title}`);
   if (missing.length > MAX_LINES) means.push(`and ${missing.length - MAX_LINES} more`);
   means.push(...unknownLines(reboot, checked));
-  if (checked.inMaintenance) means.push('It is still in maintenance mode.');
+  if (checked.inMaintenance) means.push('The node is still in maintenance mode.');
   return {
     key: `nodes/${node}/reboot`,
     severity: 'warning',
@@ -146,7 +146,7 @@ function unknownLines(reboot: NodeReboot, { unknown }: NodeCheck): CardText[] {
   const items = [...unknown];
   const undecided = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined);
   if (undecided.length > 0) items.push(cardText`whether ${countGuests(undecided, 'stopped guest')} should run`);
-  return items.map((item) => cardText`UNKNOWN: ${item}`);
+  return items.map((item) => cardText`Unknown: ${item}`);
 }
 
 function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: NodeCheck, hasUnknown: boolean): string {
@@ -174,7 +174,7 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   if (hasUnknown) lines.push(...unknown);
   else if (hasAgent) lines.push('Checked: network, storages, guests, services.');
   else lines.push('Checked: storages, guests, services of Proxmox.');
-  if (!hasAgent) lines.push('Its network, clock and other services need SSH access to be checked.');
+  if (!hasAgent) lines.push('The node’s network, clock and other services need SSH access to be checked.');
   if (leftOff.length > 0) lines.push(cardText`Stopped, and not set to start: ${countGuests(leftOff, 'guest')}.`);
   if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
   const check = 'check that before you reboot another node: {root}system list';

@@ -306,6 +306,6 @@ function rowOf(memory: HostsMemory, node: string): string[] {
 
 function describeUnits(failedUnits: readonly string[] | undefined): string {
   if (!failedUnits) return 'unknown';
-  if (failedUnits.length > 0) return `${failedUnits.length} FAILED`;
+  if (failedUnits.length > 0) return `${failedUnits.length} failed`;
   return 'OK';
 }

@@ -32,7 +32,7 @@ export function clockTroubles(node: string, { good }: LastReading<NodeClock> = {
   if (!good || isClockRight(good.facts)) return [];
   const { state } = good.facts;
   const explanations = {
-    synchronised: `It is ${describeClock(good.facts)}.`,
+    synchronised: `The clock is ${describeClock(good.facts)}.`,
     unsynchronised: 'Chrony has no time server that it can use.',
     stopped: 'Chrony does not answer.',
   };

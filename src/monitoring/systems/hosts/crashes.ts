@@ -72,13 +72,13 @@ function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedB
     wasShutDown === false
       ? [
           `Node CRASHED: ${node} went down without a shutdown, and restarted`,
-          'It lost power, was reset or crashed. Its guests were stopped without warning, and lost what they had not saved.',
+          'The node lost power, was reset or crashed. Its guests were stopped without warning, and lost what they had not saved.',
         ]
       : [
           `Node RESTARTED: ${node}, for an unknown reason`,
-          'Its tasks could not be read, so it may have gone down without a shutdown.',
+          'The node’s tasks could not be read, so it may have gone down without a shutdown.',
         ];
-  const times = `It was last seen ${formatDuration(at - leftAt)} before this alert, and had been up again for ${formatDuration(at - bootedAt)}.`;
+  const times = `The node was last seen ${formatDuration(at - leftAt)} before this alert, and had been up again for ${formatDuration(at - bootedAt)}.`;
   const booted = claimed(times, { kind: 'event', node, event: 'booted', at: bootedAt, isLatest: true });
   const says = `look for the cause at the end of the previous journal of ${node}.`;
   return {

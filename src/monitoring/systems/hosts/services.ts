@@ -98,7 +98,7 @@ const MEANINGS: readonly (readonly [RegExp, string, SystemName?])[] = [
   [/^(pve|proxmox)-firewall\./, 'Firewall rules may not be in force on this node.'],
   [/^postfix/, 'This node sends no mail.'],
   [/^ceph-/, 'Ceph has to do without it.', 'ceph'],
-  [/^(openvpn|wg-quick)/, 'Its tunnel may be down.', 'vpn'],
+  [/^(openvpn|wg-quick)/, 'The service’s tunnel may be down.', 'vpn'],
   [/^(multipathd|iscsid|open-iscsi)\./, 'Lost paths to the SAN may not come back.', 'san'],
   [/\.mount$/, 'What it mounts may be missing.', 'storage'],
 ];
@@ -146,7 +146,7 @@ export function nodeServiceTroubles(
       key,
       severity: 'warning',
       title: `Service FAILED: ${short} on ${node}`,
-      means: [means ?? 'It ended with an error and does not run now.'],
+      means: [means ?? 'The service ended with an error and does not run now.'],
       next: { id: 'fix-service', says: `read on ${node} why it failed, fix that, then start it again.` },
       commands: [`systemctl status ${argument}`],
       nodes: [node],

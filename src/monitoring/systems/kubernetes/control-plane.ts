@@ -23,7 +23,7 @@ function unreadTrouble({ health, pods }: KubernetesMemory): DetectedTrouble | un
     key: 'kubernetes/unread',
     severity: 'warning',
     title: 'Kubernetes CANNOT be read',
-    means: ['Its pods may run as before, but no alert about them is posted.', failed.why],
+    means: ['The pods may run as before, but no alert about them is posted.', failed.why],
     next: { id: 'check-control-plane', says: 'check its control plane, and the network between Bascule and its API.' },
     subject: 'reading Kubernetes',
     over: 'Kubernetes answers again',

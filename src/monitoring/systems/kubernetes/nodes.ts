@@ -34,8 +34,8 @@ export function kubernetesNodeTroubles(memory: KubernetesMemory, { world }: Syst
     const guests = guestsOf(name);
     const isHostAway = guests.length > 0 && guests.every(({ node }) => world.nodes[node]?.online === false);
     const means: string[] = [];
-    if (ready === 'Unknown') means.push('It does not report to Kubernetes. It may still run.');
-    else means.push(why ?? 'It takes no new pods.');
+    if (ready === 'Unknown') means.push('The node does not report to Kubernetes, but may still run.');
+    else means.push(why ?? 'The node takes no new pods.');
     const pods = podCounts.get(name);
     if (pods !== undefined) means.push(`${countOf(pods, 'pod')} on it may not be reachable.`);
     return {
@@ -74,7 +74,7 @@ export function kubernetesPressureTroubles({ nodes }: KubernetesMemory): Detecte
       key: `kubernetes/pressure/${name}`,
       severity: 'warning',
       title: `Kubernetes node ${name} LACKS ${lacks}`,
-      means: [`It reports ${pressures.join(', ')}. New pods avoid it, and those on it may be evicted or fail.`],
+      means: [`The node reports ${pressures.join(', ')}. New pods avoid it, and those on it may be evicted or fail.`],
       next: { id: 'check-resources', says: `check ${lacks} on ${name}.` },
       parts: pressures,
       subject: `resources of Kubernetes node ${name}`,

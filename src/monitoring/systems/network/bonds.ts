@@ -114,7 +114,7 @@ function inspectionCommand({ isOvs, unwatched }: Bond): string {
 
 function meaningOf(bond: Bond): string {
   const up = legsIn(bond, 'up').length;
-  const blind = 'It does not check its links (miimon 0), so it goes on using a dead leg.';
+  const blind = 'The bond does not check its links (miimon 0), so it goes on using a dead leg.';
   if (!bond.carries) {
     const outage = 'Guests and storage that use this bond have no network.';
     return bond.unwatched ? `${outage} ${blind}` : outage;

@@ -37,7 +37,7 @@ export function assessCorosyncLatency(memory: NetworkMemory, context: SystemCont
       brief: `${subject} SLOW`,
       title: `${subject} SLOW: over ${SLOW_MS} ms`,
       means: [
-        `It takes ${latency} from ${worst.node}; Proxmox needs under ${WANTED_MS} ms.`,
+        `The latency is ${latency} from ${worst.node}; Proxmox needs under ${WANTED_MS} ms.`,
         'Nodes may lose quorum, and those with active HA guests then reset.',
       ],
       next: { id: 'check-link-load', says: 'check whether backups, migrations or storage use this link.', needs: [] },

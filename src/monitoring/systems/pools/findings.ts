@@ -79,7 +79,7 @@ function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
   if (health !== 'SUSPENDED')
     return {
       ...common,
-      says: 'Its data cannot be used.',
+      says: 'The pool’s data cannot be used.',
       next: { id: 'read-pool-status', says: `run zpool status -v ${name} on ${node}.` },
     };
   return {

@@ -135,9 +135,9 @@ function fullGroupTrouble(group: VolumeGroup, levelOf: LevelOf): SanTrouble | un
 
 /** What the ninth letter of `lv_attr` means (lvs(8)). */
 const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
-  D: 'It has no space left for data.',
-  M: 'Its metadata is read-only.',
-  F: 'It has failed.',
+  D: 'The pool has no space left for data.',
+  M: 'The pool’s metadata is read-only.',
+  F: 'The pool has failed.',
 };
 
 function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
@@ -150,7 +150,7 @@ function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
     nature: 'data',
     brief: 'Thin pool STOPPED',
     title: `Thin pool STOPPED: ${pool}`,
-    means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
+    means: [`${STOPPED_MEANINGS[health] ?? 'The pool has stopped.'} Guests on it cannot write new data.`],
     next:
       health === 'D'
         ? { id: 'extend-pool', says: 'make it larger with lvextend.' }

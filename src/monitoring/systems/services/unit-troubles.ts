@@ -28,7 +28,7 @@ const READ_LOG = {
 const STATUS_COMMAND = 'systemctl --no-pager status';
 
 export const UNIT_FAULT_WORDS: Readonly<Record<UnitFault, FaultWords>> = {
-  failed: { is: 'FAILED', means: 'It does not run.', ...READ_LOG, after: RESTART_TIME },
+  failed: { is: 'FAILED', means: 'The service does not run.', ...READ_LOG, after: RESTART_TIME },
   looping: {
     is: 'RESTARTS in a loop',
     means: `systemd started it again at least ${RESTART_LOOP.restarts} times within ${formatAge(RESTART_LOOP.seconds)}.`,
@@ -37,14 +37,14 @@ export const UNIT_FAULT_WORDS: Readonly<Record<UnitFault, FaultWords>> = {
   },
   stopped: {
     is: 'STOPPED',
-    means: 'It does not run, and systemd reports no error.',
+    means: 'The service does not run, and systemd reports no error.',
     next: { id: 'start-service', says: 'start it, unless somebody stopped it on purpose.' },
     command: STATUS_COMMAND,
     after: RESTART_TIME,
   },
   masked: {
     is: 'MASKED',
-    means: 'It does not run, and cannot be started until it is unmasked.',
+    means: 'The service does not run, and cannot be started until it is unmasked.',
     next: { id: 'unmask-service', says: 'unmask and start it, or take it out of systems.services in the config.' },
     command: STATUS_COMMAND,
     after: RESTART_TIME,
@@ -58,7 +58,7 @@ export const UNIT_FAULT_WORDS: Readonly<Record<UnitFault, FaultWords>> = {
   },
   stuck: {
     is: 'STUCK',
-    means: 'It does not finish starting or stopping.',
+    means: 'The service does not finish starting or stopping.',
     next: { id: 'read-log', says: 'read in its log what it waits for.' },
     command: READ_LOG.command,
     after: 10 * MINUTE,

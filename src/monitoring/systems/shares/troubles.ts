@@ -84,7 +84,7 @@ function diagnose({ source, views }: MonitoredShare, state: State, where: string
   const workingNodes = views.filter(({ isOk }) => isOk).map(({ node }) => node);
   if (workingNodes.length > 0)
     return {
-      says: `It works on ${listFirstNames(workingNodes, 3)}, so the server runs.`,
+      says: `The share works on ${listFirstNames(workingNodes, 3)}, so the server runs.`,
       next: {
         id: 'check-network',
         says: `check the network and the access from ${where} to ${server}.`,
@@ -120,7 +120,7 @@ export function shareTrouble(
   const means: string[] = [];
   if (doGuestsHang) means.push('Running guests cannot read or write their disks on it.');
   means.push(why ? `${why}. ${says}` : says);
-  if (isUsualPause) means.push('It was away at this hour before, and came back.');
+  if (isUsualPause) means.push('The share was unavailable at this hour before, and came back.');
   if (job) means.push(`Backup job ${job.id} needs it ${describeNextRun(job, context.at)}.`);
 
   let key = doGuestsHang ? `${shareTroubleKey(name)}/disks` : shareTroubleKey(name);

@@ -119,7 +119,7 @@ export function fullGuestDiskTrouble(
       `A larger disk would not help: storage ${fullStorage.name} has only ${formatBytes(freeBytesOf(fullStorage.gauge))} free.`,
     );
   means.push(...holders.lines);
-  if (memory.guests[vmid]?.hasBindMounts) means.push('NOT in these sizes: its bind mounts.');
+  if (memory.guests[vmid]?.hasBindMounts) means.push('These sizes do not include bind mounts.');
   return {
     key,
     severity: alarm.severity,

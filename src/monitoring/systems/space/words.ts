@@ -37,7 +37,7 @@ export function growthLines({ forecast, said: level }: SpaceAlarm): string[] {
   if (!forecast) return [];
   let growth = `${formatBytes(forecast.rate * HOUR)} an hour`;
   if (forecast.trend === 'days') growth = `${formatBytes(forecast.rate * DAY)} a day`;
-  return [`It is ${fillPercentText(level)} full and grows by ${growth}; ${formatBytes(freeBytesOf(level))} is free.`];
+  return [`Usage is at ${fillPercentText(level)} and grows by ${growth}; ${formatBytes(freeBytesOf(level))} is free.`];
 }
 
 /**

@@ -74,7 +74,7 @@ function certificateTrouble(
   let consequence = 'From then on, browsers refuse the site.';
   if (ends <= at) {
     title = `Certificate EXPIRED: ${shortList}`;
-    consequence = `It ended on ${expiryDate(ends)}. Browsers refuse the site.`;
+    consequence = `The certificate expired on ${expiryDate(ends)}. Browsers refuse the site.`;
   }
   const means = [consequence, ...advice.means];
   if (names.length > 3) means.push(`Sites: ${listFirstNames(names, 12)}`);
@@ -101,14 +101,16 @@ function adviceForProxy(site: MonitoredSite, proxy: ProxyStatus): Remedy {
   if (site.fileEnds !== undefined && hasUnloadedRenewal(site))
     return {
       ...about,
-      means: [`Its file is renewed, until ${expiryDate(site.fileEnds)}, but nginx still serves the old one.`],
+      means: [
+        `The certificate file is renewed, until ${expiryDate(site.fileEnds)}, but nginx still serves the old one.`,
+      ],
       next: { id: 'reload-nginx', says: `reload nginx. Run ${onProxyNode(proxy)}:` },
       commands: [commandInProxy(proxy, 'nginx -s reload')],
       cause: 'web/reload',
     };
   return {
     ...about,
-    means: site.fileEnds === undefined ? [] : ['Its file in the proxy is not renewed either.'],
+    means: site.fileEnds === undefined ? [] : ['The certificate file in the proxy is not renewed either.'],
     next: {
       id: 'renew-certificate',
       says: `renew it in the proxy, then reload nginx. If it comes from certbot, run ${onProxyNode(proxy)}:`,
@@ -118,7 +120,7 @@ function adviceForProxy(site: MonitoredSite, proxy: ProxyStatus): Remedy {
 }
 
 const adviceForAddress = ({ name, address = name }: MonitoredSite, guest: SiteStatus['guest']): Remedy => ({
-  means: [`It is served at ${address}.`],
+  means: [`The certificate is served at ${address}.`],
   next: { id: 'renew-certificate', says: 'renew it, then reload the program that serves it.' },
   guest,
 });

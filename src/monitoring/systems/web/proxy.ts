@@ -63,7 +63,9 @@ export function proxyTroubles(
     key: PROXY_CONFIG_KEY,
     severity: 'warning',
     title: `nginx REFUSES its configuration: proxy ${name}`,
-    means: ['It runs with what it read before, and would not start again. Until then its sites are not checked.'],
+    means: [
+      'nginx runs with the configuration that it read before, and would not start again. Until then its sites are not checked.',
+    ],
     next: { id: 'correct-config', says: `correct what nginx names. To see it, run ${onProxyNode(proxy)}:` },
     commands: [commandInProxy(proxy, 'nginx -t')],
     since: invalid?.since,
@@ -88,7 +90,7 @@ function whyDown(proxy: ProxyStatus): Pick<DetectedTrouble, 'means' | 'next' | '
   const { dead, invalid, stoppedSince } = proxy.memory;
   if (stoppedSince !== undefined)
     return {
-      means: ['Its container is stopped, and no task in Proxmox did that.'],
+      means: ['The proxy’s container is stopped, and no task in Proxmox did that.'],
       next: { id: 'start-guest', says: `check the log of ${vmidAndName(proxy.guest)} in Proxmox, then start it.` },
       offers: [startGuestOffer(proxy.guest)],
     };
