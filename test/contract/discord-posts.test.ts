@@ -17,6 +17,14 @@ afterEach(async () => {
 const plain = (title: string): Card => ({ title, tone: 'plain' });
 const titles = (channel = 'ops') => room.discord.messages(channel).map((message) => message.embeds[0]?.title);
 
+test('a mention comes with the title for the lock screen, and an edit keeps that title current', async () => {
+  const { id } = room.discord.user('nina');
+  const posted = await room.chat.post(room.place, { ...plain('Keep ovh2 off <@1>'), mentions: [id] }, 'key', false);
+  expect(room.discord.message(posted.message).content).toBe(`<@${id}> Keep ovh2 off \\<@1\\>`);
+  await room.chat.update(posted, plain('Resolved'));
+  expect(room.discord.message(posted.message).content).toBe(`<@${id}> Resolved`);
+});
+
 describe('a message with a key', () => {
   test('is found again long after Discord has forgotten its nonce, and shows what is true now', async () => {
     const first = await room.chat.post(room.place, plain('waiting'), 'card/q7f3k1', false);

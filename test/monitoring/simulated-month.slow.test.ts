@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { detailsBehind } from '../support/platforms/opened-details.ts';
 import { type Message, titleOf, woke } from './month/channel.ts';
 import { life } from './month/life.ts';
 import { Month, ONCALL, OPS } from './month/month.ts';
@@ -79,7 +80,8 @@ describe('in a month', () => {
     const reports = posted(month, OPS).filter(isReport);
     expect(reports).toHaveLength(30);
     const said = reports
-      .flatMap(({ states }) => [...states[0]!.card.lines!, ...states[0]!.card.details!])
+      .map(({ states }) => states[0]!.card)
+      .flatMap(({ lines = [], actions = [] }) => [...lines, ...(detailsBehind(actions.at(-1)?.ref)?.lines ?? [])])
       .map(cardTextAsString);
     for (const line of [
       /^Resolved: pve1 has rebooted, in \d+ min/,

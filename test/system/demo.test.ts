@@ -170,7 +170,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'CT 100 hello runs on ovh1', 'ssh -J bascule-jump@');
     await steps.nth(5).click();
     await page.keyboard.press('Enter');
-    await shows(page, 'manual-by-admin');
+    await shows(page, 'versions of /etc/nginx/nginx.conf', 'older 2');
     await steps.nth(6).click();
     await page.keyboard.press('Enter');
     await press(page, 'Restore', 'Run it');

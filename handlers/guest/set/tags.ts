@@ -50,7 +50,7 @@ function assertNoException(added: readonly string[], removed: readonly string[],
     if (rule === undefined) continue;
     const options = { vmid: guest.vmid, rule };
     const next = added.includes(tag)
-      ? cardText`give the reason: ${commandText('rules except', options)} reason:…`
+      ? cardText`give the reason: ${commandText('rules except', { ...options, reason: '…' })}`
       : cardText`end the exception: ${commandText('rules enforce', options)}`;
     fail('bad-input', { what, why: `The tag ${tag} marks an exception from a house rule`, next });
   }

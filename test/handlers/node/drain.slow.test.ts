@@ -54,7 +54,7 @@ describe('emptying a node and bringing everybody home', () => {
     expect(before).toContain('before it goes off, /pve node drain ovh2');
     const [edited] = world.slack.messages(OPS).filter(({ text }) => text.includes('In use again'));
     expect(edited!.blocks!.length).toBeGreaterThan(0);
-    expect(JSON.stringify(edited!.blocks)).not.toContain('"button"');
+    expect(world.slack.visibleText(edited!)).not.toMatch(/^\[/m);
     await world.slack.waitFor(() => where(103, 104).every((node) => node === 'ovh2'), 'both to be home');
   });
 });
