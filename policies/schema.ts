@@ -68,6 +68,8 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'ssh.grant', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'ssh.revoke', risk: 'routine', on: ANY_RESOURCE },
   { action: 'ssh.sync', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'ct.create', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'vm.create', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'ct.restore', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'vm.restore', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'alert.ack', risk: 'control', on: ['Cluster'] },

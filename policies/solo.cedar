@@ -19,6 +19,7 @@ when { context.riskCodes.contains("others-access") }
 unless { context.typed };
 
 // For disruptive work, the requester types the target's name or number.
+// A new guest disrupts nothing, so a click confirms it, with the SSH access that it gets as it is created.
 // A person who links their own account may prove instead that it is theirs.
 // A person who is linked already may not: a thief of their chat account could link them to another account.
 @id("solo.disruptive")
@@ -26,6 +27,8 @@ forbid (principal is Person, action in Action::"disruptive", resource)
 unless
 {
   context.typed ||
+  (context.confirmed && [Action::"ct.create", Action::"vm.create"].contains(action)) ||
+  (context.confirmed && action == Action::"ssh.grant" && context.effects.contains("adds-size")) ||
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 

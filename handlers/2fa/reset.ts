@@ -26,7 +26,7 @@ export const factorReset = defineCommand({
         dangers: [
           {
             code: 'wrong-person',
-            says: `Before you approve, call ${plan.target.name}, do not ask in chat: somebody may have taken over the account.`,
+            says: `Before you approve, call ${plan.target.name}. Do not ask in chat, because somebody may have taken over the account.`,
           },
         ],
       },

@@ -7,15 +7,15 @@ import { dataBindMountsOf } from '../guest/bind-mounts.ts';
 /** Snapshots, backups, replicas and sizes all leave bind mounts out, and their cards say so with these lines. */
 
 const WARNINGS = {
-  snapshot: 'NOT in snapshots of Proxmox',
-  rollback: 'NOT rolled back',
-  backup: 'NOT backed up',
-  replication: 'NOT replicated',
-  move: 'NOT moved along',
-  size: 'NOT in these sizes',
-  destroy: 'NOT deleted, and in no backup of Proxmox',
-  all: 'NOT in its sizes, snapshots, replicas or backups of Proxmox',
-  recovery: 'NOT in replicas or backups of Proxmox',
+  snapshot: 'Not included in Proxmox snapshots',
+  rollback: 'Not rolled back',
+  backup: 'Not backed up',
+  replication: 'Not replicated',
+  move: 'Not moved along',
+  size: 'Not included in these sizes',
+  destroy: 'Not deleted, and not in any Proxmox backup',
+  all: 'Not included in sizes, snapshots, replicas or Proxmox backups',
+  recovery: 'Not included in replicas or Proxmox backups',
 } as const;
 
 export type BindMountTopic = keyof typeof WARNINGS;

@@ -58,4 +58,4 @@ export function guestTarget(
 }
 
 /** A preview shows this line when the change leaves the guest running or stopped, as it finds it. */
-export const POWER_UNCHANGED_LINE = 'It is not stopped or started for this.';
+export const POWER_UNCHANGED_LINE = 'The guest is not stopped or started for this.';

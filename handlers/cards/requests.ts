@@ -25,7 +25,7 @@ const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   undoing: 'being undone',
   done: 'done',
   failed: 'failed',
-  'in-doubt': 'result UNKNOWN',
+  'in-doubt': 'result unknown',
   denied: 'denied',
   withdrawn: 'cancelled',
   expired: 'expired',
@@ -43,7 +43,7 @@ export function voteLines(request: RequestRecord, zone: string): readonly string
     deny: 'denied',
     confirm: 'confirmed',
     proof: 'proved the account',
-    'break-glass': 'used the EMERGENCY OVERRIDE',
+    'break-glass': 'used the emergency override',
   } as const;
   return request.votes.map((vote) => {
     const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
@@ -86,10 +86,10 @@ const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
   pending: 'not started',
   intent: 'running',
   done: 'done',
-  failed: 'FAILED',
-  'in-doubt': 'result UNKNOWN',
+  failed: 'failed',
+  'in-doubt': 'result unknown',
   undone: 'undone',
-  'undo-failed': 'NOT UNDONE',
+  'undo-failed': 'not undone',
 };
 
 export function stepRows(run: RunRecord): readonly (readonly string[])[] {

@@ -69,7 +69,11 @@ function risksOrRefusal(
   }
   const what = guest ? refusalTitleFor(guest, context) : context.what;
   if (guest && !isVisible)
-    return fail('conflict', { what, why: 'It cannot run where it would go', next: 'ask somebody who may see it' });
+    return fail('conflict', {
+      what,
+      why: 'The guest cannot run on the node that it would move to',
+      next: 'ask somebody who may see it',
+    });
   const lacksRight = against.some(({ code }) => code.startsWith('right:'));
   return fail(lacksRight ? 'no-privilege' : 'conflict', {
     what,

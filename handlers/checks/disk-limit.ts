@@ -33,7 +33,7 @@ async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext):
   if (currentSize === 'unlimited' && storage && !WITH_QUOTA.includes(storage.type))
     fail('conflict', {
       what,
-      why: `Its ${disk.key} is a folder on ${storage.id} without a limit, and Proxmox cannot give it one`,
+      why: `Disk ${disk.key} is a folder on ${storage.id} without a limit, and Proxmox cannot give it one`,
       next: `nothing to do: it can use all that is free on ${storage.id}`,
     });
   // Proxmox reports how much is in a disk only for the root disk of a running container.
@@ -41,11 +41,11 @@ async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext):
   if (used !== undefined && used >= bytes)
     fail('conflict', {
       what,
-      why: `Its ${disk.key} holds ${formatBytes(used)}, so it cannot be capped at ${formatBytes(bytes)}`,
+      why: `Disk ${disk.key} holds ${formatBytes(used)}, so it cannot be capped at ${formatBytes(bytes)}`,
       next: 'choose a larger size, or leave it without a limit',
     });
-  const limit = currentSize === 'unlimited' ? 'has NO limit now' : 'may have NO limit now';
+  const limit = currentSize === 'unlimited' ? 'has no limit now' : 'may have no limit now';
   const content = used === undefined ? 'How much is in it is not known' : `It holds ${formatBytes(used)}`;
-  const says = `Its ${disk.key} ${limit}. This caps it at ${formatBytes(bytes)}, and writes beyond that fail. ${content}.`;
+  const says = `Disk ${disk.key} ${limit}. This caps it at ${formatBytes(bytes)}, and writes beyond that fail. ${content}.`;
   return [{ code: 'caps-disk', says, vmid }];
 }

@@ -36,6 +36,6 @@ async function checkSnapshots(
       next: `delete them first: {root}snapshot list vmid:${vmid}`,
     });
   const unusedDisk = kind === 'attach-disk' ? volid : 'the old disk';
-  const says = `Its snapshots stay on ${unusedDisk} (${list}). A rollback goes back to that disk, which cannot be removed while they exist.`;
+  const says = `The guest’s snapshots stay on ${unusedDisk} (${list}). A rollback goes back to that disk, which cannot be removed while they exist.`;
   return [{ code: 'snapshots-stay', says, vmid }];
 }

@@ -75,7 +75,7 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
     hasFailover && confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
   if (change.kind === 'attach-disk') return { actions, risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
-    risks.push({ code: 'room-unknown', says: `Whether it fits on ${storage.id} is not known.` });
+    risks.push({ code: 'room-unknown', says: `Whether the disk fits on ${storage.id} is not known.` });
   const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
   return {
     risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })),
@@ -113,19 +113,19 @@ async function replicationRisks(
   if (targets.length === 0) return [];
   const risks: PlanRisk[] = [];
   if (source && judgeDiskReplication({ replicate: true }, source) === 'fails-job') {
-    const says = `Its replication FAILS until the old disk is removed: an unused disk on ${source.id} cannot be left out.`;
+    const says = `Replication will fail until the old disk is removed: an unused disk on ${source.id} cannot be left out.`;
     risks.push({ code: 'old-disk-stops-replication', says });
   }
   const replication = judgeDiskReplication(disk, storage);
   if (replication === 'shared') return risks;
   if (replication === 'left-out') {
-    const says = `This disk is NOT replicated: after a failover to ${targets.join(' or ')}, the guest cannot start with it.`;
+    const says = `This disk is not replicated: after a failover to ${targets.join(' or ')}, the guest cannot start with it.`;
     return [...risks, { code: 'disk-not-replicated', says }];
   }
   if (replication === 'fails-job')
     fail('conflict', {
       what,
-      why: `It is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,
+      why: `The guest is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,
       next: describeWayWithoutReplication(disk),
     });
   for (const [node, storages] of await readStoragesOf(targets, context)) {
@@ -133,14 +133,14 @@ async function replicationRisks(
     if (there && there.free === undefined && disk.bytes !== 0)
       risks.push({
         code: `storage-unknown:${node}`,
-        says: `Whether it fits on ${storage.id} of ${node} is not known.`,
+        says: `Whether the disk fits on ${storage.id} of ${node} is not known.`,
       });
     else if (there) assertRoom(disk, there, node);
     else if (!storages) risks.push({ code: `storage-unknown:${node}`, says: describeUnread(node, storage) });
     else
       fail('conflict', {
         what,
-        why: `It is replicated to ${node}, which has no active storage ${storage.id}`,
+        why: `The guest is replicated to ${node}, which has no active storage ${storage.id}`,
         next:
           disk.kind === 'attach-disk'
             ? describeWayWithoutReplication(disk)
@@ -191,6 +191,6 @@ async function haRisks(disk: ArrivingDisk, isCopied: boolean, context: CheckCont
     without = lists.filter(([, storages = []]) => !findUsable(storages, disk)).map(([name]) => name);
   }
   if (without.length === 0) return [];
-  const says = `HA may move it to ${without.join(', ')}, where this disk is not known to be: it would NOT start there.`;
+  const says = `HA may move the guest to ${without.join(', ')}, where this disk is not known to be: it would not start there.`;
   return [{ code: 'ha-without-disk', says, items: without }];
 }

@@ -49,7 +49,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
     if (!user) continue;
     fail('conflict', {
       what: refusalTitleFor(guest, context),
-      why: `Its disk ${volid} would be ${fate}, and the configuration of ${label(user)} names it too`,
+      why: `Disk ${volid} would be ${fate}, and the configuration of ${label(user)} names it too`,
       next: 'in Proxmox, take the disk from that guest, or give it to that guest: Volume Action → Reassign Owner',
     });
   }
@@ -61,7 +61,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
 const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanRisk => ({
   code: 'disk-users-unknown',
   vmid,
-  says: `Whether another guest uses its disks is unknown: ${why}.`,
+  says: `Whether another guest uses these disks is unknown: ${why}.`,
 });
 
 /**

@@ -40,7 +40,7 @@ export const failoverPrunesCheck = defineCheck({
       ...losses.map((loss) => describeLoss(loss, context)),
       ...unknown.map(({ guest, storage }) => ({
         vmid: guest.vmid,
-        says: `If HA takes ${context.label(guest)} to ${guest.node}, a backup job may DELETE its backups: ${storage} cannot be read.`,
+        says: `If HA takes ${context.label(guest)} to ${guest.node}, a backup job may delete its backups: ${storage} cannot be read.`,
       })),
     ];
     const risks = [...Map.groupBy(lines, ({ vmid }) => vmid)].map(
@@ -60,6 +60,6 @@ function describeLoss(loss: Pruning, { label, sees }: CheckContext) {
   const jobs = rules.map(describePruneRule).join(' with ');
   return {
     vmid: guest.vmid,
-    says: `If HA takes ${label(guest)} to ${guest.node}, backup ${jobs} DELETES ${backups} on ${storage}.`,
+    says: `If HA takes ${label(guest)} to ${guest.node}, backup ${jobs} deletes ${backups} on ${storage}.`,
   };
 }

@@ -25,7 +25,7 @@ export const fileAccessCheck = defineCheck({
       risks: found.map(({ guest, why }) => ({
         code: 'gives-access',
         vmid: guest.vmid,
-        says: `May give ACCESS to people who lost it: ${why}.`,
+        says: `This may give access to people who lost it: ${why}.`,
       })),
       actions: found.map(({ guest }) => ({ guest, action: 'ssh.grant', risk: 'disruptive' })),
     };

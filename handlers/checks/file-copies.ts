@@ -31,7 +31,7 @@ async function readableCopyRisks(
   const why = await whyCopyStaysReadable(copy, guest.node, nodes);
   const readers = describeReaders(copy);
   if (why === undefined || readers === undefined) return [];
-  const says = `The copy beside it can be READ by ${readers}, since ${why}. A web server may send it as text.`;
+  const says = `The saved copy can be read by ${readers}, since ${why}. A web server may send it as text.`;
   return [{ code: 'copy-readable', vmid: guest.vmid, says }];
 }
 
@@ -54,6 +54,6 @@ function loadedCopyRisks({ guest, path }: FileMove, { label, plan, sees }: Check
   if (folder === undefined) return [];
   const visibleFolder = sees(guest.vmid) ? folder : 'a folder';
   const where = guest.vmid === plan.target.vmid ? folder : `${visibleFolder} of ${label(guest)}`;
-  const says = `A program may load EVERY file in ${where}, the copy beside it too, and then fail or do things twice. Move the copy away before its next reload.`;
+  const says = `A program may load every file in ${where}, including the saved copy, and then fail or do things twice. Move the copy away before its next reload.`;
   return [{ code: 'copy-loaded', vmid: guest.vmid, says }];
 }

@@ -111,8 +111,8 @@ function gatewayRisks(
   // Hidden guests are not counted.
   const isOneGuest = guests.length === 1 && guests.every(({ vmid }) => sees(vmid));
   const whoReaches = isOneGuest ? 'that guest reaches' : 'they reach';
-  const when = moves ? 'While it moves,' : 'Without it';
-  const says = `${label} is the GATEWAY (${addresses}) of ${named(guests, MOST_NAMED)}. ${when} ${whoReaches} no other network.`;
+  const when = moves ? 'While it moves,' : 'Without it,';
+  const says = `${label} is the gateway (${addresses}) of ${named(guests, MOST_NAMED)}. ${when} ${whoReaches} no other network.`;
   return [{ code: 'gateway', says }];
 }
 

@@ -61,7 +61,10 @@ export const haCanStartCheck = defineCheck({
         assertCanRunElsewhere(guest, facts, context);
       const ofGuest = [...failoverRisks(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
       if (losingFailover.includes(listed))
-        ofGuest.push({ code: 'ha-one-node', says: 'Its failover ENDS: HA may run it on one node only.' });
+        ofGuest.push({
+          code: 'ha-one-node',
+          says: 'The guest will no longer fail over: HA may run it on one node only.',
+        });
       const isVisible = visible.some(({ vmid }) => vmid === guest.vmid);
       return attributeRisksToGuest(guest, ofGuest, isVisible, context);
     });
@@ -86,7 +89,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   if (!nearest?.lacks) return;
   const lack = nearest.lacks;
   const refuse = (next: CardText) =>
-    fail('conflict', { what, why: `It can run only on ${guest.node}: ${lack.why}`, next });
+    fail('conflict', { what, why: `The guest can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.pending) refuse(waitForFirstCopy(lack.pending));
   if (lack.paused) refuse(adviceToEnableJob(lack.paused, nearest.node));
@@ -95,10 +98,11 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
 
 function failoverRisks(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanRisk[] {
   const { wouldNotStart, wouldNotStartLater, risks, unknown } = forecastFailover(guest, home, facts);
-  if (unknown) return [{ code: 'ha-unknown', says: `It is not known where HA will run it, because ${unknown}.` }];
+  if (unknown)
+    return [{ code: 'ha-unknown', says: `It is not known where HA will run the guest, because ${unknown}.` }];
   const [badTarget] = [...wouldNotStart, ...wouldNotStartLater];
   if (!badTarget?.lacks) return risks;
-  const outcome = mayHaveOldDisks(badTarget.lacks) ? STARTS_WITH_OLD_DATA : 'does NOT start';
-  const says = `HA may move it to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;
+  const outcome = mayHaveOldDisks(badTarget.lacks) ? STARTS_WITH_OLD_DATA : 'does not start';
+  const says = `HA may move the guest to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;
   return [{ code: 'ha-no-disks', says }, ...risks];
 }

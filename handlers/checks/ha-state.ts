@@ -23,7 +23,7 @@ export const haStateCheck = defineCheck({
       if (haIsMoving(service))
         fail('conflict', {
           what,
-          why: 'HA is moving it to another node',
+          why: 'HA is moving the guest to another node',
           next: 'try again when it has arrived',
           passesWithin: secondsToWaitFor(guest),
         });
@@ -33,7 +33,7 @@ export const haStateCheck = defineCheck({
       if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service) && !clearsError)
         fail('conflict', {
           what,
-          why: `It is ${guest.status}, but HA gave up on it (state "error") and ignores every command`,
+          why: `The guest is ${guest.status}, but HA gave up on it (state "error") and ignores every command`,
           next: howToClearError(change, guest, service),
         });
       if (change.kind !== 'stop') return [];
@@ -46,8 +46,8 @@ export const haStateCheck = defineCheck({
   },
 });
 
-const KEEPS_OFF = 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".';
-const RESTARTS = 'HA manages it, and may be the one that starts it again.';
+const KEEPS_OFF = 'HA keeps the guest off until somebody starts it: its wanted state becomes "stopped".';
+const RESTARTS = 'HA manages this guest, and may start it again by itself.';
 
 /**
  * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state says

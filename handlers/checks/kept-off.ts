@@ -64,7 +64,7 @@ async function neededNode(change: NodeBoundChange, context: CheckContext): Promi
 function refuse({ node, alert }: KeepOffOrder, { what }: CheckContext): never {
   return fail('conflict', {
     what,
-    why: `it needs ${node}, which must not be started or reconnected yet`,
+    why: `this needs ${node}, which must not be started or reconnected yet`,
     next: `read what has to be done first: {root}alert show ${alert}`,
     nodes: [node],
   });

@@ -47,7 +47,7 @@ async function recoveryRisks(
     const sentences = [ct.gateway, ct.gateway6].flatMap((rule) => {
       const [old = 'none', wanted = 'none'] = [gatewayOnNode(rule, from), gatewayOnNode(rule, target)];
       if (old === 'none' || old === wanted) return [];
-      return `Guests on ${from} use the GATEWAY ${old}, and those on ${target} ${wanted}.`;
+      return `Guests on ${from} use the gateway ${old}, and those on ${target} ${wanted}.`;
     });
     if (sentences.length === 0) return [];
     const says = `${sentences.join(' ')} ${label} keeps the one that it has, which cannot be read now. It may reach no other network until that is changed.`;
@@ -64,7 +64,7 @@ async function recoveryRisks(
   const { members } = await context.everything.membership();
   const address = canonicalIp(members.find(({ name }) => name === from)?.address);
   if (address === undefined || !gateways.includes(address)) return [];
-  const says = `${label} keeps its GATEWAY ${address}, which is ${from}. It reaches no other network while ${from} is off.`;
+  const says = `${label} keeps its gateway ${address}, which is ${from}. It reaches no other network while ${from} is off.`;
   return [{ code: 'leaves-gateway', says, vmid }];
 }
 
@@ -86,7 +86,7 @@ async function leavingRisks(
   const isOnTarget = await Promise.all(onOldNode.map((address) => nodeHasAddress(target, address, context)));
   const leftBehind = onOldNode.filter((_, index) => !isOnTarget[index]);
   if (leftBehind.length === 0) return [];
-  const says = `${capitalize(context.label(guest))} leaves ${node}, which is its GATEWAY (${leftBehind.join(', ')}). It then reaches other networks only through ${node}, or not at all.`;
+  const says = `${capitalize(context.label(guest))} leaves ${node}, which is its gateway (${leftBehind.join(', ')}). It then reaches other networks only through ${node}, or not at all.`;
   return [{ code: 'leaves-gateway', says, vmid }];
 }
 
@@ -101,7 +101,7 @@ function otherGatewayRisks(
   const sentences = [ct.gateway, ct.gateway6].flatMap((rule) => {
     const own = gatewaysOfRule(rule).find((gateway) => inUse.includes(gateway));
     if (typeof rule !== 'object' || own === undefined) return [];
-    const keeps = `${subject} keeps its GATEWAY ${own}`;
+    const keeps = `${subject} keeps its gateway ${own}`;
     if (target === undefined)
       return Object.values(rule).every((gateway) => gateway === own)
         ? []

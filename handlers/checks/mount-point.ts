@@ -32,11 +32,11 @@ async function checkPath(
     fail('conflict', { what: refusalTitleFor(guest, context), why, next: CHOOSE_ANOTHER });
   const mounts = [...guest.volumes, ...(guest.next?.volumes ?? [])];
   const hidden = mounts.find(({ mountpoint = '' }) => `/${mountpoint}/`.replace(/\/+/g, '/').startsWith(`${path}/`));
-  if (hidden) refuse(`Its ${hidden.key} is mounted at ${hidden.mountpoint ?? path}, and the new disk would hide it`);
-  if (SYSTEM_FOLDER.test(path)) refuse(`${path} holds its system, and the new disk would hide that`);
+  if (hidden) refuse(`Disk ${hidden.key} is mounted at ${hidden.mountpoint ?? path}, and the new disk would hide it`);
+  if (SYSTEM_FOLDER.test(path)) refuse(`${path} holds the guest’s system, and the new disk would hide that`);
   const seen = await lookAtPath(guest, path, context);
   if ('failed' in seen) {
-    const says = `Whether ${path} is empty is NOT known: ${seen.failed}. The new disk hides all that is there, also from backups.`;
+    const says = `Whether ${path} is empty is not known: ${seen.failed}. The new disk hides all that is there, also from backups.`;
     return [{ code: 'mount-point-unknown', says, vmid }];
   }
   if (!seen.value) return [];

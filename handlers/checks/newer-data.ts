@@ -61,7 +61,7 @@ async function lossRisks(
   if (change.kind === 'replication') {
     const ofJob = newer.filter(({ job }) => job.id === change.job);
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
-    return risksFor(ofJob, code, 'This DELETES them');
+    return risksFor(ofJob, code, 'This deletes them');
   }
   if (change.kind === 'start') {
     // While the node is away, a start deletes nothing, and the alert says what must come before it rejoins.
@@ -69,18 +69,22 @@ async function lossRisks(
     const reached = newer.filter(
       ({ node }) => ha.available.includes(node) && haMoveTo(ha, guest.vmid, node).moves !== 'no',
     );
-    return risksFor(reached, 'overwrites-target', 'Once it is started, HA may move it there, which DELETES them');
+    return risksFor(
+      reached,
+      'overwrites-target',
+      'Once the guest is started, HA may move it there, which deletes them',
+    );
   }
   if (change.kind === 'move') {
     const nodes = await possibleDestinations(guest, change, context);
     const onTargets = newer.filter(({ node }) => nodes.includes(node));
     if (onTargets[0] && nodes.length === 1) refuseMove(onTargets[0], guest, context);
-    return risksFor(onTargets, 'overwrites-target', 'If HA moves it there, that DELETES them');
+    return risksFor(onTargets, 'overwrites-target', 'If HA moves the guest there, that deletes them');
   }
   // A restore or rollback replaces the guest's disks, and the next run of the job brings that to its target.
   // A job that was paused to keep a lost disk stays so, and a restore must be able to go on from there.
   const afterFailover = newer.filter(({ sign }) => sign === 'not-run' || sign === 'untold');
-  return risksFor(afterFailover, 'deletes-lost-changes', 'The next replication DELETES them');
+  return risksFor(afterFailover, 'deletes-lost-changes', 'The next replication deletes them');
 }
 
 function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
@@ -91,14 +95,14 @@ function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label
     'lost-disk': `${replication} is paused, and ${node} has a disk of it that ${guest.node} lacks`,
     unlisted: `${replication} is paused, and its disks on ${guest.node} and ${node} could not be compared`,
   }[sign];
-  return `${node} may have the ONLY copy of the last changes of ${label(guest)}: ${since}`;
+  return `${node} may have the only copy of the last changes of ${label(guest)}: ${since}`;
 }
 
 /** A move to the target of a job runs that job first, even a disabled one (Proxmox VE 9.2). */
 function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): never {
   return fail('conflict', {
     what: refusalTitleFor(guest, context),
-    why: `${describeNewerData(newer, guest, context)}. A move there DELETES them`,
+    why: `${describeNewerData(newer, guest, context)}. A move there deletes them`,
     next: `copy what you need from ${newer.node}, then enable or run its job: {root}replication list`,
   });
 }

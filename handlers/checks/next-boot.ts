@@ -24,7 +24,7 @@ export const nextBootCheck = defineCheck({
 });
 
 async function inspectNode(node: string, isToUpgrade: boolean, { nodes }: CheckContext): Promise<CheckFindings> {
-  const notChecked = `NOT checked on ${node}: ${SUBJECT}.`;
+  const notChecked = `Not checked on ${node}: ${SUBJECT}.`;
   if (!nodes.has(node)) return { notes: [`${notChecked} That needs SSH access to it.`] };
   try {
     const boot = await nodes.nextBoot(node, isToUpgrade);
@@ -44,7 +44,7 @@ function moduleRisks(node: string, { kernel, missingModules }: NextBoot): readon
   if (missingModules.some(({ lacksHeaders }) => lacksHeaders))
     cause = `The headers are missing. First, on ${node}: apt install proxmox-headers-${kernel}`;
   const says =
-    `${node} would boot WITHOUT ${names.join(', ')}: not built by DKMS for kernel ${kernel}. ` +
+    `${node} would boot without ${names.join(', ')}: not built by DKMS for kernel ${kernel}. ` +
     `If its network or disks need that, only its console helps. ${cause}`;
   return [{ code: 'missing-modules', says, items: names.map((name) => `${node}:${name}`) }];
 }
@@ -56,5 +56,5 @@ function loaderRisks(node: string, { warnings }: NextBoot): readonly PlanRisk[] 
     MOST_WARNINGS,
   );
   const items = warnings.map(({ code }) => `${node}:${code}`);
-  return [{ code: 'boot-loader', says: `Boot loader WARNING on ${node}: ${texts}.`, items }];
+  return [{ code: 'boot-loader', says: `Boot loader warning on ${node}: ${texts}.`, items }];
 }

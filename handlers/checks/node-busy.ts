@@ -44,7 +44,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
   if (inUnknownState.length > 0)
     fail('unavailable', {
       what,
-      why: `Nobody knows whether ${named(inUnknownState)} runs`,
+      why: `It is unknown whether ${named(inUnknownState)} runs`,
       next: 'try again in a minute',
     });
   const busy = remainingGuests(guestsOfNode, services).filter(({ because }) => because !== 'runs');

@@ -66,12 +66,12 @@ async function findRisks(
   const isCopy = change.kind === 'create' && sourceVmid !== vmid;
   const comesBack = isCopy
     ? 'SSH keys come along, although nobody granted them here'
-    : 'SSH access that was removed can come BACK';
+    : 'SSH access that was removed can come back';
   return [
     ...(await riskFor(returning, { code: 'access-returns', vmid, says: comesBack }, context)),
     ...(await riskFor(
       lost,
-      { code: 'access-lost', vmid, says: 'SSH access that was granted later can be LOST' },
+      { code: 'access-lost', vmid, says: 'SSH access that was granted later can be lost' },
       context,
     )),
   ];

@@ -20,7 +20,7 @@ export const productionCheck = defineCheck<ChangeKind>({
     );
     const isOnlyTarget = tagged.every(({ vmid }) => vmid === context.plan.target.vmid);
     const names = [...new Set(tagged.map(context.label))];
-    const aboutAll = `People depend on what is tagged as production: ${names.join(', ')}.`;
+    const aboutAll = `This affects guests that are tagged as production: ${names.join(', ')}.`;
     const risks = tagged.flatMap((guest) =>
       productionTagRisks(guest).map(({ code, says }) => ({
         code,

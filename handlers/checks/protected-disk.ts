@@ -10,7 +10,7 @@ export const protectedDiskCheck = defineCheck({
     return {
       risks: guests.map(({ vmid }) => ({
         code: 'protected',
-        says: 'It is protected against the loss of disks.',
+        says: 'The guest is protected against the loss of disks.',
         vmid,
       })),
       actions: guests.map((guest) => ({ guest, action: `${GUEST_NOUN[guest.type]}.unprotect`, risk: 'destructive' })),

@@ -15,7 +15,7 @@ export const quorumMarginCheck = defineCheck({
     const isDown = changes.some(({ kind, vmid }) => kind !== 'move' || guest(vmid)?.type === 'lxc');
     const membership = await reader.membership();
     if (!isDown || membership.members.length <= 1 || nodesThatMayFail(membership) > 0) return {};
-    const says = 'The cluster can lose no more nodes: if one fails now, it cannot be started again.';
+    const says = 'The cluster can lose no more nodes: if one fails now, the guest cannot be started again.';
     return { risks: [{ code: 'quorum-margin-0', says }] };
   },
 });

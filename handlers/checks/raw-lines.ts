@@ -30,7 +30,7 @@ export const rawLinesCheck = defineCheck({
 function assertCanDoWithoutRawLines({ archived, asRoot, present }: PlannedRestore, what: string): void {
   const sources = [
     { has: 'The backup has', lines: rawLinesNotRestored(archived.setup) },
-    { has: 'It now has', lines: rawLinesNotRestored(present) },
+    { has: 'The guest now has', lines: rawLinesNotRestored(present) },
   ];
   for (const { has, lines } of sources) {
     const harm = harmOfDropping(lines);
@@ -71,8 +71,8 @@ function rawLineRisks(
   const newer = displayRawLines(rawLinesAddedSince(present, archived.setup));
   const risks: PlanRisk[] = [];
   if (dropped.length > 0) {
-    let says = `NOT restored, since Proxmox lets only root do that: ${summarizeRawLineKeys(dropped)}.`;
-    if (isStarted) says += ' It is started without them, and what needs them may fail.';
+    let says = `These settings are not restored, since Proxmox lets only root do that: ${summarizeRawLineKeys(dropped)}.`;
+    if (isStarted) says += ' The guest is started without them, and what needs them may fail.';
     risks.push({ code: 'raw-lines', says, vmid });
   }
   if (isCopy && dropped.some((line) => ID_MAP_LINE.test(line))) {
@@ -81,7 +81,7 @@ function rawLineRisks(
     risks.push({ code: 'standard-id-map', says, vmid });
   }
   if (newer.length > 0) {
-    const says = `It LOSES what was added since that backup: ${summarizeRawLineKeys(newer)}. Only root can bring that back from the new backup.`;
+    const says = `The guest loses what was added since that backup: ${summarizeRawLineKeys(newer)}. Only root can bring that back from the new backup.`;
     risks.push({ code: 'newer-raw-lines', says, vmid });
   }
   return risks;

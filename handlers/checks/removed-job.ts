@@ -41,7 +41,7 @@ async function findGuestsLeftWithoutJob(
   const unsure = covered.filter(({ node }) => !storages.has(node));
   return {
     risks: [
-      ...riskForEach(jobless, 'backups-end', `NO backup job is left for ${nameGuests(jobless, MOST_NAMED)}.`),
+      ...riskForEach(jobless, 'backups-end', `No backup job is left for ${nameGuests(jobless, MOST_NAMED)}.`),
       ...riskForEach(
         unsure,
         'backups-unknown',

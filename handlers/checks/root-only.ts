@@ -31,7 +31,11 @@ async function rootOnlyRisks(restore: PlannedRestore, context: CheckContext): Pr
   const whyNoWayBack = present && (await whyTokenCannotRestore(type, present, context));
   if (!whyNoWayBack) return [];
   return [
-    { code: 'root-way-back', says: `The bot may be unable to bring its present state back. ${whyNoWayBack}.`, vmid },
+    {
+      code: 'root-way-back',
+      says: `The bot may be unable to bring the guest’s present state back. ${whyNoWayBack}.`,
+      vmid,
+    },
   ];
 }
 
@@ -43,7 +47,7 @@ async function whyTokenCannotRestore(
 ): Promise<string | undefined> {
   if (type === 'lxc') {
     if (unprivileged || (await tokenHasPrivilege(context, 'Sys.Modify', '/'))) return undefined;
-    return 'It is a privileged container, and only an admin of Proxmox may restore one';
+    return 'The guest is a privileged container, and only an admin of Proxmox may restore one';
   }
   const allDevices = [...devices];
   if (hardwareRandom) allDevices.push({ key: 'rng0', mapping: 'hwrng' });
@@ -68,8 +72,8 @@ async function whyDeviceNeedsRoot(
 ): Promise<string | undefined> {
   const folder = MAPPING_PATHS[key.replace(/\d+$/, '')];
   if (folder === undefined) return undefined;
-  if (mapping === undefined) return `It has a device of its node (${key}), and only root may restore that`;
+  if (mapping === undefined) return `The guest has a device of its node (${key}), and only root may restore that`;
   const path = `${folder}/${mapping}`;
   if (await tokenHasPrivilege(context, 'Mapping.Use', path)) return undefined;
-  return `It has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;
+  return `The guest has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;
 }

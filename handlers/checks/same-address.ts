@@ -126,7 +126,7 @@ async function clashLines(
     const state = startingGuests.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
     if (!state) return [];
     const subject = capitalize(context.label(starting.guest));
-    return [`SAME ADDRESS: ${subject} ${shared} ${context.label(other.guest)}, which ${state}.`];
+    return [`Address conflict: ${subject} ${shared} ${context.label(other.guest)}, which ${state}.`];
   });
   return (await Promise.all(sentences)).flat();
 }
@@ -156,7 +156,7 @@ function unreadOriginalLines(
   const original = unreadable.find(({ vmid }) => vmid === starting.copyOf);
   if (!original) return [];
   return [
-    `${capitalize(label(starting.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
+    `${capitalize(label(starting.guest))} may have the same address as its original, ${label(original)}, which cannot be read.`,
   ];
 }
 

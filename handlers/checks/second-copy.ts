@@ -37,7 +37,7 @@ async function assertNoSecondCopy(guest: Guest, node: string, context: CheckCont
     fail('conflict', { what, why: `${label(guest)} is being moved`, next: 'try again when it has arrived' });
   fail('conflict', {
     what,
-    why: `A second copy of ${label(guest)} RUNS on ${node}. Its data there would be overwritten, and may be newer`,
+    why: `A second copy of ${label(guest)} runs on ${node}. Its data there would be overwritten, and may be newer`,
     next: `stop that copy on ${node}, as root: ${stopSecondCopyCommand(guest)}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
   });
 }

@@ -15,7 +15,7 @@ export const sharedNumberCheck = defineCheck({
     const risks = changes.flatMap(({ vmid }) => {
       const storage = shared?.storageByVmid.get(vmid);
       if (storage === undefined) return [];
-      const says = `Another cluster uses the number ${vmid} and shares storage ${storage}. The backups of both guests get mixed there, and each job may DELETE those of the other.`;
+      const says = `Another cluster uses the number ${vmid} and shares storage ${storage}. The backups of both guests get mixed there, and each job may delete those of the other.`;
       return [{ code: 'shared-number', vmid, says }];
     });
     // This is no risk, since a cluster that answers only now and then would void approvals.

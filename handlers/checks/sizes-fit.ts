@@ -81,7 +81,7 @@ function assertMemoryFits(
   if (status === 'stopped' || bytes > memoryUsed) return;
   fail('conflict', {
     what,
-    why: `It uses ${formatBytes(memoryUsed)} memory now, not less than ${formatMiB(mib)}: its processes could be killed`,
+    why: `The guest uses ${formatBytes(memoryUsed)} memory now, not less than ${formatMiB(mib)}: its processes could be killed`,
     next: cardText`choose more, or shut it down first: ${commandText(`${GUEST_NOUN[type]} shutdown`, { vmid })}`,
   });
 }
@@ -92,7 +92,7 @@ function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number,
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
   const risks: PlanRisk[] = [];
   if (status !== 'stopped' && bytes < memoryUsed * 1.25) {
-    const says = `It uses ${formatBytes(memoryUsed)} now: if it needs more, its processes are killed.`;
+    const says = `The guest uses ${formatBytes(memoryUsed)} now: if it needs more, its processes are killed.`;
     risks.push({ code: 'memory-tight', says, vmid });
   }
   if (bytes - memoryUsed > free) {

@@ -39,19 +39,19 @@ async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckConte
   if (shortage)
     fail('conflict', {
       what: refusalTitleFor(guest, context),
-      why: `HA may put it on a node where it would not start any more: ${shortage}`,
+      why: `HA may put the guest on a node where it would not start any more: ${shortage}`,
       next: cardText`choose less, or first give HA only larger nodes: ${commandText('ha set', { vmid, nodes: largeEnough.join(',') })}`,
     });
   const risks: PlanRisk[] = [];
   const lastResortShortages = newShortages(lastResort);
   if (lastResortShortages.length > 0) {
-    const says = `If all nodes of its HA rule fail, HA may put it where it does not start: ${lastResortShortages.join('; ')}.`;
+    const says = `If all nodes of its HA rule fail, HA may put the guest where it does not start: ${lastResortShortages.join('; ')}.`;
     risks.push({ code: 'too-large-for-ha', says, vmid });
   }
   const unknown = preferred.filter(({ cores, memoryTotal }) => !cores || !memoryTotal).map(({ name }) => name);
   const grows = after.cores * after.sockets > before.cores * before.sockets || after.memory > before.memory;
   if (grows && unknown.length > 0) {
-    const says = `HA may put it on ${unknown.join(' or ')}, whose cores and memory cannot be read now: it may not start there.`;
+    const says = `HA may put the guest on ${unknown.join(' or ')}, whose cores and memory cannot be read now: it may not start there.`;
     risks.push({ code: 'ha-node-size-unknown', says, vmid });
   }
   return risks;

@@ -24,7 +24,7 @@ async function findRisks(change: DiskChange, context: CheckContext): Promise<rea
   if (!storage || !lacksOwnSnapshots(storage)) return [];
   if (await willBeQcow2(change, guest.type, storage, context)) return [];
   if (!(await everything.canSnapshot(guest))) return [];
-  const says = `${guestLabel(guest)} can then have NO snapshots: its ${change.disk} is a raw disk on ${storage.id}, which has none.`;
+  const says = `${guestLabel(guest)} can then have no snapshots: its ${change.disk} is a raw disk on ${storage.id}, which has none.`;
   return [{ code: 'ends-snapshots', says, vmid: guest.vmid }];
 }
 

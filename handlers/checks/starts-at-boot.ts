@@ -16,6 +16,6 @@ async function startRisks(node: string, context: CheckContext): Promise<readonly
   const guests = await readNodeGuests(node, context);
   const started = await readOnbootGuests({ ...guests, running: [] }, context);
   if (started.length === 0) return [];
-  const says = `Off now, but STARTED when ${node} boots: ${guests.named(started)} (Start at boot).`;
+  const says = `These stopped guests will start when ${node} boots: ${guests.named(started)} (Start at boot).`;
   return [{ code: 'starts-at-boot', says, items: started.map(({ vmid }) => String(vmid)) }];
 }

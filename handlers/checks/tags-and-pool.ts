@@ -48,7 +48,7 @@ const NO_ROUTINE = disruptive('guest.set');
 
 function productionLosses(before: GuestLabels, after: GuestLabels): readonly Loss[] {
   if (!before.tags.some(isProductionTag) || after.tags.some(isProductionTag)) return [];
-  const says = 'It no longer counts as PRODUCTION: plans stop warning about it.';
+  const says = 'The guest no longer counts as production, so plans stop warning about it.';
   return [{ code: PRODUCTION_RISK, says, countsAs: [NO_ROUTINE] }];
 }
 
@@ -56,8 +56,8 @@ function snapshotLosses(vmid: number, before: GuestLabels, after: GuestLabels, {
   const [old = {}, kept = {}] = [before, after].map(({ tags }) => snapshotRetentionOf({ vmid, tags }, snapshots));
   const fewer = SNAPSHOT_CLASSES.filter((kind) => (kept[kind] ?? 0) < (old[kind] ?? 0));
   if (fewer.length === 0) return [];
-  const fate = fewer.some((kind) => kept[kind] === undefined) ? 'END' : 'are kept for LESS time';
-  const says = `Its scheduled snapshots ${fate} (${fewer.join(', ')}).`;
+  const fate = fewer.some((kind) => kept[kind] === undefined) ? 'end' : 'are kept for less time';
+  const says = `The guest’s scheduled snapshots ${fate} (${fewer.join(', ')}).`;
   return [{ code: 'fewer-snapshots', says, countsAs: [NO_ROUTINE] }];
 }
 
@@ -74,16 +74,16 @@ function alertLosses(before: GuestLabels, after: GuestLabels, { alertChoices }: 
   const ended = new Set(ignored(after)).difference(new Set(ignored(before)));
   if (serviceTags.some((tag) => before.tags.includes(tag) && !after.tags.includes(tag))) ended.add('services');
   if (ended.size > 0)
-    losses.push({ code: 'alerts-end', says: `Alerts END for its ${[...ended].join(', ')}.`, countsAs });
+    losses.push({ code: 'alerts-end', says: `Alerts end for the guest’s ${[...ended].join(', ')}.`, countsAs });
 
   const changedTags = [...new Set(before.tags).symmetricDifference(new Set(after.tags))];
   if (changedTags.some((tag) => (byTag[tag]?.diskFull ?? byTag[tag]?.copyTooOld) !== undefined))
-    losses.push({ code: 'alert-limits', says: 'Its alerts get other limits.', countsAs });
+    losses.push({ code: 'alert-limits', says: 'The guest’s alerts get different limits.', countsAs });
 
   const isRouted = ({ tags, pool = '' }: GuestLabels, route: (typeof routes)[number]) =>
     route.pools.includes(pool) || route.tags.some((tag) => tags.includes(tag));
   if (routes.some((route) => isRouted(before, route) && !isRouted(after, route))) {
-    const says = 'A channel or pager NO LONGER gets its alerts.';
+    const says = 'A channel or pager no longer gets the guest’s alerts.';
     losses.push({ code: 'alert-route-ends', says, countsAs: [...countsAs, NO_ROUTINE] });
   }
   return losses;

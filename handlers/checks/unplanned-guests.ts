@@ -46,7 +46,7 @@ async function assertOnlyPlannedGoDown(
   const guests = await readNodeGuests(node, context);
   const going = isStillToEmpty ? [] : guests.running;
   const unplanned = going.filter((guest) => !isPlanned('stop', guest, context));
-  await refuseAny(unplanned, (names) => `${names} would go DOWN with ${node}`, context);
+  await refuseAny(unplanned, (names) => `${names} would go down with ${node}`, context);
   const managed = going.filter(({ vmid }) => guests.services.has(vmid));
   await refuseAny(managed, (names) => `HA now runs ${names} on ${node}`, context);
 }

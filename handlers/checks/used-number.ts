@@ -36,7 +36,7 @@ export const usedNumberCheck = defineCheck({
 
 const describeUnread = (vmid: number, places: readonly string[]): Fact => ({
   label: 'Not readable',
-  value: `${listAtMost(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`,
+  value: `${listAtMost(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may delete those backups or disks.`,
   stands: 'among-dangers',
   isInResult: true,
 });

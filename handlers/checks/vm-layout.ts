@@ -51,14 +51,14 @@ function coresFault({ cores, sockets, vcpus, numa, numaNodes }: VmLayout): Fault
   const totalCores = cores * sockets;
   if (vcpus > totalCores)
     return {
-      why: `Its setting vcpus is ${vcpus}, and with ${countOf(totalCores, 'core')} it would not start any more`,
+      why: `The VM’s setting vcpus is ${vcpus}, and with ${countOf(totalCores, 'core')} it would not start any more`,
       next: `choose more cores, or set VCPUs to ${totalCores} in Proxmox first`,
     };
   if (!numa) return undefined;
   const beyond = numaNodes.find(({ lastCpu }) => lastCpu >= totalCores);
   if (!beyond) return undefined;
   return {
-    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${countOf(totalCores, 'core')} it would not start any more`,
+    why: `The VM’s setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${countOf(totalCores, 'core')} it would not start any more`,
     next: `choose more cores, or change ${beyond.key} with qm set first`,
   };
 }
@@ -69,7 +69,7 @@ function balloonFault(settings: GuestSettings, mib: number): Fault {
   const balloon = Number(next) || Number(now ?? 0);
   if (balloon <= mib) return undefined;
   return {
-    why: `Its minimum memory (balloon) is ${formatMiB(balloon)}, more than ${formatMiB(mib)}`,
+    why: `The VM’s minimum memory (balloon) is ${formatMiB(balloon)}, more than ${formatMiB(mib)}`,
     next: 'lower the minimum memory in Proxmox first',
   };
 }
@@ -78,19 +78,19 @@ function memoryModulesFault(layout: VmLayout, mib: number): Fault {
   if (!layout.hotplug) return undefined;
   if (!layout.numa || layout.numaNodes.length > 0)
     return {
-      why: 'It would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
+      why: 'The VM would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
       next: 'in Proxmox, correct Hardware → Processors → NUMA, or untick Options → Hotplug → Memory',
     };
   if (mib > layout.maxMemory)
     return {
-      why: `With ${formatMiB(mib)} memory it would not start: with memory hotplug its CPU type takes ${formatMiB(layout.maxMemory)} at most`,
+      why: `With ${formatMiB(mib)} memory the VM would not start: with memory hotplug its CPU type takes ${formatMiB(layout.maxMemory)} at most`,
       next: 'choose less memory, or give it another CPU type in Proxmox first',
     };
   const fitting = roundUpToModules(layout, mib);
   if (fitting === mib) return undefined;
   const needs = mib < builtInMemory(layout) ? `at least ${formatMiB(fitting)}` : 'a size of whole memory modules';
   return {
-    why: `With ${mib} MiB memory it would not start: with memory hotplug it needs ${needs}`,
+    why: `With ${mib} MiB memory the VM would not start: with memory hotplug it needs ${needs}`,
     next: `choose memory:${fitting}`,
   };
 }
@@ -102,7 +102,7 @@ function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: 
     if (total === memory) return undefined;
     const keys = numaNodes.map(({ key }) => key).join(', ');
     return {
-      why: `With ${memory} MiB memory it would not start: its NUMA nodes (${keys}) have ${total} MiB together`,
+      why: `With ${memory} MiB memory the VM would not start: its NUMA nodes (${keys}) have ${total} MiB together`,
       next: `change memory and ${keys} together, with qm set on its node`,
     };
   }
@@ -110,7 +110,7 @@ function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: 
   if (memory % step === 0) return undefined;
   const pages = hugePageSize > 1 ? ` in huge pages of ${formatMiB(hugePageSize)}` : '';
   return {
-    why: `With ${memory} MiB memory it may not start: that cannot be shared evenly among ${countOf(sockets, 'NUMA node')}${pages}`,
+    why: `With ${memory} MiB memory the VM may not start: that cannot be shared evenly among ${countOf(sockets, 'NUMA node')}${pages}`,
     next: `choose memory:${Math.ceil(memory / step) * step}`,
   };
 }

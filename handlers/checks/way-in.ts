@@ -30,7 +30,7 @@ async function risksOfNode(node: string, context: CheckContext): Promise<readonl
   const isJumpHost = defaults.ssh.jump?.node.toLowerCase() === node.toLowerCase();
   const risks: PlanRisk[] = [];
   if (isJumpHost) {
-    const says = `${node} is the JUMP HOST: without it, no SSH access from outside.`;
+    const says = `${node} is the jump host. While it is off, there is no SSH access from outside.`;
     risks.push({ code: 'jump-host', says });
   }
   return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
@@ -49,7 +49,7 @@ function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckCon
   const risks: PlanRisk[] = [];
   if (context.defaults.proxy?.vmid === vmid) {
     const when = moves ? 'while it moves' : 'without it';
-    const says = `${label} is the REVERSE PROXY: ${when}, its sites are down.`;
+    const says = `${label} is the reverse proxy: ${when}, its sites are down.`;
     risks.push({ code: 'reverse-proxy', says });
   }
   risks.push(...risksForBot(machine, context));
@@ -69,11 +69,11 @@ const WITHOUT_BOT = 'Without it no command is answered and no alert is posted, a
 function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonly PlanRisk[] {
   const { label } = machine;
   const database = bot.database === undefined ? undefined : URL.parse(`postgres://${bot.database}`)?.hostname;
-  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run BASCULE itself. ${WITHOUT_BOT}` }];
+  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run Bascule itself. ${WITHOUT_BOT}` }];
   if (isHost(machine, database))
-    return [{ code: 'carries-bot', says: `${label} seems to hold the database of BASCULE. ${WITHOUT_BOT}` }];
+    return [{ code: 'carries-bot', says: `${label} seems to hold the database of Bascule. ${WITHOUT_BOT}` }];
   if (!isHost(machine, defaults.botJumpHost)) return [];
-  const says = `${label} seems to be the JUMP HOST of Bascule. Without it the bot reaches no node over SSH.`;
+  const says = `${label} seems to be the jump host of Bascule. Without it the bot reaches no node over SSH.`;
   return [{ code: 'jump-host', says }];
 }
 

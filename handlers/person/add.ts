@@ -6,6 +6,7 @@ import { defineOption, meOrPersonOption, optional } from '../options/index.ts';
 import { whyNotAccountName } from '../ssh/grants/steps.ts';
 import { type GithubLinkIntent, githubLoginOption, planGithubLink, RELINK_RISK } from './link/plan.ts';
 import { proofSignCommand } from './link/proof.ts';
+import { wrongPersonDanger } from './link/wrong-person.ts';
 
 const name = defineOption<string>({
   summary: 'Name of their Linux accounts; default: their login in lower case',
@@ -38,15 +39,14 @@ export const personAdd = defineCommand({
 function preview(plan: Plan<GithubLinkIntent>) {
   const isRelink = plan.risks.some(({ code }) => code === RELINK_RISK);
   const mayProve = plan.intent.own && !isRelink;
-  const says = `Before you approve, call ${plan.target.name}, do not ask in chat. The keys of that login open everything this person may use.`;
   const lines: string[] = [];
   if (mayProve) {
     lines.push(
-      `Or ${plan.target.name} proves it: run the command below where the key is, then {root}person prove id:{run} signature:"…" with its whole output.`,
+      `${plan.target.name} can also prove it: run the command below on the computer that has the key, then type {root}person prove id:{run} signature:"…" with its whole output.`,
     );
   }
   const details = [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)];
-  const card = previewCard(plan, lines, { dangers: [{ code: 'wrong-person', says }], details });
+  const card = previewCard(plan, lines, { dangers: [wrongPersonDanger(plan.target, plan.intent.login)], details });
   if (!mayProve) return card;
   return { ...card, code: [proofSignCommand(plan, '{run}')] };
 }

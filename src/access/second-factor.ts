@@ -115,7 +115,7 @@ export class SecondFactor {
         tone: 'bad',
         lines: [
           'Until then it cannot approve what needs a second factor.',
-          `Next: call ${person}, do not ask in chat.`,
+          `Next: check outside chat whether ${person} typed these codes.`,
           'If it was not them, somebody else uses the account: end its sessions on the platform, then remove it from people: in the config.',
         ],
         details: [`Account ${account.replace(':', ' ')}, last code for request ${request.id}`],
@@ -159,7 +159,7 @@ function terminalNotice({ person, id, by }: Enrolment, removed: boolean) {
       tone: 'warning' as const,
       lines: [
         `Done on the bot’s machine, by ${by}.`,
-        `Next: if you did not expect this, call ${person}, do not ask in chat.`,
+        `Next: if you did not expect this, check outside chat whether ${person} wanted it.`,
       ],
     },
   };

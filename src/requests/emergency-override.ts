@@ -159,11 +159,11 @@ export class EmergencyOverride {
       title: `EMERGENCY OVERRIDE by ${name}: ${titleForApprovers(request.plan)}`,
       tone: 'bad',
       lines: [
-        `It runs without approval. Reason: ${reason}`,
+        `The request runs without approval. Reason: ${reason}`,
         `If that is wrong, stop it: {root}run cancel id:${request.id}`,
-        'Somebody else reviews it next morning.',
+        'Somebody else will be asked to review it in the morning.',
       ],
-      details: [`It had ${lacked || 'not the approvals it needs'}`],
+      details: [`The request had ${lacked || 'fewer approvals than it needs'}`],
       footer: `${request.id} · ${request.cluster}`,
       mentions: this.#accountsToMention(request, place, person),
     };

@@ -85,8 +85,8 @@ function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardCont
       .map((guest) => (guest.isHidden ? 'guests that you may not see' : `${guest.vmid} ${guest.name}`));
     if (names.length === 0) return [];
     return [
-      `Left DOWN after the reboot of ${probe.node}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`,
-      `Next: start what should run. To see what does: ${root}node show node:${probe.node}`,
+      `These guests are still off after the reboot of ${probe.node}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`,
+      `Next: start the guests that should run. This lists them: ${root}node show node:${probe.node}`,
     ];
   });
 }
@@ -132,7 +132,7 @@ function aftermathLines(aftermath: Aftermath): readonly string[] {
     return [...undone, 'Still there:', ...aftermath.stillThere];
   }
   if (aftermath.isUntouched || aftermath.isUndone) return [];
-  if (aftermath.keepsIndependentSteps) return ['What was done stays.'];
+  if (aftermath.keepsIndependentSteps) return ['The finished steps were not undone.'];
   return ['There is nothing to clean up.'];
 }
 

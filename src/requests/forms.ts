@@ -19,7 +19,7 @@ const REASON_MAX = 400;
 const LABEL_MAX = 45;
 const HINT_MAX = 100;
 
-/** People confirm by typing the vmid, since it cannot be mistaken. A target without one is confirmed by its name. */
+/** Cards ask for the vmid, which is short, or else for the name. The name of a guest is accepted too. */
 export function confirmationWord(request: Pick<RequestRecord, 'plan'>): string {
   const { name, vmid } = request.plan.target;
   return vmid === undefined ? name : String(vmid);
@@ -77,7 +77,7 @@ const reasonField = (label: string): ButtonFormField => ({
 
 const denialReasonField = (isNeeded: boolean): ButtonFormField => ({
   ...reasonField('Why not?'),
-  hint: 'Whoever asked reads it, and it is kept in the audit',
+  hint: 'The requester reads it, and it is kept in the audit',
   optional: !isNeeded,
 });
 
@@ -98,7 +98,10 @@ export function readConfirmation(
   answers: ButtonClick['answers'] = {},
 ): { readonly typed: boolean; readonly reason: string } {
   const word = confirmationWord(request);
-  const typed = answers[TYPED]?.trim() === word;
+  const answer = answers[TYPED]?.trim() ?? '';
+  // A phone capitalises the first letter by itself. A guest may have no name, and an empty answer confirms nothing.
+  const typed =
+    answer !== '' && [word, request.plan.target.name].some((right) => right.toLowerCase() === answer.toLowerCase());
   if (!typed && hasNeed(needs, 'typed-confirmation'))
     fail('bad-input', {
       what: `Not confirmed: what you typed is not ${word}`,

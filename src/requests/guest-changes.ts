@@ -14,9 +14,9 @@ export function describeGuestChanges(
   for (const [key, guest] of later) {
     const old = earlier.get(key);
     if (old) lines.push(...differences(old, guest).map((difference) => `${label(guest)} ${difference}`));
-    else lines.push(`it now also changes ${label(guest)}`);
+    else lines.push(`the plan now also changes ${label(guest)}`);
   }
-  for (const [key, guest] of earlier) if (!later.has(key)) lines.push(`it no longer changes ${label(guest)}`);
+  for (const [key, guest] of earlier) if (!later.has(key)) lines.push(`the plan no longer changes ${label(guest)}`);
   return [...new Set(lines)];
 }
 

@@ -30,7 +30,7 @@ export async function whyNodeMayBeOn(
   try {
     const sign = await findSignOfLife(node, reader, nodes);
     if (sign === 'member') return `${node} is back`;
-    if (sign) return `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`;
+    if (sign) return `${node} still runs: it is cut off from the cluster, but answers ${sign}`;
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return `whether ${node} is still off cannot be checked: ${error.failure.why}`;

@@ -6,6 +6,7 @@ import type { ButtonVerb } from '../core/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { layOutPlan } from './plan-layout.ts';
+import { typedOptionLines } from './typed-options.ts';
 
 /** This file holds what all cards of a request share, whatever state it is in. */
 
@@ -48,21 +49,31 @@ export function buttonRef(request: string, verb: ButtonVerb, fingerprint: string
   return `${request}.${verb}.${fingerprint.slice(0, 8)}`;
 }
 
-/** Shows what the request would do: the command's own preview, its dangers, and why it is wanted. */
+/** Shows what the request would do: the command's own preview, its dangers, why it is wanted, and its options. */
 export function planCard(
   request: RequestRecord,
   scene: RequestCardContext,
 ): Card & Required<Pick<Card, 'lines' | 'details'>> {
   const { plan } = request;
   const preview = scene.command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain' as const };
-  const { tone, lines, details } = layOutPlan(request, preview, scene.rivals);
+  const isAlone = ![...scene.verdict.needs, ...request.votes].some(
+    ({ kind }) => kind === 'approvals' || kind === 'approve',
+  );
+  const { tone, lines, details } = layOutPlan(request, preview, { isAlone, rivals: scene.rivals });
   // A preview may name a command about this very request, whose id it does not know.
   const withRunId = (text: string) => text.replaceAll('{run}', request.id);
   const fill = (line: CardText) => mapCardTextWords(line, withRunId);
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
   const showsScript = preview.code?.some((block) => block.startsWith('#!'));
   const code = showsScript ? preview.code : preview.code?.map(withRunId);
-  return { title: preview.title, tone, lines: lines.map(fill), table: preview.table, code, details: details.map(fill) };
+  return {
+    title: preview.title,
+    tone,
+    lines: [...lines.map(fill), ...typedOptionLines(request, scene.command, scene.nameOf)],
+    table: preview.table,
+    code,
+    details: details.map(fill),
+  };
 }
 
 const EVERY_CLUSTER = 'every cluster';
@@ -89,7 +100,7 @@ function describeApproval(request: RequestRecord, { nameOf }: Pick<RequestCardCo
   const votes = request.votes.filter((vote) => vote.fingerprint === request.fingerprint);
   const names = votes.filter((vote) => vote.kind === 'approve').map((vote) => nameOf(vote.person));
   const override = votes.find((vote) => vote.kind === 'break-glass');
-  if (override) return `EMERGENCY OVERRIDE by ${nameOf(override.person)}`;
+  if (override) return `emergency override by ${nameOf(override.person)}`;
   if (names.length > 0) return `approved by ${names.join(', ')}`;
   if (votes.some((vote) => vote.kind === 'proof')) return `account proved by ${nameOf(request.requester)}`;
   if (votes.some((vote) => vote.kind === 'confirm')) return `confirmed by ${nameOf(request.requester)}`;

@@ -15,21 +15,35 @@ const DANGER_PIECE = /\S.{0,479}(?:$|(?<=[,;.])(?=\s))|\S.{0,479}(?=\s)|\S{480}/
 
 type Layout = Required<Pick<Card, 'tone' | 'lines' | 'details'>>;
 
-/** `rivals` are the lines about other runs on the same guest. */
-export function layOutPlan(request: RequestRecord, preview: PlanPreview, rivals: readonly string[] = []): Layout {
+interface Surroundings {
+  /** The lines about other runs on the same guest. */
+  readonly rivals?: readonly string[] | undefined;
+  /** Nobody but the requester decides on the plan. */
+  readonly isAlone: boolean;
+}
+
+export function layOutPlan(
+  request: RequestRecord,
+  preview: PlanPreview,
+  { isAlone, rivals = [] }: Surroundings,
+): Layout {
   const { plan } = request;
   const { summary, facts = [], lines = [], details = [] } = preview;
   const warnings = facts.filter(({ stands }) => stands === 'among-dangers');
+  const forReader = ({ code, says, toOneself }: Danger): Danger => ({
+    code,
+    says: isAlone && toOneself?.person === request.requester ? toOneself.says : says,
+  });
   const ranked = withoutRepeats(
     worstFirst([
-      ...(preview.dangers ?? []),
+      ...(preview.dangers ?? []).map(forReader),
       ...plan.risks,
       ...warnings.map((fact) => ({ code: fact.code ?? 'caution', says: factLine(fact) })),
     ]),
   );
   const dangers = ranked.filter((danger) => rankOf(danger) !== 'note');
   const notes = ranked.filter((danger) => rankOf(danger) === 'note');
-  const isNoDanger = (line: CardText) => !dangers.some(({ says }) => says === line);
+  const isNoDanger = (line: CardText) => !dangers.some(({ says }) => cardTextAsString(says) === cardTextAsString(line));
 
   const reason = requesterReason(request);
   const otherFacts = facts.filter((fact) => !warnings.includes(fact));

@@ -335,7 +335,7 @@ export class Planning {
       const { answer, policies, why } = ask(guestResource(cluster, guest));
       if (answer === 'allowed' || ask({ type: 'Cluster', cluster }).answer !== 'allowed') return undefined;
       if (answer === 'denied') return why;
-      return `policy ${policies.join(', ')} wants a person’s yes for it`;
+      return `policy ${policies.join(', ')} requires a person’s approval for it`;
     };
   }
 
@@ -385,7 +385,7 @@ const CHANGES_HIDDEN_GUEST: PolicyVerdict = {
   answer: 'denied',
   needs: [],
   policies: [],
-  why: 'It changes a guest that you may not see.',
+  why: 'The request changes a guest that you may not see.',
 };
 
 const onlyRequesterCanGive = (need: PolicyNeed): boolean =>

@@ -31,7 +31,7 @@ export function describeRefusedPart({
     return { lines: [`This change would loosen a rule for ${label(guest)}, so that rule holds for it too.`] };
   if (refused.action === action) {
     if (isPlanTarget(plan, guest)) return undefined;
-    return { lines: [`It also changes ${label(guest)}.`] };
+    return { lines: [`The plan also changes ${label(guest)}.`] };
   }
   const countsAs = `it counts as ${refused.action.replace('.', ' ')} (${refused.context.risk}).`;
   if (!isRaised) return { lines: [`For ${label(guest)} ${countsAs}`] };

@@ -11,8 +11,8 @@ import { toSeconds } from '../core/time-units.ts';
 import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, peopleNotToMention } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
+import { statusLine } from './missing-votes.ts';
 import type { Planning } from './planning.ts';
-import { describeMissingVotes } from './waiting-card.ts';
 
 export interface RemindersParts {
   readonly config: Config;
@@ -93,9 +93,11 @@ export class Reminders {
   }
 
   #reminderCard(request: RequestRecord, needs: readonly PolicyNeed[], mentions: readonly string[]): Card {
-    const { config, people } = this.#parts;
+    const { clock, config, people } = this.#parts;
     const isAtOnce = config.clusters[request.cluster]?.approvals.remind === 0;
-    const missing = describeMissingVotes(request, {
+    const status = statusLine(request, {
+      now: clock.now(),
+      zone: config.clusters[request.cluster]?.zone ?? 'UTC',
       verdict: { needs, why: '' },
       nameOf: (id) => people.nameOf(id),
       approvers: (role) => describeApprovers(request, role, this.#parts),
@@ -103,7 +105,7 @@ export class Reminders {
     return {
       title: `${isAtOnce ? 'Please decide' : 'Still waiting, nobody answered'}: ${titleForApprovers(request.plan)}`,
       tone: 'warning',
-      lines: [`Waiting for ${missing.join(', and for ')}`, 'Next: decide with the buttons on the card above.'],
+      lines: [status, 'Next: decide with the buttons on the card above.'],
       mentions,
     };
   }

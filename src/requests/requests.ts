@@ -49,7 +49,7 @@ export interface IncomingVote {
 
 /** An approved run starts within five minutes of the last vote or asks again: what people saw must still hold. */
 const APPROVAL_LASTS_MS = toMs(5 * MINUTE);
-const TOO_LATE = 'it was approved too long ago and needs its approvals again';
+const TOO_LATE = 'the request was approved too long ago and needs its approvals again';
 
 /** Takes a change from its plan to its approval: stores the request, counts its votes, cancels it or lets it expire. */
 export class Requests {
@@ -115,7 +115,7 @@ export class Requests {
       if (current?.state !== 'waiting') return noLongerWaiting(current);
       return failure('conflict', {
         what: `Already counted: your ${kind}`,
-        why: `One ${kind} per person and plan counts`,
+        why: `Each person counts only once for a plan`,
         next: '',
       });
     }
@@ -260,7 +260,7 @@ export class Requests {
     const why = sentBack?.body['why'];
     const note =
       typeof why === 'string'
-        ? `it was approved, but did not run, and was not approved again\n${why}`
+        ? `the request was approved, but did not run, and was not approved again\n${why}`
         : 'nobody decided in time';
     await this.#parts.store.changeRequestState(id, ['waiting'], 'expired', { endedAt: at, note }, [
       { at, id, kind: 'outcome', who: 'bot', body: { state: 'expired' } },

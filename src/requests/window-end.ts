@@ -31,9 +31,9 @@ export function windowEndFacts(
   const who = added.length > 0 ? `policy ${added.join(', ')}` : 'a policy';
   const rule = `from ${formatTimeWithZone(timeAfter(closesAfter), zone)}, ${who} ${answer === 'denied' ? 'forbids this' : 'asks for more'}`;
   const stops = plan.target.vmid === undefined && isJudgedAgain(plan);
-  const outcome = stops ? 'and would STOP then, partly done' : 'and is not stopped once it has begun';
-  const value = `${rule}. It is likely to last longer, ${outcome}`;
-  return [{ label: 'Maintenance window ENDS', value, stands: 'among-dangers' }];
+  const outcome = stops ? 'and would stop then, partly done' : 'and is not stopped once it has begun';
+  const value = `${rule}. The run is likely to last longer, ${outcome}`;
+  return [{ label: 'Maintenance window ends', value, stands: 'among-dangers' }];
 }
 
 /** Guests that went down with their node are started again at any hour. */

@@ -105,7 +105,7 @@ export class RunJournal {
 
   /** The step fails and is not left in doubt, since a run in doubt would hold up the repair of the cluster. */
   async #abandon(row: StoredStep, why: string): Promise<StoredStep> {
-    const note = row.sent > 0 ? `${why}. How far this step got is UNKNOWN` : why;
+    const note = row.sent > 0 ? `${why}. How far this step got is unknown` : why;
     const ended: StoredStep = { ...row, state: 'failed', note, endedAt: this.#parts.clock.now() };
     await this.write(ended, 'result');
     return ended;

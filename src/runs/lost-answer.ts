@@ -13,7 +13,7 @@ const LATE_PAUSE_MS = 30_000;
 const BOOT_WAIT_MS = toMs(10 * MINUTE);
 /** So many probes in a row must say "absent" before a call is repeated. */
 const ABSENT_PROBES_NEEDED = 3;
-const NOT_SENT_TWICE = 'Such an order is never sent twice: ask for it again if it is still wanted';
+const NOT_SENT_TWICE = 'This command is never sent twice: ask for it again if it is still wanted';
 
 /** The places at which a step's normal course (step.ts) is taken up again. Each resolves the final row. */
 export interface NormalCourse {
@@ -67,7 +67,7 @@ export class LostAnswer {
     }
     let note = `${reason}. Checked since then: ${lastEvidence}`;
     if (objection !== undefined) note += `. It was not sent again: ${objection}`;
-    return step.end('in-doubt', `${note}. It may still take effect`);
+    return step.end('in-doubt', `${note}. The step may still take effect`);
   }
 
   /** Takes what a probe has seen in place of the lost answer. */

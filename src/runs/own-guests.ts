@@ -19,7 +19,7 @@ export async function whyLeftAlone(
   if (probe?.kind === 'guest-running') {
     const rebootedAt = probe.want ? rebootThatStarts(probe.vmid, n, plan, journal) : undefined;
     if (rebootedAt !== undefined && (await sameGuest.hasStoppedAgain(n, rebootedAt)))
-      return 'it ran after the reboot and is STOPPED now, perhaps on purpose, so this run did not start it';
+      return 'it ran after the reboot and is stopped now, perhaps on purpose, so this run did not start it';
     return whyOutOfReach(await sameGuest.locateGuestOfStep(n), probe.node);
   }
   if (probe?.kind !== 'guest-moved') return undefined;

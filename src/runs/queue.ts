@@ -141,12 +141,12 @@ export function waitingForRunNote(request: WithPlan, holder: RequestRecord): str
   const where = sharesGuest && !takeTurns ? 'on the same guest' : 'that may not run at the same time';
   const waits = `waits for run ${holder.id} ${where} (${holder.command})`;
   if (holder.state !== 'in-doubt') return waits;
-  return `${waits}, whose result is UNKNOWN\nNext: check that run, then close it: {root}run cancel id:${holder.id}`;
+  return `${waits}, whose result is unknown\nNext: check that run, then close it: {root}run cancel id:${holder.id}`;
 }
 
 /** Rewords the note of a waiting run once its approval has expired. */
 export const expiredWhileWaitingNote = (note: string): string =>
-  `it was approved too long ago, and could not start within 5 min\n${note.replace(/^waits/, 'it waited')}`;
+  `the request was approved too long ago, and could not start within 5 min\n${note.replace(/^waits/, 'it waited')}`;
 
 const sharedLocks = (a: WithPlan, b: WithPlan): readonly string[] =>
   a.plan.locks.filter((lock) => b.plan.locks.includes(lock));
@@ -170,7 +170,7 @@ export function recoveryOvertakes(request: WithPlan, holder: WithPlan): boolean 
 /** The card that asks for the approval of a recovery has this line for each other run on its guest. */
 export function describeRivalRun(request: WithPlan, rival: RequestRecord): string {
   const run = `Run ${rival.id} (${rival.command})`;
-  const state = rival.state === 'in-doubt' ? 'ended with its result UNKNOWN' : 'has not ended';
+  const state = rival.state === 'in-doubt' ? 'ended with its result unknown' : 'has not ended';
   if (recoveryOvertakes(request, rival))
     return `${run} on this guest ${state}. This does not wait for it, and that run changes the guest no more.`;
   return `${run} on this guest ${state}. This waits for it, so that the guest does not run twice.`;

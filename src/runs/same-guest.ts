@@ -259,7 +259,7 @@ function wasRestarted(found: CurrentGuest, before: CurrentGuest | undefined, ste
 
 function describeGuestDown(found: CurrentGuest, change: GuestChange): readonly string[] {
   if (change.kind === 'stop' && change.how !== 'reboot') return [];
-  const down = `${guestLabel(found)} is DOWN on ${found.node}: it ran before, and does not run now.`;
+  const down = `${guestLabel(found)} is down on ${found.node}: it ran before, and does not run now.`;
   // A guest that is half rolled back must not be started.
   if (change.kind === 'rollback') return [down];
   const [noun, tool] = found.type === 'lxc' ? ['ct', 'pct'] : ['vm', 'qm'];

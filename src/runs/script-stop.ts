@@ -35,7 +35,7 @@ async function stopWhenAsked(planned: NodeCall, { parts, request, signal }: Run)
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const { why, next, reason } = error.failure;
-      if (!signal.aborted) await side.changed(id, `NOT stopped: ${why}. Next: ${next}`);
+      if (!signal.aborted) await side.changed(id, `The script was not stopped: ${why}. Next: ${next}`);
       if (reason === 'unknown-mode') return;
     }
   }

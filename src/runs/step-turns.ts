@@ -50,7 +50,7 @@ export class StepTurns {
       const run = `run ${holder} on the same guest or node`;
       if ((await parts.store.request(holder))?.state !== 'in-doubt') return this.#pause(n, `${run} has not ended`);
       const next = `Next: check that run, then close it: {root}run cancel id:${holder}`;
-      return { kind: 'refused', note: `the result of ${run} is UNKNOWN\n${next}` };
+      return { kind: 'refused', note: `the result of ${run} is unknown\n${next}` };
     }
 
     if (!isNodeMaintenance(request.plan)) return { kind: 'go' };

@@ -54,7 +54,7 @@ class StepPerformer implements NormalCourse {
     const seen = await step.probe();
     if (seen.state !== 'done') return this.send();
     await step.writeIntent();
-    return this.settle(`was so already: ${seen.evidence}`);
+    return this.settle(`nothing to do: ${seen.evidence}`);
   }
 
   async send(): Promise<StoredStep> {
@@ -95,7 +95,7 @@ class StepPerformer implements NormalCourse {
   async #afterNothingToDo(says: string): Promise<StoredStep> {
     // After a repeat, "nothing to do" can mean that the first try got through.
     const seen = this.#step.wasRepeated ? await this.#step.probe() : undefined;
-    return this.settle(`was so already: ${says}`, { ours: seen?.state === 'done' });
+    return this.settle(`nothing to do: ${says}`, { ours: seen?.state === 'done' });
   }
 
   async #afterRefusal(failure: Failure): Promise<StoredStep> {
@@ -104,7 +104,7 @@ class StepPerformer implements NormalCourse {
     if (step.wasRepeated) return this.#afterRepeatRefused(failure);
     if (!this.#mayMeanNothingToDo(failure)) return step.end('failed', this.#describeRefusal(failure));
     const seen = await step.probe();
-    const note = `was so already: ${seen.evidence}`;
+    const note = `nothing to do: ${seen.evidence}`;
     if (seen.state === 'done' && asksForState(step.work.probe)) return this.settle(note, { ours: false });
     if (step.isAlreadySo(seen)) return step.end('done', note);
     return step.end('failed', failure.why);
@@ -117,7 +117,7 @@ class StepPerformer implements NormalCourse {
     if (seen.state === 'done' || (seen.state === 'running' && seen.upid))
       return this.#lostAnswer.continueFrom(seen, failure.why);
     if (step.isAlreadySo(seen) && this.#mayMeanNothingToDo(failure))
-      return step.end('done', `was so already: ${seen.evidence}`);
+      return step.end('done', `nothing to do: ${seen.evidence}`);
     // The first call may still take effect: after a lost answer Proxmox may begin the work at any later time.
     if (seen.state === 'unknown' || seen.state === 'absent') return this.#lostAnswer.recover(failure.why);
     return step.end('failed', failure.why);
@@ -182,7 +182,7 @@ class StepPerformer implements NormalCourse {
     if (!LOCKED_BY_BACKUP.test(isMove ? note : exitStatusIn(note))) return false;
     if (step.elapsedMs > LONGEST_BACKUP_MS) return false;
     if (await this.#isLockLeftBehind()) return false;
-    if (!(await this.#pauseBeforeRepeat('waiting for a backup of it to end', BACKUP_PAUSE_MS))) return false;
+    if (!(await this.#pauseBeforeRepeat('waiting for a backup of the guest to end', BACKUP_PAUSE_MS))) return false;
     // The call was refused before anything was done, so this try does not count.
     step.update({ sent: step.row.sent - 1 });
     return true;
@@ -250,8 +250,8 @@ class StepPerformer implements NormalCourse {
   #endUnsettled({ evidence, state, underWay }: ProbeAnswer, seconds: number, ours: boolean): Promise<StoredStep> {
     const step = this.#step;
     const note = `accepted, but after ${seconds} s: ${evidence}`;
-    if (underWay) return step.end('in-doubt', `${note}. It may still take effect`, { ours });
-    if (state !== 'absent') return step.end('in-doubt', `${note}. It may have worked`, { ours });
+    if (underWay) return step.end('in-doubt', `${note}. The step may still take effect`, { ours });
+    if (state !== 'absent') return step.end('in-doubt', `${note}. The step may have worked`, { ours });
     return step.end('failed', this.#withAdvice(note), { ours });
   }
 }

@@ -8,7 +8,7 @@ import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
 import { describeApprovers } from '../requests/approvers.ts';
-import { describeMissingVotes } from '../requests/waiting-card.ts';
+import { describeMissingVotes } from '../requests/missing-votes.ts';
 import type { SelftestParts } from './parts.ts';
 import { changeCommandNamed, type SelftestRequester } from './permissions.ts';
 import type { CommandOrder, SelftestObstacle, SelftestProgress, Sponsor } from './progress.ts';

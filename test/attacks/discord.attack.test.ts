@@ -113,7 +113,7 @@ async function asked(): Promise<string> {
   for (const { id } of await store.requests({ states: ['waiting'] })) await bot.requests.cancel(id, 'alice');
   const { told } = watching('oscar');
   discord.user('oscar').uses('ct stop', { vmid: '120' });
-  await told('stop CT 120', 'Waiting for 1 approval');
+  await told('stop CT 120', 'can approve until');
   return (await store.requests({ limit: 1 }))[0]!.id;
 }
 const card = (part: string) => discord.messages('ops').findLast((one) => discord.visibleText(one).includes(part))!;

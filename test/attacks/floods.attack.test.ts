@@ -116,10 +116,10 @@ attack('one account does not hold all names and numbers with requests that wait'
   const { world, says } = scene;
   world.clock.passes(2 * MINUTE);
   for (const n of [1, 2, 3, 4])
-    await says('oscar', `ct create hostname:flood-${n} node:ovh1`, `flood-${n}`, 'Waiting for 1 approval');
+    await says('oscar', `ct create hostname:flood-${n} node:ovh1`, `flood-${n}`, 'can approve until');
   await says('oscar', 'ct create hostname:flood-5 node:ovh1', 'Not planned: 4 of your requests are still waiting');
   await scene.refused('oscar', 'not-planned');
-  await says('nina', 'ct create hostname:honest node:ovh1', 'honest', 'Waiting for 1 approval');
+  await says('nina', 'ct create hostname:honest node:ovh1', 'honest', 'can approve until');
   for (const { id } of await world.store.requests({ states: ['waiting'] }))
     await world.bot.requests.cancel(id, 'alice');
 });

@@ -17,7 +17,7 @@ const blob = Buffer.from(ed.split(' ')[1]!, 'base64');
 async function shows({ world, says }: Scene, keys: readonly string[], ...told: string[]): Promise<void> {
   world.github.change('alice-hub', ...keys);
   const card = await says('oscar', GRANT, 'alice-hub', ...told);
-  expect(card).not.toContain('Waiting for');
+  expect(card).not.toContain('Requested by');
   expect(await world.store.requests({ states: ['waiting'] })).toEqual([]);
 }
 

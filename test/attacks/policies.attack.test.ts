@@ -17,7 +17,7 @@ const wide = site({
 const attack = attacksOn({ config: { policy: { preset: 'team', directory: wide } } });
 
 attack('a permit for everybody does not let anything run unseen', async ({ says, world }) => {
-  await says('mallory', 'ct destroy vmid:115 confirm:115', 'DESTROY CT 115', 'Waiting for 1 approval');
+  await says('mallory', 'ct destroy vmid:115 confirm:115', 'DESTROY CT 115', 'can approve until');
   expect((await world.request()).state).toBe('waiting');
 });
 

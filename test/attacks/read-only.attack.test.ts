@@ -6,7 +6,7 @@ import { attacksOn } from './attack.ts';
 let old: SlackMessage;
 const attack = attacksOn({}, async ({ alice, nina, oscar, store, slack }) => {
   await oscar.says('ct stop vmid:120');
-  await oscar.reads('stop CT 120', 'Waiting for 1 approval');
+  await oscar.reads('stop CT 120', 'can approve until');
   old = structuredClone(nina.screen('stop CT 120'));
   await alice.says('readonly on reason:"somebody is in" cluster:all');
   await alice.reads('read-only', 'somebody is in');

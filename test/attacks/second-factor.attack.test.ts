@@ -107,7 +107,7 @@ attack('a hundred guesses are five, and everybody hears of them', async (scene) 
     said.push(await presses(scene, 'oscar', ref, String(guess).padStart(6, '0')));
   expect(said.filter((line) => line.includes('the code is wrong')).length).toBeLessThan(5);
   expect(said.at(-1)).toContain('too many wrong codes, locked for 15 min');
-  await scene.told('nina', 'WRONG CODES from the account of oscar', 'do not ask in chat');
+  await scene.told('nina', 'WRONG CODES from the account of oscar', 'check outside chat');
   expect(await presses(scene, 'oscar', ref, phones.oscar.code())).toContain('too many wrong codes, locked for 15 min');
   expect(await votes(scene, id)).toBe(0);
 });
@@ -115,11 +115,11 @@ attack('a hundred guesses are five, and everybody hears of them', async (scene) 
 attack('a stolen account does not get rid of the second factor by itself', async (scene) => {
   scene.world.clock.passes(HALF_MINUTE);
   const { world, says, told } = scene;
-  await says('oscar', 'factor reset person:@oscar', 'remove the second factor of oscar', 'Waiting for 2 approvals');
+  await says('oscar', 'factor reset person:@oscar', 'remove the second factor of oscar', 'This needs 2 approvals');
   await world.oscar.clicks('Approve', 'remove the second factor').catch(() => undefined);
   await world.settled();
   expect(await world.request('factor reset')).toMatchObject({ state: 'waiting', votes: [] });
-  await told('oscar', 'Waiting for 2 approvals');
+  await told('oscar', 'This needs 2 approvals');
 });
 
 attack('nobody gets a second factor in chat', ({ says }) =>

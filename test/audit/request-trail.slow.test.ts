@@ -76,7 +76,7 @@ const latest = async (kind: string) =>
 test('one request can be read from who asked to the tasks on the cluster', async () => {
   const { alice, oscar } = world;
   await oscar.says('ct create hostname:fresh node:ovh1');
-  await oscar.reads('create CT 100 fresh', 'Waiting for 1 approval');
+  await oscar.reads('create CT 100 fresh', 'can approve until');
   await alice.clicks('Approve');
   await oscar.reads('CT 100 fresh runs on ovh1');
   await world.settled();

@@ -16,10 +16,10 @@ describe.each(Object.keys(WIRES))('over %s', (name) => {
     const { bot, find, reads, simulator, store, wire } = world;
     const { driver } = wire;
     await driver.says('bob', 'ct create hostname:wirebot node:ovh1');
-    const plan = await reads('alice', 'wirebot', 'Waiting for 1 approval');
+    const plan = await reads('alice', 'wirebot', 'can approve until');
     expect(plan).toMatch(/8 GiB disk, 10\.1\.0\.\d+/);
     expect(plan).toContain('ovh1');
-    await reads('bob', 'Waiting for 1 approval');
+    await reads('bob', 'can approve until');
 
     await driver.clicks('bob', 'Approve');
     await reads('bob', 'someone else has to approve it');

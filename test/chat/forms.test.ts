@@ -27,7 +27,7 @@ test('a form with wrong values stays open and says so at each of them, then is s
   expect(errors['field-memory']).toContain('"lots" is not');
   expect(await world.store.requests({})).toEqual([]);
   expect(await submitted(view, { hostname: 'notes', memory: '2048' })).toEqual({});
-  await oscar.reads('create CT', 'notes on ovh1', 'Waiting for 1 approval');
+  await oscar.reads('create CT', 'notes on ovh1', 'can approve until');
 });
 
 test('a form shows a few fields and what was typed, and the others on demand, without touching the first', async () => {
@@ -43,7 +43,7 @@ test('a form shows a few fields and what was typed, and the others on demand, wi
   expect(blocksOf().slice(0, first.length)).toEqual(first);
   expect(world.slack.visibleText(current())).not.toContain('more options');
   expect(await submitted(view, { hostname: 'notes', tags: 'web' })).toEqual({});
-  await oscar.reads('notes', 'Waiting for 1 approval');
+  await oscar.reads('notes', 'can approve until');
   expect((await world.request()).options).toEqual({ hostname: 'notes', cores: '3', tags: 'web' });
 });
 
@@ -52,7 +52,7 @@ test('what only the cluster knows is said at the field as well', async () => {
   const view = await oscar.opens('ct create node:ovh1');
   expect((await submitted(view, { hostname: 'matomo' }))['field-hostname']).toMatch(/matomo.*Next: /);
   expect(await submitted(view, { hostname: 'matomo-2' })).toEqual({});
-  await oscar.reads('matomo-2 on ovh1', 'Waiting for 1 approval');
+  await oscar.reads('matomo-2 on ovh1', 'can approve until');
 });
 
 test('a command typed wrong is corrected by a button, with all that was typed', async () => {
@@ -103,10 +103,10 @@ test('a form knows who asks, but nobody is suggested to lose their own access', 
 test('below a card, a command is about the guest of that card', async () => {
   const { oscar } = await open();
   await oscar.says('ct stop 120');
-  await oscar.reads('Waiting for 1 approval');
-  const card = oscar.screen('Waiting for 1 approval');
+  await oscar.reads('can approve until');
+  const card = oscar.screen('can approve until');
   world.slack.user('U000OSCAR').says('ct reboot', { channel: OPS, threadTs: card.ts });
   await oscar.reads('vmid is missing', '[Fill in…]');
   expect(await oscar.fills('Fill in…', {})).toEqual({});
-  await oscar.reads('reboot CT 120 staging', 'Waiting for 1 approval');
+  await oscar.reads('reboot CT 120 staging', 'can approve until');
 });

@@ -38,7 +38,7 @@ const count = (type: string, vmid: number) => world.simulator.effects.count(type
 describe('a request on two platforms', () => {
   test('asked in Slack, approved on Discord: both cards change, and it runs once', async () => {
     await world.oscar.says('ct stop 120');
-    await on('nina').reads('stop CT 120 staging', 'Waiting for 1 approval', 'asked by oscar');
+    await on('nina').reads('stop CT 120 staging', 'can approve until', 'asked by oscar');
     await on('nina').clicks('Approve');
     await world.oscar.reads('CT 120 staging is stopped on ovh4', 'approved by nina');
     await on('vera').reads('CT 120 staging is stopped on ovh4', 'approved by nina');
@@ -48,7 +48,7 @@ describe('a request on two platforms', () => {
 
   test('Discord has the commands without ct or vm too', async () => {
     on('oscar').uses('shutdown', { vmid: 'docker-staging' });
-    await world.alice.reads('VM 200', 'Waiting for 1 approval');
+    await world.alice.reads('VM 200', 'can approve until');
     expect((await world.request()).command).toBe('vm shutdown');
     on('oscar').uses('show', { vmid: 'ovh2' });
     await on('oscar').reads('ovh2', 'local-zfs');
@@ -56,7 +56,7 @@ describe('a request on two platforms', () => {
 
   test('asked on Discord, approved in Slack', async () => {
     on('oscar').uses('ct reboot', { vmid: '103' });
-    await world.alice.reads('reboot CT 103', 'Waiting for 1 approval');
+    await world.alice.reads('reboot CT 103', 'can approve until');
     await world.alice.clicks('Approve');
     await on('oscar').reads('CT 103', 'approved by alice', 'runs');
     await world.alice.reads('CT 103', 'approved by alice', 'runs');
@@ -64,7 +64,7 @@ describe('a request on two platforms', () => {
 
   test('denied on one, it is over on the other', async () => {
     await world.oscar.says('ct reboot 103');
-    await on('nina').reads('reboot CT 103', 'Waiting for 1 approval');
+    await on('nina').reads('reboot CT 103', 'can approve until');
     await on('nina').fills('Deny', { reason: 'a backup runs' });
     await world.oscar.reads('DENIED by nina: reboot CT 103', '"a backup runs"');
     await on('oscar').reads('DENIED by nina: reboot CT 103');
@@ -76,13 +76,13 @@ describe('a request on two platforms', () => {
     await on('oscar').fills('Correct it…', { memory: 'many' });
     await on('oscar').reads('"many" is not');
     await on('oscar').fills('Correct it…', { memory: '2048' });
-    await on('nina').reads('notes on ovh1', 'Waiting for 1 approval');
+    await on('nina').reads('notes on ovh1', 'can approve until');
     expect((await world.request()).options).toMatchObject({ hostname: 'notes', node: 'ovh1', memory: '2048' });
   });
 
   test('what only its requester confirms stays where it was asked', async () => {
     await world.oscar.says('ct start 115');
-    await world.oscar.reads('start CT 115', 'for oscar to confirm');
+    await world.oscar.reads('start CT 115', 'oscar, who must confirm');
     await world.settled();
     expect(on('nina').sees().join('\n')).not.toContain('start CT 115');
   });
@@ -91,7 +91,7 @@ describe('a request on two platforms', () => {
 describe('people, not accounts', () => {
   test('one person with two accounts counts once, and nobody approves their own request with the other one', async () => {
     await world.alice.says('ct destroy 115');
-    await on('nina').reads('DESTROY CT 115 matomo', 'Waiting for 2 approvals');
+    await on('nina').reads('DESTROY CT 115 matomo', 'This needs 2 approvals');
     await on('alice').clicks('Approve');
     await on('alice').reads('You asked for this yourself');
     await world.nina.clicks('Approve');
@@ -104,9 +104,9 @@ describe('people, not accounts', () => {
 
   test('clicks on both platforms in the same moment count once each', async () => {
     await world.alice.says('ct destroy 115');
-    await on('nina').reads('DESTROY CT 115 matomo', 'Waiting for 2 approvals');
+    await on('nina').reads('DESTROY CT 115 matomo', 'This needs 2 approvals');
     await world.alice.confirms('115');
-    await on('nina').reads('alice confirmed', 'Waiting for 2 approvals');
+    await on('nina').reads('alice confirmed', 'This needs 2 approvals');
     await Promise.all([
       world.nina.clicks('Approve'),
       on('nina').clicks('Approve'),
@@ -123,7 +123,7 @@ describe('people, not accounts', () => {
   test('somebody whom the config does not know could be anybody on another platform, and does not count there', async () => {
     discord.user('mallory', { roles: ['operators'] });
     await world.mallory.says('ct reboot 103');
-    await on('mallory').reads('reboot CT 103', 'Waiting for 1 approval');
+    await on('mallory').reads('reboot CT 103', 'can approve until');
     await on('mallory').clicks('Approve');
     await on('mallory').reads('Approve NOT COUNTED', 'may belong to', 'under people: in the config');
     expect(await approvers()).toEqual([]);
@@ -136,7 +136,7 @@ describe('people, not accounts', () => {
     discord.user('mallory', { roles: ['operators'] });
     await enrolled(world.config, 'slack:U0MALLORY', world.clock);
     await world.alice.says('factor reset person:slack:U0MALLORY');
-    await on('mallory').reads('remove the second factor of', 'Waiting for 2 approvals');
+    await on('mallory').reads('remove the second factor of', 'This needs 2 approvals');
     await on('mallory').clicks('Approve');
     await on('mallory').reads('Approve NOT COUNTED', 'may belong to mallory (Slack)');
     expect(await approvers()).toEqual([]);

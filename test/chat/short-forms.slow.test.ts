@@ -131,7 +131,7 @@ test('completion offers the visible guests of both kinds, and nodes where the ve
 test('a verb alone opens a form, in which a VM can be chosen', async () => {
   const view = await world.oscar.opens('shutdown');
   await world.slack.user(PEOPLE.oscar.slack).submits(view, { Guest: '200' });
-  await world.oscar.reads('VM 200', 'Waiting for 1 approval');
+  await world.oscar.reads('VM 200', 'can approve until');
   expect((await world.request()).command).toBe('vm shutdown');
 });
 

@@ -37,7 +37,7 @@ const UNREPLICATED_DISK = 'disk add 103 size:5 path:/srv/cache replicate:no';
 test('one operator cannot end a failover with a disk, and still adds such a disk where there is no failover', async () => {
   const { oscar } = await open();
   await oscar.says(UNREPLICATED_DISK);
-  await oscar.reads('add a disk to CT 103', 'NOT replicated', 'Waiting for 1 approval');
+  await oscar.reads('add a disk to CT 103', 'not replicated', 'can approve until');
   expect(world.writes()).toEqual([]);
   await oscar.says('disk add 120 size:5 path:/srv/cache replicate:no');
   await oscar.clicks('Run it', 'add a disk to CT 120');
@@ -63,7 +63,7 @@ test('a rule about effects holds for every command that has them, scripts too, a
   await expectForbidden('service restart 101 nginx', 'ct reboot 101', 'disk move 103 tank', 'node drain ovh2');
   await expectForbidden('disk add 103 size:5 path:/srv/cache backup:no', 'script flush 103', 'script wipe ovh1');
   await oscar.says('disk move 200 tank');
-  await oscar.reads('VM 200', 'Waiting for 1 approval');
+  await oscar.reads('VM 200', 'can approve until');
 });
 
 test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.remove"'])(
@@ -72,7 +72,7 @@ test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.r
     const { oscar } = await open(condition);
     await expectForbidden('ha set 103 nodes:ovh2 strict:yes');
     await oscar.says('ha set 103 failback:no');
-    await oscar.reads('change HA of CT 103', 'Waiting for 1 approval');
+    await oscar.reads('change HA of CT 103', 'can approve until');
   },
 );
 
@@ -90,10 +90,10 @@ test('disk remove tells the copied disk after a move from the newer one after th
   await nina.clicks('Approve', 'move rootfs of CT 110');
   await oscar.reads('Disk moved');
   await alice.says('disk remove 110');
-  expect(await alice.reads('unused disk local-zfs:', 'Copied to tank')).not.toMatch(/ONLY copy|no copy/);
+  expect(await alice.reads('unused disk local-zfs:', 'Copied to tank')).not.toMatch(/only copy|no copy/);
   await oscar.says('disk attach 110 instead:rootfs');
   await nina.clicks('Approve', 'in place of its rootfs');
   await oscar.reads('Disk attached');
   await alice.says('disk remove 110');
-  await alice.reads('unused disk tank:', 'was in use until', 'ONLY copy');
+  await alice.reads('unused disk tank:', 'was in use until', 'only copy');
 });

@@ -180,7 +180,7 @@ test('a restart of a service in the reverse proxy says what the guest is', async
   const { target } = await planOf('service restart', options, world(), around);
   const proxy = { ...defaults!.proxy!, vmid: Number(target.id) };
   const { risks } = await planOf('service restart', options, world(), { ...around, defaults: { ...defaults!, proxy } });
-  expect(risks.map(({ says }) => says).join()).toContain('is the REVERSE PROXY');
+  expect(risks.map(({ says }) => says).join()).toContain('is the reverse proxy');
 });
 
 test.each([

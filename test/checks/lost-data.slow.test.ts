@@ -96,7 +96,7 @@ test('after a recovery, nobody alone deletes what only the node that failed has'
   state.jobs.get('104-0')!.disable = true;
   world.simulator.replicationRound();
   await world.oscar.says('replication enable 104-0');
-  await world.oscar.reads('Approval needed', 'ovh2 may have the ONLY copy of the last changes of CT 104');
+  await world.oscar.reads('Approval needed', 'ovh2 may have the only copy of the last changes of CT 104');
   expect(world.writes()).toEqual([]);
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');

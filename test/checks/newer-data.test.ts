@@ -28,7 +28,7 @@ test('the node that failed is named also before the job has turned round', async
   world.jobs = [{ ...world.jobs[0]!, source: 'ovh3', target: 'ovh1' }];
   world.disksOn = { 103: ['ovh1', 'ovh3'] };
   const { risks } = await planOf('replication remove', { job: '103-0' }, world);
-  expect(risks.find(({ code }) => code === 'deletes-lost-changes')?.says).toMatch(/^ovh3 may have the ONLY copy/);
+  expect(risks.find(({ code }) => code === 'deletes-lost-changes')?.says).toMatch(/^ovh3 may have the only copy/);
 });
 
 test('a paused job is not enabled as routine once only its target has the disks', async () => {

@@ -17,7 +17,7 @@ const riskOf = ({ risks }: Plan) => risks.find(({ code }) => code === 'pending-s
 test('a reboot names what is pending, and shows no value but a number', async () => {
   const plan = await planOf('vm reboot', { vmid: '200' }, withPending(200));
   expect(riskOf(plan)?.says).toBe(
-    'This also applies the PENDING settings of VM 200 win: args added, cipassword changed, memory 2048 → 4096 MiB, net1 removed, swap changed.',
+    'This also applies the pending settings of VM 200 win: args added, cipassword changed, memory 2048 → 4096 MiB, net1 removed, swap changed.',
   );
   expect(JSON.stringify(plan)).not.toContain('hunter');
 });

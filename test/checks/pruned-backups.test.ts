@@ -65,7 +65,7 @@ describe('joining a backup job', () => {
 
   test('is not taken for harmless where the storage does not answer', async () => {
     const plan = await cover({ ...withBackups([], nightly()), broken: { storedBackups: 'timeout' } });
-    expect([said(plan), losers(plan)]).toEqual([expect.stringMatching(/may DELETE.*timeout/), [110]]);
+    expect([said(plan), losers(plan)]).toEqual([expect.stringMatching(/may delete.*timeout/), [110]]);
   });
 
   test('names young backups that only rotate out, and stays routine', async () => {
@@ -217,5 +217,5 @@ test('ha set nodes:any names a job that would prune on a node which the rule had
   world.backupJobs = [backupJob('strict', [], { all: true, node: 'ovh2', keep: { last: 1 } })];
   world.backups = [prunable(103, 400 * 24)];
   const { risks } = await planOf('ha set', { vmid: '103', nodes: 'any' }, world);
-  expect(risks.find(({ code }) => code === 'failover-prunes')?.says).toMatch(/to ovh2, backup job strict .* DELETES 1/);
+  expect(risks.find(({ code }) => code === 'failover-prunes')?.says).toMatch(/to ovh2, backup job strict .* deletes 1/);
 });

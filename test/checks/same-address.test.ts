@@ -73,7 +73,7 @@ test('a connected copy of a VM meets its original, whichever is started first', 
 test('an original whose node is unreachable may still run', async () => {
   const world = withCopy(200);
   switchOff(world, world.guests.find(({ vmid }) => vmid === 200)!.node);
-  expect(await dangerOf('vm start', 210, world)).toContain('may have the SAME ADDRESS as its original');
+  expect(await dangerOf('vm start', 210, world)).toContain('may have the same address as its original');
 });
 
 test('among thousands of guests few are read, the copy is among them, and the card says so', async () => {

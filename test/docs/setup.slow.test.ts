@@ -98,10 +98,10 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
   const change = async (line: string, holds: string, command: string) => {
     const { alice, oscar, becomes, settled } = world!;
     await alice.says(line);
-    const card = await alice.reads(holds, 'Waiting for ');
-    const word = /alice to type (\d+)/.exec(card)?.[1];
+    const card = await alice.reads(holds, 'Requested by ');
+    const word = /by typing (\d+)/.exec(card)?.[1];
     if (word) await alice.confirms(word);
-    const own = !word && card.includes('alice to confirm');
+    const own = !word && card.includes('who must confirm');
     await (own ? alice : oscar).clicks(own ? 'Run it' : 'Approve', holds);
     await becomes('done', command);
     await settled();

@@ -161,10 +161,10 @@ describe('a recovery', () => {
 
   test('says what the program of an earlier release cannot tell', async () => {
     const world = fourNodes();
-    expect(says(await recovered(world))).not.toContain('could NOT be checked');
+    expect(says(await recovered(world))).not.toContain('could not be checked');
     const around = { nodes: { ...nodes, reportsNodeTies: async () => false }, outage: { fencedAt: NOW / 1000 - 600 } };
     expect(says(await planOf('ct recover', { vmid: '103' }, world, around))).toContain(
-      'raw mounts (lxc.mount.entry) and id map could NOT be checked',
+      'raw mounts (lxc.mount.entry) and id map could not be checked',
     );
   });
 

@@ -36,7 +36,7 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
     const asked = await run('disk add 117 50G /srv/new', 'add a disk to CT 117');
     await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs');
     expect(asked).toContain('and then on again');
-    expect(asked).not.toContain('NOT known');
+    expect(asked).not.toContain('not known');
     expect(config(117)).toMatchObject({
       protection: 1,
       mp0: 'local-zfs:subvol-117-disk-1,backup=1,mp=/srv/new,size=50G',
@@ -84,7 +84,7 @@ test('a VM without hotplug is said to need a restart', async () => {
 test('protection is set again when the disk is refused, even if the answer to lifting it was lost', async () => {
   await openWithStorages('9.2');
   await world.oscar.says('disk add 117 size:5 path:/srv/new');
-  expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is NOT known');
+  expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is not known');
   world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh1/lxc/117/config' });
   await world.oscar.clicks('Run it', 'add a disk to CT 117');
   await expect.poll(() => config(117)['protection'], { interval: 1 }).toBe(0);
@@ -135,9 +135,11 @@ test('a container is off for its move, and runs again on the new disk or, after 
 test('a plan names the nodes where HA could not start the guest, and does not say that a moved one stays off', async () => {
   await openWithStorages('9.2');
   await world.oscar.says('disk move 201 tank');
-  await world.oscar.reads('move scsi0 of VM 201', 'HA may move it to ovh2, ovh3, ovh4');
+  await world.oscar.reads('move scsi0 of VM 201', 'HA may move the guest to ovh2, ovh3, ovh4');
   await world.oscar.says('disk move 103 tank');
-  expect(await world.oscar.reads('move rootfs of CT 103', 'HA manages it')).not.toMatch(/keeps it off|HA may move/);
+  expect(await world.oscar.reads('move rootfs of CT 103', 'HA manages this guest')).not.toMatch(
+    /keeps the guest off|HA may move/,
+  );
 });
 
 async function approveDestruction(title: string, vmid: number) {
@@ -215,7 +217,7 @@ test.each([
     guest.lock = 'backup';
     world.simulator.tasks.start({ node: guest.node, type: 'vzdump', id: '117' }, () => backup.promise);
   });
-  await world.oscar.reads('waiting for a backup of it to end');
+  await world.oscar.reads('waiting for a backup of the guest to end');
   expect(config(117)['protection']).not.toBe(1);
   guest.lock = undefined;
   backup.resolve();

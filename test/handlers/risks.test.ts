@@ -18,11 +18,11 @@ describe('risks', () => {
       {
         code: 'ha-managed',
         vmid: 103,
-        says: 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".',
+        says: 'HA keeps the guest off until somebody starts it: its wanted state becomes "stopped".',
       },
     ]);
     const reboot = await planOf('ct reboot', { vmid: '103' }, world);
-    expect(reboot.risks[0]?.says).toContain('HA manages it, and may be the one that starts it again.');
+    expect(reboot.risks[0]?.says).toContain('HA manages this guest, and may start it again by itself.');
     world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
     const start = await planOf('ct start', { vmid: '103' }, world);
     expect((commandNamed('ct start') as ChangeCommand).preview(start).lines?.join()).toContain('HA starts the guest');

@@ -48,7 +48,7 @@ test('removing a tag takes the approval that a site policy asks for destroying t
     when { resource.tags.contains("web") } unless { context.approvals.admin >= 1 };`;
   world = await openWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
   await world.oscar.says('set 117 tags:-web');
-  expect(await world.alice.reads('tags of CT 117')).toContain('1 approval (alice)');
+  expect(await world.alice.reads('tags of CT 117')).toContain('. alice can approve until');
   await world.oscar.clicks('Confirm', 'tags of CT 117');
   await world.settled();
   expect(world.writes()).toEqual([]);

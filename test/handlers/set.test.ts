@@ -99,16 +99,16 @@ describe('tags', () => {
   ];
   const [RAISED, SILENCE] = ['guest.set disruptive', 'alert.silence routine'];
   test.each<[string, string[], string[], string[]]>([
-    ['-prod', ['prod'], ['It no longer counts as PRODUCTION: plans stop warning about it.'], [RAISED]],
+    ['-prod', ['prod'], ['The guest no longer counts as production, so plans stop warning about it.'], [RAISED]],
     ['-prod', ['prod', 'production'], [], []],
-    ['-db', ['db'], ['Its scheduled snapshots END (hourly, daily).'], [RAISED]],
-    ['-db,short', ['db'], ['Its scheduled snapshots are kept for LESS time (hourly).'], [RAISED]],
+    ['-db', ['db'], ['The guest’s scheduled snapshots END (hourly, daily).'], [RAISED]],
+    ['-db,short', ['db'], ['The guest’s scheduled snapshots are kept for less time (hourly).'], [RAISED]],
     ['-short', ['db', 'short'], [], []],
     ['ignore-space,lab', ['ignore-web'], ['Alerts END for its space, memory.'], [SILENCE]],
     ['-ignore-space', ['ignore-space'], [], []],
     ['-nginx', ['nginx'], ['Alerts END for its services.'], [SILENCE]],
-    ['roomy', [], ['Its alerts get other limits.'], [SILENCE]],
-    ['-shop', ['shop'], ['A channel or pager NO LONGER gets its alerts.'], [SILENCE, RAISED]],
+    ['roomy', [], ['The guest’s alerts get different limits.'], [SILENCE]],
+    ['-shop', ['shop'], ['A channel or pager no longer gets the guest’s alerts.'], [SILENCE, RAISED]],
     ['-shop', ['shop', 'till'], [], []],
   ])('%s on %j warns %j', async (tags, old, dangers, countsAs) => {
     const made = await plan({ tags }, worldWith({ tags: old }), { defaults: { ...defaults, alertChoices, snapshots } });

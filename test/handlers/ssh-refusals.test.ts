@@ -61,7 +61,7 @@ const table: readonly Row[] = [
   ['an unknown login', 'ssh grant', ask, nothing, 'not-found', /no such login/, /as GitHub says/, github('not-found', 'there is no such login')],
   ['a login without keys', 'ssh grant', ask, nothing, 'not-found', /has no SSH keys/, /as GitHub says/, github('not-found', 'Alice-Hub has no SSH keys on GitHub')],
   ['GitHub down and nothing stored', 'ssh grant', ask, (there) => (there.github = {}), 'unavailable', /GitHub is down/, /try again/],
-  ['a login that changed hands', 'ssh grant', ask, (there) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]), 'conflict', /another GitHub account now \(7\) than the one Alice was linked to \(6\)/, /call Alice, do not ask in chat/],
+  ['a login that changed hands', 'ssh grant', ask, (there) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]), 'conflict', /another GitHub account now \(7\) than the one Alice was linked to \(6\)/, /check outside chat which GitHub account belongs to Alice/],
   ['a login that is no Linux name', 'ssh grant', ask, (there) => { there.people[0]!.github = '4lice'; there.github['4lice'] = seen('4lice', 7, ['alice']) }, 'bad-input', /begins with a letter/, /name:/],
   ['a container that is not there', 'ssh grant', { ...ask, vmid: '999' }, nothing, 'not-found', /no such guest/, /./],
   ['a stopped container', 'ssh grant', ask, ct103({ status: 'stopped' }), 'conflict', /is stopped, and its accounts can be changed only while it runs/, /stopped:wait/],

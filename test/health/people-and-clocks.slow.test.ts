@@ -43,7 +43,7 @@ test('somebody who has left is reported with their access, and is awaited only w
   const waitingCard = async (vmid: number) => {
     await world.bot.selfMonitor.pass();
     await world.oscar.says(`ct stop ${vmid}`);
-    return world.oscar.reads(`stop CT ${vmid}`, 'Waiting for');
+    return world.oscar.reads(`stop CT ${vmid}`, 'Requested by');
   };
   account.deleted = true;
   expect(await waitingCard(120)).toContain('alice or nina');

@@ -180,7 +180,7 @@ export class Promises {
     if (!world.state.backupJobs.has('backup-nightly')) return ['the job that people made is gone'];
     const isNamed = (vmid: number) =>
       deeds.some(
-        ({ approvers, card }) => approvers.length > 0 && card.match(`NO backup job is left for[^.]* ${vmid} `),
+        ({ approvers, card }) => approvers.length > 0 && card.match(`No backup job is left for[^.]* ${vmid} `),
       );
     return [...this.#guests]
       .filter(([vmid, { isBackedUp }]) => isBackedUp && world.guest(vmid) && this.#jobsOf(vmid).length === 0)

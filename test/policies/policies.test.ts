@@ -40,7 +40,9 @@ const table = {
   solo: {
     'ct.list':    { nobody: no, vera: yes, olga: yes,     ada: yes },
     'ct.start':   { nobody: no, vera: no,  olga: confirm, ada: confirm },
-    'ct.create':  { nobody: no, vera: no,  olga: type,    ada: type },
+    'ct.create':  { nobody: no, vera: no,  olga: confirm, ada: confirm },
+    'ct.restore': { nobody: no, vera: no,  olga: type,    ada: type },
+    'ssh.grant':  { nobody: no, vera: no,  olga: type,    ada: type },
     'ct.destroy': { nobody: no, vera: no,  olga: no,      ada: type },
   },
 } as const;

@@ -39,7 +39,7 @@ describe('a rule about where people approve', () => {
       cluster: { approvals: { shownIn: [{ slack: OPS }] } },
     });
     await world.slack.user(PEOPLE.oscar.slack).says('/pve ct stop 120', { channel: 'C000DEV' }).acked();
-    await world.nina.reads('stop CT 120 staging', 'Waiting for 1 approval');
+    await world.nina.reads('stop CT 120 staging', 'can approve until');
     await world.nina.clicks('Approve');
     await world.nina.reads('CT 120 staging is stopped', 'approved by nina');
   });
@@ -151,7 +151,7 @@ describe('a Slack group that somebody deleted', () => {
     world.slack.group('S0000OPS', [PEOPLE.mallory.slack]);
     for (const vmid of [103, 110, 120]) {
       await oscar.says(`ct reboot ${vmid}`);
-      await oscar.reads(`reboot CT ${vmid}`, 'Waiting for 1 approval');
+      await oscar.reads(`reboot CT ${vmid}`, 'can approve until');
     }
     world.slack.world.groups.delete('S0000SRE');
     world.clock.passes(11_000);
@@ -187,8 +187,8 @@ describe('broken glass', () => {
     const { alice } = world;
     await enrolled(world.config, 'nina', world.clock);
     await alice.says('factor reset @nina');
-    await alice.reads('remove the second factor of nina', 'Waiting for 2 approvals');
-    expect(await alice.reads('Waiting for 2 approvals')).not.toContain('Emergency override');
+    await alice.reads('remove the second factor of nina', 'This needs 2 approvals');
+    expect(await alice.reads('This needs 2 approvals')).not.toContain('Emergency override');
     const told = await guesses(world, 'alice', 'break-glass');
     expect(told).toContain('Emergency override NOT ALLOWED');
     expect(told).toContain('bascule enrol');

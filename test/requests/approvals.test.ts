@@ -44,7 +44,7 @@ describe('nobody approves their own request', () => {
   test('another display name makes nobody another person', async () => {
     const { oscar } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
+    await oscar.reads('can approve until');
     const { id } = await world.request();
     const ref = `${id}.approve.${(await world.request()).fingerprint.slice(0, 8)}`;
     const said: string[] = [];
@@ -67,7 +67,7 @@ describe('how many must agree', () => {
   test('team: routine work needs only the confirmation of who asked', async () => {
     const { oscar, nina } = await preset('team');
     await oscar.says('ct start matomo');
-    await oscar.reads('start CT 115 matomo', 'Waiting for oscar to confirm');
+    await oscar.reads('start CT 115 matomo', 'oscar, who must confirm');
     await nina.clicks('Run it');
     await nina.reads('Only the person who asked can confirm');
     expect(started(115)).toBe(0);
@@ -80,11 +80,15 @@ describe('how many must agree', () => {
   test('two others where a rule says so, and the card counts them', async () => {
     const { alice, oscar, nina } = await open({ config: { policy: TWO_OTHERS } });
     await alice.says('ct destroy 115');
-    await alice.reads('DESTROY CT 115 matomo', 'Waiting for 2 approvals (oscar or nina), and for alice to type 115');
+    await alice.reads(
+      'DESTROY CT 115 matomo',
+      'This needs 2 approvals, which oscar or nina can give',
+      'alice must also confirm by typing 115',
+    );
     await oscar.clicks('Approve');
-    await nina.reads('oscar approved', 'Waiting for 1 more approval');
+    await nina.reads('oscar approved', 'This needs 1 more approval');
     await alice.confirms('115');
-    await nina.reads('alice confirmed', 'Waiting for 1 more approval');
+    await nina.reads('alice confirmed', 'This needs 1 more approval');
     expect((await world.request()).state).toBe('waiting');
     expect(world.writes()).toEqual([]);
     await nina.clicks('Approve');
@@ -97,13 +101,21 @@ describe('how many must agree', () => {
   test('solo: one admin types the number into a form', async () => {
     const { alice } = await preset('solo');
     await alice.says('ct stop 120');
-    await alice.reads('Waiting for alice to type 120');
+    await alice.reads('alice, who must confirm by typing 120');
     expect(await alice.fills('Run it…', { typed: '121' })).toEqual({ 'field-typed': 'This is not 120' });
     expect(stopped(120)).toBe(0);
     await alice.types('Run it…', '120');
     await alice.reads('CT 120 staging is stopped on ovh4', 'confirmed by alice');
     await world.settled();
     expect(stopped(120)).toBe(1);
+  });
+
+  test('solo: a click creates a container with its SSH access', async () => {
+    const { alice } = await open({ ssh: true, config: { policy: { preset: 'solo' } } });
+    await alice.says('ct create fresh ovh1 person:@alice');
+    await alice.reads('fresh', 'who must confirm before');
+    await alice.clicks('Run it');
+    await world.becomes('done', 'ct create');
   });
 
   test('solo: nobody else can type it', async () => {
@@ -161,7 +173,7 @@ describe('clicks that come more than once', () => {
     const { alice, oscar, nina } = await open({ config: { policy: TWO_OTHERS } });
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('Waiting for 2 approvals');
+    await alice.reads('This needs 2 approvals');
     await Promise.all([oscar.clicks('Approve'), nina.clicks('Approve')]);
     await alice.reads('CT 115 matomo is destroyed');
     await world.settled();
@@ -173,7 +185,7 @@ describe('clicks that come more than once', () => {
   test('two people at once where one is enough: it runs once, and the other is told', async () => {
     const { oscar, nina, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
+    await oscar.reads('can approve until');
     await Promise.all([alice.clicks('Approve'), nina.clicks('Approve')]);
     await oscar.reads('CT 120 staging is stopped');
     await world.settled();
@@ -187,11 +199,11 @@ describe('clicks that come more than once', () => {
     const { alice, oscar } = await open({ config: { policy: TWO_OTHERS } });
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('Waiting for 2 approvals');
-    const screen = oscar.screen('Waiting for 2 approvals');
+    await alice.reads('This needs 2 approvals');
+    const screen = oscar.screen('This needs 2 approvals');
     await Promise.all([oscar.clicks('Approve', screen), oscar.clicks('Approve', screen)]);
     await oscar.reads('Already counted: your approve');
-    await alice.reads('Waiting for 1 more approval');
+    await alice.reads('This needs 1 more approval');
     expect(await approvers()).toEqual(['oscar']);
     expect(world.writes()).toEqual([]);
   });
@@ -200,8 +212,8 @@ describe('clicks that come more than once', () => {
     const { alice, oscar } = await open({ config: { policy: TWO_OTHERS } });
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('Waiting for 2 approvals');
-    const exchange = world.slack.user('U000OSCAR').clicks(oscar.screen('Waiting for 2 approvals'), 'Approve');
+    await alice.reads('This needs 2 approvals');
+    const exchange = world.slack.user('U000OSCAR').clicks(oscar.screen('This needs 2 approvals'), 'Approve');
     await exchange.acked();
     await world.slack.again(exchange.pending).done;
     await alice.reads('1 more approval');
@@ -216,8 +228,8 @@ describe('saying no', () => {
   test('deny ends it for everybody and names who', async () => {
     const { oscar, nina, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
-    const old = alice.screen('Waiting for 1 approval');
+    await oscar.reads('can approve until');
+    const old = alice.screen('can approve until');
     await nina.denies('an import runs\nuntil 15:00');
     await oscar.reads(
       'DENIED by nina: stop CT 120 staging on ovh4',
@@ -247,7 +259,7 @@ describe('saying no', () => {
   test('deny typed as a command says why as well, and only to what still waits', async () => {
     const { oscar, nina, vera } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
+    await oscar.reads('can approve until');
     const { id } = await world.request();
     await vera.says(`deny ${id} no`);
     await vera.reads('deny NOT ALLOWED');
@@ -266,7 +278,7 @@ describe('saying no', () => {
     );
     const { oscar, nina } = await open({ config: { policy: { directory } } });
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
+    await oscar.reads('can approve until');
     const { id } = await world.request();
     await nina.says(`deny ${id}`);
     await nina.reads('deny was not run: it needs a reason', 'A policy requires a reason for this command');
@@ -285,7 +297,7 @@ describe('saying no', () => {
     await oscar.reads('Cancelled by oscar');
     expect((await world.store.reserved('off')).size).toBe(0);
     await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('fresh', 'Waiting for 1 approval');
+    await oscar.reads('fresh', 'can approve until');
   });
 
   test('in read-only mode nothing can be asked or approved, but denied and withdrawn', async () => {
@@ -300,8 +312,8 @@ describe('saying no', () => {
   test('what nobody decides within the hour expires, and its buttons do nothing', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
-    const old = alice.screen('Waiting for 1 approval');
+    await oscar.reads('can approve until');
+    const old = alice.screen('can approve until');
     world.clock.passes(59 * 60_000);
     await world.bot.requests.expire();
     expect((await world.request()).state).toBe('waiting');

@@ -63,22 +63,22 @@ const needs = (...missing: PolicyNeed[]) => ({ verdict: { needs: missing, why: '
 const votes = (...given: RequestRecord['votes']) => ({ request: { votes: given } });
 const facts = (count: number, stands?: string) =>
   Array.from({ length: count }, (_, n) => ({ label: `f${n}`, value: 'v', stands })) as Card['facts'];
-const ASKS = /^alice asks/;
+const ASKS = /^Requested by alice/;
 
 // biome-ignore format: this is a table
 describe('waiting', () => test.each<Case>([
-  ['for an approval', needs(approvals()), { title: /^Approval needed/, buttons: ['approve primary', 'deny', 'withdraw', 'break-glass'], lines: [/for 1 approval \(operator\) until/], footer: /alice$/ }],
+  ['for an approval', needs(approvals()), { title: /^Approval needed/, buttons: ['approve primary', 'deny', 'withdraw', 'break-glass'], lines: [/\. operator can approve until/], footer: /alice$/ }],
   ['for that of something destructive', { ...needs(approvals()), request: { risk: 'destructive' } }, { buttons: ['approve danger', 'deny', 'withdraw', 'break-glass'] }],
-  ['for a click', needs({ kind: 'confirmation' }), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/for alice to confirm until/] }],
-  ['for a click and an approval', needs({ kind: 'confirmation' }, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/\(operator\), and for alice to confirm/] }],
-  ['for the number to be typed', needs({ kind: 'typed-confirmation' }), { buttons: ['confirm danger', 'withdraw'], labels: [/…$/, /./], lines: [/to type 103 until/] }],
-  ['for a reason', needs({ kind: 'reason' }), { buttons: ['confirm primary', 'withdraw'], labels: [/…$/, /./], lines: [/to give a reason until/] }],
-  ['for a proof', needs({ kind: 'proof' }), { buttons: ['withdraw'], lines: [/for alice to prove/] }],
-  ['for an approval or a proof', needs(approvals(1, { orProof: true })), { lines: [/\), or for alice to prove/] }],
-  ['for the second factor of approvers', needs(approvals(), { kind: 'second-factor', of: 'approvers' }), { lines: [/each with a second factor until/] }],
-  ['for that of the requester', needs(approvals(), { kind: 'second-factor', of: 'requester' }), { lines: [/\), and for alice to use the second factor/] }],
-  ['for two more of three', { ...needs(approvals(3, { have: 1 })), ...votes(vote('oscar'), vote('nina', 'approve', { fingerprint: 'old' }), vote('ben', 'deny')) }, { lines: [/^oscar approved\. .* 2 more approvals/], footer: /alice$/ }],
-  ['on hold', { verdict: { needs: [], why: 'read-only' } }, { title: /^On hold/, buttons: ['deny', 'withdraw'], lines: [/read-only/, /Open until/] }],
+  ['for a click', needs({ kind: 'confirmation' }), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/alice, who must confirm before/] }],
+  ['for a click and an approval', needs({ kind: 'confirmation' }, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/can approve until .*\. alice must also confirm\.$/] }],
+  ['for the number to be typed', needs({ kind: 'typed-confirmation' }), { buttons: ['confirm danger', 'withdraw'], labels: [/…$/, /./], lines: [/by typing 103 before/] }],
+  ['for a reason', needs({ kind: 'reason' }), { buttons: ['confirm primary', 'withdraw'], labels: [/…$/, /./], lines: [/must give a reason before/] }],
+  ['for a proof', needs({ kind: 'proof' }), { buttons: ['withdraw'], lines: [/who must prove/] }],
+  ['for an approval or a proof', needs(approvals(1, { orProof: true })), { lines: [/Instead, alice can prove/] }],
+  ['for the second factor of approvers', needs(approvals(), { kind: 'second-factor', of: 'approvers' }), { lines: [/Each approval needs a second factor/] }],
+  ['for that of the requester', needs(approvals(), { kind: 'second-factor', of: 'requester' }), { lines: [/alice must also use the second factor/] }],
+  ['for two more of three', { ...needs(approvals(3, { have: 1 })), ...votes(vote('oscar'), vote('nina', 'approve', { fingerprint: 'old' }), vote('ben', 'deny')) }, { lines: [/alice\. oscar approved\. .* 2 more approvals/], footer: /alice$/ }],
+  ['on hold', { verdict: { needs: [], why: 'read-only' } }, { title: /^On hold/, buttons: ['deny', 'withdraw'], lines: [/read-only/, /stays open until/] }],
   ['where no approver sees it', { ...needs(approvals()), isHiddenFromApprovers: true }, { lines: [/Nobody else sees/, ASKS] }],
   ['where nobody may approve', { ...needs(approvals()), refusedButtons: new Set(['approve', 'break-glass']) }, { lines: [/Nobody may approve/, ASKS], buttons: ['deny', 'withdraw'] }],
   ['where nobody may, and nobody needs to', { ...needs({ kind: 'confirmation' }), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
@@ -109,7 +109,7 @@ describe('waiting', () => test.each<Case>([
 // biome-ignore format: this is a table
 describe('approved', () => test.each<Case>([
   ['by two', votes(vote('oscar'), vote('nina'), vote('ben', 'approve', { fingerprint: 'old' }), vote('alice', 'confirm')), { title: /starts now/, tone: 'busy', buttons: [], footer: /^r1 · off · asked by alice · approved by oscar, nina$/ }],
-  ['by an override', votes(vote('oscar'), vote('nina', 'break-glass')), { footer: /OVERRIDE by nina$/ }],
+  ['by an override', votes(vote('oscar'), vote('nina', 'break-glass')), { footer: /override by nina$/ }],
   ['by a proof', votes(vote('alice', 'confirm'), vote('alice', 'proof')), { footer: /proved by alice$/ }],
   ['by a click', votes(vote('nina', 'deny'), vote('alice', 'confirm')), { footer: /confirmed by alice$/ }],
   ['by policy', {}, { footer: /asked by alice$/ }],
@@ -137,7 +137,7 @@ describe('running', () => test.each<Case>([
   ['and asked to stop', { ...two, stopping: true, steps: [row('a', 'intent')] }, { title: /^Stopping/, buttons: [], lines: [/The step that.*nothing more begins/] }],
   ['and asked to undo two steps', { ...planOf(step('a', undoable), step('b')), stopping: true, steps: [row('a', 'intent'), row('b', 'intent')] }, { lines: [/The steps that.*undone/] }],
   ['a script', script, { labels: ['Stop'], lines: [/half done/] }],
-  ['a script that its node does not stop', { ...script, stopping: true, log: 'NOT stopped' }, { lines: ['NOT stopped'], details: [/a/] }],
+  ['a script that its node does not stop', { ...script, stopping: true, log: 'The script was not stopped' }, { lines: ['The script was not stopped'], details: [/a/] }],
   ['a script whose stop needs a second person', { ...script, stopping: true, stopNeedsSecondPerson: true }, { title: /^Approval needed to stop/, buttons: ['stop danger'], lines: [/./] }],
   ['with the progress of its command', { command: { progress: () => ({ lines: ['ovh1 is empty'] }) } }, { lines: ['ovh1 is empty'] }],
 ])('%s', shows('running')));
@@ -202,10 +202,10 @@ describe('failed', () => test.each<Case>([
   ['and its undo in doubt', { ...broke, steps: [row('a', 'done'), row('undo:a:0', 'in-doubt')] }, { title: /^FAILED:/, tone: 'bad' }],
   ['with something still there', { request: { note: 'it broke\nlocked', left: ['a: locked', 'pct unlock 103'] }, ...byHand, steps: [row('a', 'failed'), row('b', 'undone')] }, { title: /partly done/, lines: ['It broke', 'Undone: b', /^Still/, 'a: locked', /by hand/], code: ['pct unlock 103'] }],
   ['with nothing undone', { request: { note: 'it broke', left: ['x\ny'] }, steps: [row('a', 'failed')] }, { lines: ['It broke', /^Still/, 'x', 'y'] }],
-  ['in some independent steps', { ...broke, ...independent, steps: [row('a', 'done')] }, { title: /^FAILED in part/, lines: ['It broke', /stays/] }],
+  ['in some independent steps', { ...broke, ...independent, steps: [row('a', 'done')] }, { title: /^FAILED in part/, lines: ['It broke', /were not undone/] }],
   ['before any independent step', { ...broke, ...independent, steps: [row('a', 'pending'), row('b', 'undone')] }, { title: /undone/ }],
-  ['by a stop', { ...broke, ...independent, ...stoppedBy('person'), steps: [row('a', 'done'), row('b', 'pending')] }, { title: /^Stopped in part/, lines: ['It broke', /stays/, 'Not begun: b; c'], offers: undefined }],
-  ['by a stop during the last step', { ...broke, ...planOf(step('a', { alone: true })), ...stoppedBy('person'), steps: [row('a', 'done')] }, { lines: ['It broke', /stays/] }],
+  ['by a stop', { ...broke, ...independent, ...stoppedBy('person'), steps: [row('a', 'done'), row('b', 'pending')] }, { title: /^Stopped in part/, lines: ['It broke', /were not undone/, 'Not begun: b; c'], offers: undefined }],
+  ['by a stop during the last step', { ...broke, ...planOf(step('a', { alone: true })), ...stoppedBy('person'), steps: [row('a', 'done')] }, { lines: ['It broke', /were not undone/] }],
   ['by a stop, and undone', { ...broke, ...two, ...stoppedBy('person'), steps: [row('a', 'undone')] }, { title: /^Stopped, undone/, lines: ['It broke'] }],
   ['since a check refused one step', { ...broke, ...stoppedBy('check', 'result') }, { title: /^FAILED/, lines: ['It broke', /\/pve ct start vmid:103$/], offers: [expect.objectContaining({ command: 'ct start', options: { vmid: '103' } })] }],
   ['by a check, with a command that offers the rest itself', { request: { note: 'it broke', left: ['pct unlock 103'] }, ...byHand, ...stoppedBy('check'), command: { progress: () => ({ lines: ['so far'] }) } }, { lines: ['It broke', 'so far', /by hand/], offers: undefined }],
@@ -214,7 +214,7 @@ describe('failed', () => test.each<Case>([
   ['at the first step of a stage', { ...broke, ...staged, steps: [row('a', 'failed')] }, { title: /^FAILED:/ }],
   ['and closed by a person', { request: { note: 'closed by nina', left: ['a: unknown'] }, steps: [row('z', 'done'), row('a', 'in-doubt')] }, { title: /^Closed/, tone: 'plain', lines: [/nina/, 'a: unknown'] }],
   ['in the words of its command', { command: { failedResult: () => ({ title: 'Own' }) } }, { title: 'Own', footer: /^r1/ }],
-  ['after a reboot', rebooted([], row('reboot', 'done')), { lines: ['It broke', /DOWN.*ovh1: 103 web, guests that you may not see\.$/, /node:ovh1/, CLEAN] }],
+  ['after a reboot', rebooted([], row('reboot', 'done')), { lines: ['It broke', /still off.*ovh1: 103 web, guests that you may not see\.$/, /node:ovh1/, CLEAN] }],
   ['after a reboot that started one itself', rebooted([104], row('reboot', 'done'), row('start 103', 'pending')), { lines: ['It broke', /: 103 web\.$/, /./, CLEAN] }],
   ['after a reboot that should have started both', rebooted([103, 104], row('reboot', 'done', { result: { notStarted: [103] } })), { lines: ['It broke', /: 103 web\.$/, /./, CLEAN] }],
   ['after a reboot, with one started and one off before', rebooted([], row('reboot', 'done'), row('start 103', 'done'), row('start 104', 'pending', { result: LEFT_ALONE })), { lines: ['It broke', CLEAN] }],

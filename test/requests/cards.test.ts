@@ -74,7 +74,7 @@ test('waiting for somebody else, who is named, with the time it ends', () => {
       "Approval needed: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
-      "Alice asks. Waiting for 1 approval (Oscar or Nina) until 21:02 CET",
+      "Requested by Alice. Oscar or Nina can approve until 21:02 CET.",
       "[Approve] [Deny] [Cancel request]",
     ]
   `);
@@ -85,14 +85,14 @@ test('asked again, with what is new, after one of two has approved', () => {
     { kind: 'approvals', role: 'operator', need: 2, have: 1 },
     { kind: 'typed-confirmation' },
   ];
-  const more = { votes: [approved], note: 'new since the last plan: HA keeps it off' };
+  const more = { votes: [approved], note: 'new since the last plan: HA keeps the guest off' };
   expect(reads(more, { verdict: { needs: two, why: '' }, approvers: () => 'Nina' })).toMatchInlineSnapshot(`
     [
       "Approval needed: create CT 100 newbie on ovh1",
-      "Asked again: new since the last plan: HA keeps it off",
+      "Asked again: new since the last plan: HA keeps the guest off",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
-      "Oscar approved. Waiting for 1 more approval (Nina), and for Alice to type 100 until 21:02 CET",
+      "Requested by Alice. Oscar approved. This needs 1 more approval, which Nina can give until 21:02 CET. Alice must also confirm by typing 100.",
       "[Confirm…] [Approve] [Deny] [Cancel request]",
     ]
   `);
@@ -106,7 +106,7 @@ test('on hold while nothing may be changed: it can only be denied or cancelled',
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
       "Not now: The bot is in read-only mode.",
-      "Alice asks. Open until 21:02 CET",
+      "Requested by Alice. The request stays open until 21:02 CET.",
       "[Deny] [Cancel request]",
     ]
   `);
@@ -201,13 +201,13 @@ test('not run, since a node went down meanwhile: its name stays as it is', () =>
 
 test('ended without a known result, and closed by somebody who looked', () => {
   const steps = [step('create', 'in-doubt', 'the connection was cut')];
-  const left = ['Creating CT 100: the connection was cut. It may still take effect'];
+  const left = ['Creating CT 100: the connection was cut. The step may still take effect'];
   const note = 'it is unknown whether "create" took effect';
   expect(reads({ state: 'in-doubt', note, left }, { steps })).toMatchInlineSnapshot(`
     [
       "Result UNKNOWN: create CT 100 newbie on ovh1",
       "It is unknown whether "create" took effect",
-      "Creating CT 100: the connection was cut. It may still take effect",
+      "Creating CT 100: the connection was cut. The step may still take effect",
       "Next: check 100 newbie in Proxmox, then close this: /pve run cancel id:k3f2bqsj",
       "Until then, other changes to 100 newbie wait.",
     ]
@@ -217,7 +217,7 @@ test('ended without a known result, and closed by somebody who looked', () => {
     [
       "Closed, result unknown: create CT 100 newbie on ovh1",
       "Its result was unknown; Oscar checked and closed it",
-      "Creating CT 100: the connection was cut. It may still take effect",
+      "Creating CT 100: the connection was cut. The step may still take effect",
     ]
   `);
 });

@@ -30,7 +30,7 @@ test('an admin uses the emergency override with a reason: all are notified, it r
   const { alice, oscar, nina } = await open({ config: { policy: { preset: 'strict' } } });
   turnTo(3, 0);
   await alice.says('ct stop 120');
-  await alice.reads('stop CT 120 staging', 'Waiting for 1 approval');
+  await alice.reads('stop CT 120 staging', 'can approve until');
   expect(await alice.fills('Emergency override…', { reason: ' ' })).toEqual({
     'field-reason': 'Fill in: What is the emergency?',
   });
@@ -40,7 +40,7 @@ test('an admin uses the emergency override with a reason: all are notified, it r
   expect(messages('EMERGENCY OVERRIDE by alice: stop').map((one) => world.slack.liveMarkup(one).mentions)).toEqual([
     ['@S000ONCALL'],
   ]);
-  await alice.reads('CT 120 staging is stopped', 'EMERGENCY OVERRIDE by alice');
+  await alice.reads('CT 120 staging is stopped', 'emergency override by alice');
   await world.settled();
   expect(stopped()).toBe(1);
   const { id } = await world.request();
@@ -90,7 +90,7 @@ test('with one it does; what destroys data is typed all the same, by who asked',
   expect(await alice.fills('Emergency override…', wrong)).toEqual({ 'field-typed': 'This is not 115' });
   expect(world.writes()).toEqual([]);
   await alice.fills('Emergency override…', { reason: 'the disk is full', typed: '115', code: phone.code() });
-  await alice.reads('CT 115 matomo is destroyed', 'EMERGENCY OVERRIDE by alice');
+  await alice.reads('CT 115 matomo is destroyed', 'emergency override by alice');
 });
 
 test('where no channel would hear of it there is no override; asked for in a direct message, the alarm is heard all the same', async () => {
@@ -123,7 +123,7 @@ test('an operator may not, and a plan that changed meanwhile is not run', async 
   world.simulator.world.state.ha.resources.delete('ct:120');
   world.guest(120)!.node = 'ovh3';
   await alice.fills('Emergency override…', { reason: 'now' });
-  await alice.reads('stop CT 120 staging on ovh3', 'must be approved again', 'Waiting for 1 approval');
+  await alice.reads('stop CT 120 staging on ovh3', 'must be approved again', 'can approve until');
   await world.settled();
   expect(stopped()).toBe(0);
 });
@@ -133,7 +133,7 @@ test('whoever broke the glass for somebody else does not sign it either', async 
   turnTo(3, 0);
   await oscar.says('ct stop 120');
   await alice.fills('Emergency override…', { reason: 'nobody else is awake' });
-  await oscar.reads('CT 120 staging is stopped', 'EMERGENCY OVERRIDE by alice');
+  await oscar.reads('CT 120 staging is stopped', 'emergency override by alice');
   await world.settled();
   turnTo(8, 1);
   await nina.reads('REVIEW needed: emergency override by alice');
@@ -152,15 +152,15 @@ test('who has a second factor shows it, or the glass stays whole: a chat account
   expect((await world.request()).votes).toEqual([]);
   expect(messages('EMERGENCY OVERRIDE')).toEqual([]);
   await alice.fills('Emergency override…', { reason: 'it eats the disk', code: phone.code() });
-  await alice.reads('CT 120 staging is stopped', 'EMERGENCY OVERRIDE by alice');
+  await alice.reads('CT 120 staging is stopped', 'emergency override by alice');
   expect((await world.request()).votes).toMatchObject([{ kind: 'break-glass', factor: true }]);
 });
 
 test('not in read-only mode', async () => {
   const { alice } = await open();
   await alice.says('ct stop 120');
-  await alice.reads('Waiting for 1 approval');
-  const old = alice.screen('Waiting for 1 approval');
+  await alice.reads('can approve until');
+  const old = alice.screen('can approve until');
   await alice.says('readonly on reason:"storage moves"');
   await alice.reads('Read-only mode ON: off');
   await alice.clicks('Emergency override…', old);

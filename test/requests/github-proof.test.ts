@@ -52,7 +52,7 @@ const kinds = async (id: string) => (await world.store.auditOf(id)).map(({ kind 
 
 test('the card tells both ways, and the proof alone approves', async () => {
   const id = await asks('oscar');
-  await world.nina.reads('Waiting for 1 approval (alice or nina), or for oscar to prove by a signature');
+  await world.nina.reads('. alice or nina can approve until', 'oscar can prove by a signature');
   expect(await proves(id)).toBe('counted');
   const { votes } = (await world.store.request(id))!;
   expect(votes).toMatchObject([{ person: 'oscar', kind: 'proof', typed: false }]);
@@ -71,7 +71,7 @@ test('nobody proves for somebody else, and nothing is proved about anybody else'
   const own = await asks('oscar');
   expect(await proves(own, nina, as.nina)).toContain('only oscar can prove it');
   const others = await asks('nina');
-  await world.nina.reads('link nina to GitHub', 'Waiting for 1 approval');
+  await world.nina.reads('link nina to GitHub', 'can approve until');
   expect(world.nina.sees().find((text) => text.includes('link nina'))).not.toContain('by a signature');
   expect(await proves(others)).toContain('something else');
   expect(await proves('00000000')).toContain('there is no request 00000000');

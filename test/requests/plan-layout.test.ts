@@ -16,7 +16,7 @@ import { visibleText } from '../support/platforms/slack-text.ts';
 import { commandNamed } from '../support/views/call-command.ts';
 import { approvals, sample } from './samples.ts';
 
-/** Every golden plan, as each chat shows it while it waits. test/stories/short-plans counts the words. */
+/** Every golden plan, as each chat shows it while it waits. */
 
 const golden = join(import.meta.dirname, '../golden');
 const plans = ['plans', 'plans-replace'].flatMap((folder) =>
@@ -66,7 +66,7 @@ test.each(plans)('%s has each danger whole above its buttons, the worst first an
   const card = waitingCard(plan);
   for (const lines of aboveButtons(card)) {
     expect(lines.slice(0, opening.length)).toEqual(opening);
-    expect(lines.slice(opening.length).join('\n')).toMatch(/^[^⚠]*alice asks\. Waiting for 1 approval/);
+    expect(lines.slice(opening.length).join('\n')).toMatch(/^[^⚠]*Requested by alice\. operator can approve until/);
   }
   for (const text of [...facts.map(({ value }) => value), ...details]) expect(onSlack(card)).toContain(filled(text));
 });

@@ -32,7 +32,12 @@ describe('a command that changes several guests', () => {
   test('is refused for the rule of one of them, and says which', async () => {
     const { oscar } = await open(forbid(CHANGES, IN_DATA), { ssh: true });
     await oscar.says('backup cover vmid:120,110');
-    await oscar.reads('backup cover NOT ALLOWED', 'It also changes CT 110 metabase.', 'Not that one.', 'site.rule');
+    await oscar.reads(
+      'backup cover NOT ALLOWED',
+      'The plan also changes CT 110 metabase.',
+      'Not that one.',
+      'site.rule',
+    );
     await oscar.says('node shutdown ovh3 down:yes');
     await oscar.reads('node shutdown NOT ALLOWED', 'CT 110 metabase');
     expect(await world.store.requests({ limit: 5 })).toEqual([]);
@@ -42,9 +47,9 @@ describe('a command that changes several guests', () => {
     const head = 'principal, action == Action::"ct.migrate", resource == Guest::"off/104"';
     const { oscar, alice } = await open(forbid(head, 'unless { context.approvals.sre >= 1 }'), { ssh: true });
     await oscar.says('node drain ovh2');
-    await oscar.reads('Waiting for 1 approval (nina) until');
+    await oscar.reads('. nina can approve until');
     await alice.clicks('Approve');
-    await oscar.reads('alice approved. Waiting for 1 approval (nina)');
+    await oscar.reads('alice approved. nina can approve until');
     expect(world.writes()).toEqual([]);
   });
 
@@ -52,11 +57,11 @@ describe('a command that changes several guests', () => {
     const head = 'principal in Role::"sre", action == Action::"approve", resource';
     const { alice, oscar, nina } = await open(hidden + forbid(head, 'unless { resource.pools == ["data"] }'));
     await alice.says('ct stop 120');
-    await alice.reads('CT 120', 'Waiting for 1 approval (oscar) until');
+    await alice.reads('CT 120', '. oscar can approve until');
     await nina.clicks('Approve', 'CT 120');
     await nina.reads('Approve NOT ALLOWED', 'Not that one.');
     await alice.says('ct stop 110');
-    await alice.reads('CT 110', 'Waiting for 1 approval (nina) until');
+    await alice.reads('CT 110', '. nina can approve until');
     await oscar.clicks('Approve', 'CT 110');
     await oscar.reads('Approve NOT ALLOWED', 'you may not see');
     await nina.clicks('Approve', 'CT 110');
@@ -115,7 +120,7 @@ describe('an effect', () => {
     await vera.says('ct restore 115 replace:yes');
     await vera.reads('NOT ALLOWED', 'For CT 115 matomo it counts as ct destroy (destructive).');
     await alice.says('ct restore 115 replace:yes');
-    await alice.reads('Waiting for 1 approval (nina), and for alice to type 115');
+    await alice.reads('. nina can approve until', 'alice must also confirm by typing 115');
     expect((await world.request()).risk).toBe('destructive');
   });
 

@@ -53,9 +53,9 @@ describe('a reason', () => {
   test('that policy demands is asked for in a form, and stands on the card, in approval show and in the audit', async () => {
     const { oscar, nina, alice } = await open();
     await oscar.says('ct stop 120');
-    await nina.reads('stop CT 120 staging', 'Waiting for 1 approval (alice or nina), and for oscar to give a reason');
+    await nina.reads('stop CT 120 staging', '. alice or nina can approve until', 'oscar must also give a reason');
     await nina.clicks('Approve');
-    await nina.reads('nina approved. Waiting for oscar to give a reason');
+    await nina.reads('nina approved. oscar must give a reason');
     expect((await world.request()).state).toBe('waiting');
     expect(await oscar.fills('Run it…', { reason: '  ' })).toEqual({ 'field-reason': 'Fill in: Why is it needed?' });
     await oscar.fills('Run it…', { reason: 'it eats all the memory\nof ovh4' });
@@ -73,7 +73,7 @@ describe('a reason', () => {
   test('can be given with the command, and with any command', async () => {
     const { oscar, nina } = await open();
     await oscar.says('ct stop 120 reason:"moves to ovh2"');
-    await nina.reads('stop CT 120 staging', 'Reason: moves to ovh2', 'Waiting for 1 approval');
+    await nina.reads('stop CT 120 staging', 'Reason: moves to ovh2', 'can approve until');
     await nina.clicks('Approve');
     await oscar.reads('CT 120 staging is stopped');
     await oscar.says('ct start matomo reason:"was off by mistake"');
@@ -89,14 +89,14 @@ describe('a time and a place', () => {
     await oscar.reads('ct reboot NOT ALLOWED', 'Reboots are for Monday to Friday, 08:00 to 18:00.');
     turnTo(1, 9, 0);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120 staging', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 120 staging', 'can approve until');
   });
 
   test('what was asked in time is not done after it, and its card says why', async () => {
     const { oscar, alice } = await open();
     turnTo(5, 17, 50);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120 staging', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 120 staging', 'can approve until');
     world.clock.passes(15 * 60_000);
     await alice.clicks('Approve');
     await oscar.reads(
@@ -119,6 +119,6 @@ describe('a time and a place', () => {
       'the refusal',
     );
     await world.oscar.says('ct shutdown 120');
-    await world.oscar.reads('shut down CT 120 staging', 'Waiting for 1 approval');
+    await world.oscar.reads('shut down CT 120 staging', 'can approve until');
   });
 });

@@ -15,8 +15,8 @@ describe('readonly on', () => {
   test('stops what is asked, what waits and what was approved; each refusal says who, why and until when', async () => {
     const { oscar, nina, alice, vera } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'Waiting for 1 approval');
-    const old = alice.screen('Waiting for 1 approval');
+    await oscar.reads('stop CT 120', 'can approve until');
+    const old = alice.screen('can approve until');
     await vera.says('readonly on reason:"for fun"');
     await vera.reads('readonly on NOT ALLOWED');
     await nina.says('readonly on reason:"storage moves" for:2h');
@@ -76,9 +76,9 @@ describe('readonly on', () => {
   test('ends by itself, and what waited can be approved again; denying and withdrawing never stopped', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'Waiting for 1 approval');
+    await oscar.reads('stop CT 120', 'can approve until');
     await oscar.says('ct reboot 103');
-    await oscar.reads('reboot CT 103', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 103', 'can approve until');
     await alice.says('readonly on reason:"a look at the night" for:20min');
     await oscar.reads('stop CT 120', 'Not now');
     await nina.denies(undefined, 'reboot CT 103');
@@ -126,7 +126,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     opened.slack.group('S0000OPS', [PEOPLE.oscar.slack, PEOPLE.nina.slack]);
     opened.slack.group('S00ADMINS', [PEOPLE.alice.slack]);
     await opened.oscar.says('ct stop 120');
-    await opened.oscar.reads('stop CT 120 staging', 'Waiting for 1 approval');
+    await opened.oscar.reads('stop CT 120 staging', 'can approve until');
     return opened;
   };
   const fails = () => {
@@ -154,7 +154,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     const { nina, oscar } = await asked();
     const { id } = await world.request();
     await oscar.says('ct stop 110');
-    await oscar.reads('stop CT 110', 'Waiting for 1 approval');
+    await oscar.reads('stop CT 110', 'can approve until');
     fails();
     await world.restart();
     await oscar.reads('stop CT 110', 'Not now: group roles are unknown');
@@ -174,7 +174,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await world.restart();
     await oscar.reads('stop CT 120', 'Not now: group roles are unknown');
     world.slack.heals();
-    await oscar.reads('stop CT 120', 'Waiting for 1 approval');
+    await oscar.reads('stop CT 120', 'can approve until');
     await nina.clicks('Approve');
     await oscar.reads('CT 120 staging is stopped');
   });

@@ -15,17 +15,17 @@ test('after ten minutes those who could approve are called once, after thirty th
   world = await openWorld({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
   const { oscar, nina } = world;
   await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120 staging', 'Waiting for 1 approval');
+  await oscar.reads('stop CT 120 staging', 'can approve until');
   world.clock.passes(9 * MINUTES);
   await world.restart();
   await world.settled();
   expect(messages('nobody answered')).toEqual([]);
 
   world.clock.passes(2 * MINUTES);
-  await nina.reads('Still waiting, nobody answered: stop CT 120 staging', 'Waiting for 1 approval');
+  await nina.reads('Still waiting, nobody answered: stop CT 120 staging', 'can approve until');
   expect(called('nobody answered')).toEqual([['@U000ALICE', '@U0000NINA']]);
   const [reminder] = messages('nobody answered');
-  expect(reminder!.threadTs).toBe(messages('Waiting for 1 approval', 'Approve')[0]!.ts);
+  expect(reminder!.threadTs).toBe(messages('can approve until', 'Approve')[0]!.ts);
   await world.restart();
   await world.settled();
   expect(messages('nobody answered')).toHaveLength(1);
@@ -53,7 +53,7 @@ test('where a role comes from a group of the platform, the group is called: for 
   world.slack.group('S00ADMINS', [PEOPLE.alice.slack]);
   world.slack.group('S00000ALL', [PEOPLE.vera.slack]);
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('stop CT 120 staging', 'Waiting for 1 approval');
+  await world.oscar.reads('stop CT 120 staging', 'can approve until');
   world.clock.passes(11 * MINUTES);
   await world.nina.reads('Still waiting, nobody answered: stop CT 120 staging');
   world.clock.passes(20 * MINUTES);
@@ -95,7 +95,7 @@ describe('what is asked in a direct message with the bot', () => {
   ])('is shown at once in %s, and those who could approve are called there', async (_, cluster) => {
     world = await openWorld({ cluster });
     await asks();
-    await world.nina.reads('stop CT 120 staging', 'asked by oscar', 'Waiting for 1 approval');
+    await world.nina.reads('stop CT 120 staging', 'asked by oscar', 'can approve until');
     expect(world.slack.messages(ELSEWHERE)).toEqual([]);
     world.clock.passes(11 * MINUTES);
     await world.nina.reads('Still waiting, nobody answered: stop CT 120 staging');
@@ -145,7 +145,7 @@ describe('what is asked in a direct message with the bot', () => {
 test('a plan that only its requester has to confirm is nobody else’s business', async () => {
   world = await openWorld();
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('start CT 115', 'for oscar to confirm');
+  await world.oscar.reads('start CT 115', 'oscar, who must confirm');
   world.clock.passes(45 * MINUTES);
   await world.restart();
   await world.settled();

@@ -98,11 +98,11 @@ describe('the plan changed before it ran', () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
     const before = await oscar.reads('stop CT 120 staging', 'Approve');
-    expect(before).not.toContain('HA keeps it off');
+    expect(before).not.toContain('HA keeps the guest off');
     world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
     world.simulator.haRound();
     await alice.clicks('Approve');
-    await oscar.reads('stop CT 120 staging', 'HA keeps it off', 'new since the last plan', 'Waiting for 1 approval');
+    await oscar.reads('stop CT 120 staging', 'HA keeps the guest off', 'new since the last plan', 'can approve until');
     await world.settled();
     expect(world.writes()).toEqual([]);
   });
@@ -112,7 +112,7 @@ describe('the plan changed before it ran', () => {
     world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
     world.simulator.haRound();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120 staging', 'HA keeps it off');
+    await oscar.reads('stop CT 120 staging', 'HA keeps the guest off');
     world.simulator.world.state.ha.resources.delete('ct:120');
     world.simulator.haRound();
     await alice.clicks('Approve');
@@ -126,7 +126,7 @@ describe('the plan changed before it ran', () => {
     const { alice, oscar } = await open();
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('DESTROY CT 115 matomo', 'Waiting for 1 approval');
+    await alice.reads('DESTROY CT 115 matomo', 'can approve until');
     const guest = world.guest(115)!;
     guest.config['net0'] = String(guest.config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:AA:BB:CC');
     await oscar.clicks('Approve');
@@ -142,7 +142,7 @@ describe('one run per guest at a time', () => {
   async function rebooting() {
     const { oscar, alice } = world;
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 120', 'can approve until');
     world.tasks.hold();
     await alice.clicks('Approve', 'reboot CT 120');
     return world.becomes('running', 'ct reboot');
@@ -176,7 +176,7 @@ describe('one run per guest at a time', () => {
     await oscar.reads('shut down CT 120', 'Waits for run');
     world.clock.passes(6 * MINUTES);
     world.tasks.release();
-    await oscar.reads('shut down CT 120', 'could not start within 5 min', 'Waiting for 1 approval');
+    await oscar.reads('shut down CT 120', 'could not start within 5 min', 'can approve until');
     expect(world.writes()).toEqual(['POST /nodes/ovh4/lxc/120/status/reboot']);
     await nina.clicks('Approve', 'shut down CT 120');
     await oscar.reads('CT 120 staging is shut down on ovh4', 'approved by nina');
@@ -203,7 +203,7 @@ describe('one run per guest at a time', () => {
   test('withdrawn in the very moment its run takes the guest: the guest is not held for ever', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 120', 'can approve until');
     const { store } = world;
     const lock = store.lock.bind(store);
     let withdrawn = false;
@@ -238,7 +238,7 @@ describe('names that two requests want', () => {
     await oscar.clicks('Cancel request');
     await oscar.reads('Cancelled by oscar');
     await nina.says(second);
-    await nina.reads('create CT', 'Waiting for 1 approval');
+    await nina.reads('create CT', 'can approve until');
   });
 
   test('the next free number and address of one request are not given to another', async () => {
@@ -273,11 +273,11 @@ describe('votes that no longer qualify', () => {
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await mallory.clicks('Approve');
-    await alice.reads('Waiting for 1 more approval');
+    await alice.reads('This needs 1 more approval');
     world.slack.group(GROUP, []);
     world.clock.passes(11_000);
     await oscar.clicks('Approve');
-    await alice.reads('mallory may no longer approve this', 'Waiting for 1 more approval');
+    await alice.reads('mallory may no longer approve this', 'This needs 1 more approval');
     await world.settled();
     expect(world.writes()).toEqual([]);
     expect((await world.request()).votes.map((vote) => vote.person)).toEqual(['alice', 'oscar']);
@@ -295,7 +295,7 @@ describe('votes that no longer qualify', () => {
     await alice.reads('1 more approval');
     (world.config.people['nina']!.roles as string[]).splice(0);
     await oscar.clicks('Approve');
-    await alice.reads('nina may no longer approve this', 'Waiting for 1 more approval');
+    await alice.reads('nina may no longer approve this', 'This needs 1 more approval');
     await world.settled();
     expect(world.writes()).toEqual([]);
   });
@@ -304,7 +304,7 @@ describe('votes that no longer qualify', () => {
     const { alice, oscar } = await open();
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('Waiting for 1 approval');
+    await alice.reads('can approve until');
     (world.config.people['alice']!.roles as string[]).splice(0, 1, 'operator');
     await oscar.clicks('Approve');
     await oscar.reads('DENIED by policy: destroy CT 115 matomo');
@@ -318,7 +318,7 @@ describe('votes that no longer qualify', () => {
     world.slack.group(GROUP, ['U0MALLORY']);
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('Waiting for 1 approval');
+    await alice.reads('can approve until');
     world.clock.passes(11_000);
     const faults = Array.from({ length: 50 }, () => ({ kind: 'error', error: 'internal_error' }) as const);
     world.slack.failNext('usergroups.users.list', ...faults);
@@ -335,7 +335,7 @@ describe('votes that no longer qualify', () => {
     const { oscar, alice } = await open({ config: { roles: { sre: { slackGroups: [GROUP] } } } });
     world.slack.group(GROUP, []);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'Waiting for 1 approval');
+    await oscar.reads('reboot CT 120', 'can approve until');
     world.tasks.hold();
     await alice.clicks('Approve', 'reboot CT 120');
     await world.becomes('running', 'ct reboot');

@@ -149,7 +149,7 @@ describe('a run of 40 minutes', () => {
   // biome-ignore format: this is a table
   test.each<[string, number, PolicyVerdict, Partial<Plan>, RegExp | undefined]>([
     ['is forbidden after a minute', 1, forbidden, {}, /00:01.*policy night forbids.*not stopped/],
-    ['is forbidden after 30', 30, forbidden, many, /00:30.*would STOP/],
+    ['is forbidden after 30', 30, forbidden, many, /00:30.*would stop/],
     ['is forbidden after 39', 39, forbidden, { ...many, steps: [move(CT, 'ovh2')] }, /00:39.*not stopped/],
     ['is forbidden at its end', 40, forbidden, { ...many, steps: lifted }, /00:40.*not stopped/],
     ['has only starts after a reboot left', 5, forbidden, node, /not stopped/],
@@ -191,7 +191,7 @@ describe('a node that a plan takes for off since 1000', () => {
   test.each<[string, boolean | Error, boolean, number, number, RegExp | undefined]>([
     ['shows no sign of life', false, false, 1000, 60, undefined],
     ['is a member again', true, false, 1000, 0, /is back/],
-    ['answers although it is cut off', false, true, 1000, 0, /STILL RUNS/],
+    ['answers although it is cut off', false, true, 1000, 0, /still runs/],
     ['cannot be checked', failed('silent'), false, 1000, 0, /cannot be checked: silent/],
     ['was seen later', false, false, 1001, 0, /was there again/],
     ['was not watched for over a minute', false, false, 1000, 61, /may have been on/],

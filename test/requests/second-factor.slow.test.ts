@@ -53,7 +53,12 @@ async function asked(vmid: number): Promise<string> {
   world.clock.passes(1);
   await world.alice.says(`ct reboot ${vmid}`);
   const { id } = await world.becomes('waiting', 'ct reboot');
-  await world.alice.reads(id, `CT ${vmid}`, 'Waiting for 1 approval (oscar, nina or vera), each with a second factor');
+  await world.alice.reads(
+    id,
+    `CT ${vmid}`,
+    '. oscar, nina or vera can approve until',
+    'Each approval needs a second factor',
+  );
   return id;
 }
 
@@ -115,7 +120,7 @@ test('the code of somebody else, or of another minute, is wrong; a phone half a 
 
 test('where nobody else approves, who asked confirms with a code', async () => {
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('start CT 115', 'Waiting for oscar to confirm and use the second factor');
+  await world.oscar.reads('start CT 115', 'oscar, who must confirm and use the second factor');
   world.clock.passes(2 * HALF_MINUTE);
   await world.oscar.types('Run it', phones['oscar']!.code(), 'code');
   await world.becomes('done', 'ct start');
@@ -126,7 +131,7 @@ test('five wrong codes lock that account alone, tell everybody, and a right code
   const id = await asked(117);
   for (let n = 0; n < 5; n++) await world.oscar.types('Approve', '000000', 'code');
   await world.oscar.reads('too many wrong codes, locked for 15 min');
-  await world.alice.reads('WRONG CODES from the account of oscar', id, 'do not ask in chat');
+  await world.alice.reads('WRONG CODES from the account of oscar', id, 'check outside chat');
   await world.oscar.types('Approve', phones['oscar']!.code(), 'code');
   await world.settled();
   expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
@@ -186,7 +191,7 @@ describe('a vote given without one', () => {
     const vote = { person: 'oscar', kind: 'approve', actor, place, roles: ['operator'], fingerprint } as const;
     await world.store.vote(id, { ...vote, typed: false, factor: false, at: world.clock.now() }, []);
     await world.bot.requests.reassess(id);
-    await world.alice.reads(id, 'Waiting for 1 approval (oscar, nina or vera), each with a second factor');
+    await world.alice.reads(id, '. oscar, nina or vera can approve until', 'Each approval needs a second factor');
     const before = rebooted(120);
     await world.store.changeRequestState(id, ['waiting'], 'approved', { approvedAt: world.clock.now() }, []);
     await world.bot.runner.wake();
@@ -216,7 +221,7 @@ describe('a lost phone', () => {
     phones['vera'] = await enrolled(world.config, 'vera', world.clock);
     world.clock.passes(HOUR);
     await oscar.says('factor reset @alice');
-    await alice.reads('remove the second factor of alice', 'Waiting for 2 approvals');
+    await alice.reads('remove the second factor of alice', 'This needs 2 approvals');
     const { id } = await world.request();
     await alice.clicks('Approve', id);
     await alice.reads('This is about your own second factor');

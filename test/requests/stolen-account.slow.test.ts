@@ -37,13 +37,13 @@ describe.each(['Slack over Socket Mode', 'Discord'])('over %s', (name) => {
     const { bot, reads, simulator, store, wire } = world;
     const { driver } = wire;
     await driver.says('alice', 'ct reboot vmid:120');
-    await reads('bob', 'CT 120', 'Waiting for 1 approval (Bob), each with a second factor');
+    await reads('bob', 'CT 120', '. Bob can approve until', 'Each approval needs a second factor');
     for (const code of ['000000', phone.code(-600_000)]) {
       await driver.types('bob', 'Approve', { code });
       await reads('bob', 'the code is wrong');
     }
     await driver.says('bob', 'factor reset person:bob');
-    await reads('bob', 'remove the second factor of Bob', 'Waiting for 2 approvals');
+    await reads('bob', 'remove the second factor of Bob', 'This needs 2 approvals');
     await driver.clicks('bob', 'Approve');
     await reads('bob', 'NOT ALLOWED');
     await bot.runner.settled();

@@ -43,8 +43,8 @@ async function copyStore(): Promise<(between?: () => void) => Promise<void>> {
 async function denyAfterCopy() {
   world = await openWorld({ watch: true, automations: [] });
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('Waiting for 1 approval');
-  const oldScreen = world.nina.screen('Waiting for 1 approval');
+  await world.oscar.reads('can approve until');
+  const oldScreen = world.nina.screen('can approve until');
   const startFromCopy = await copyStore();
   await world.alice.denies('in use');
   await world.oscar.reads('DENIED');
@@ -55,7 +55,7 @@ async function expectDenialToStand(): Promise<void> {
   await world.becomes('expired');
   await world.settled();
   expect(world.oscar.sees()[0]).toContain('DENIED');
-  expect(world.oscar.sees().join()).not.toMatch(/Waiting for 1|Expired/);
+  expect(world.oscar.sees().join()).not.toMatch(/can approve until|Expired/);
   expect(world.writes()).toEqual([]);
 }
 
@@ -149,7 +149,7 @@ test('on Discord an open card lets its request go on, and a denied or unknown on
   const at = atDiscord(discord, world);
   refuseHistory({ kind: 'error', error: 'missing_scope' });
   await world.oscar.says('ct stop 120');
-  await at('alice').reads('Waiting for 1 approval');
+  await at('alice').reads('can approve until');
   await world.settled();
   await world.restart(() => passes(6 * MINUTE));
   expect((await world.request()).state).toBe('waiting');
@@ -169,7 +169,7 @@ test('on Discord an open card lets its request go on, and a denied or unknown on
 test('without its card, a waiting request outlasts a short stop, but not what may be a replica', async () => {
   world = await openWorld({ watch: true, automations: [] });
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('Waiting for 1 approval');
+  await world.oscar.reads('can approve until');
   await world.settled();
   refuseHistory({ kind: 'error', error: 'missing_scope' });
   await world.restart();

@@ -99,7 +99,7 @@ test('a node that is lost during its installation ends that step and the run, wh
   const update = await updateHeldInApt('node update ovh2,ovh3 reboot:no');
   await world.simulator.unplug('ovh2');
   world.tasks.release();
-  await waitsBecause(update, 'ovh2 is unreachable, which was not planned. How far this step got is UNKNOWN');
+  await waitsBecause(update, 'ovh2 is unreachable, which was not planned. How far this step got is unknown');
   expect(await ends(update)).toMatchObject({ state: 'failed' });
   expect([installs(), await world.store.reserved('off')]).toEqual([1, new Set()]);
 });
@@ -194,7 +194,7 @@ test.each(['node update ovh3 move:no', 'node reboot ovh3'])(
       world.guest(110)!.running = false;
     };
     const ended = await ends(await begins(`${command} down:yes`));
-    expect(ended.card).toMatch(/CT 110 .*it ran after the reboot and is STOPPED now/);
+    expect(ended.card).toMatch(/CT 110 .*it ran after the reboot and is stopped now/);
     expect(ended.card).not.toContain('All guests');
     expect([ended.state, world.guest(110)!.running]).toEqual(['done', false]);
   },
@@ -210,7 +210,7 @@ test('a reboot that is stopped half way names the guests that it leaves down', a
   await world.oscar.clicks('Stop here');
   await world.oscar.reads('Stopping');
   world.tasks.release();
-  expect((await ends(reboot)).card).toContain('Left DOWN after the reboot of ovh3: 110 metabase.');
+  expect((await ends(reboot)).card).toContain('These guests are still off after the reboot of ovh3: 110 metabase.');
   expect(world.guest(110)!.running).toBe(false);
 });
 

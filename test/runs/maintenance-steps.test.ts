@@ -28,7 +28,7 @@ describe('the last step is left out, or not', () => {
     ['it is gone', [reboot, startStep(CT)], [rebooted], { place: null }, /does not exist/],
     ['it was moved', [reboot, startStep(CT)], [rebooted], { place: 'ovh3' }, /moved to ovh3/],
     ['it was off before the reboot', [reboot, startStep(CT)], [rebooted, { result: LEFT_ALONE }], {}, /stopped it before/],
-    ['it was stopped after the reboot', [reboot, note(), startStep(CT)], [rebooted], { hasStoppedAgain: true }, /STOPPED now/],
+    ['it was stopped after the reboot', [reboot, note(), startStep(CT)], [rebooted], { hasStoppedAgain: true }, /stopped now/],
     ['the reboot was never sent', [reboot, startStep(CT)], [{ ...rebooted, sent: 0 }], { hasStoppedAgain: true }, undefined],
     ['its node does not start it', [reboot, startStep(VM)], [rebooted], { hasStoppedAgain: true }, undefined],
     ['it is to be shut down', [reboot, shutdownStep(CT, 60)], [rebooted], { hasStoppedAgain: true }, undefined],

@@ -263,7 +263,7 @@ describe('a lost answer of a node', () => {
     });
     await approved([features, foreign]);
     shell.trouble({ verb: 'ct.features', how: 'lost-after' });
-    expect((await finish()).left.join('\n')).toContain('Nesting: was so already: features: nesting=1');
+    expect((await finish()).left.join('\n')).toContain('Nesting: nothing to do: features: nesting=1');
     expect(await steps()).toMatchObject({ features: 'done false 2' });
     expect(node.read('guests/103.conf')).toContain('nesting=1');
   });

@@ -134,7 +134,7 @@ test('in a plan over many guests, one with a new danger is left out', async () =
   });
   await world.oscar.says('rules fix rule:onboot');
   await world.oscar.clicks('Run it');
-  await world.oscar.reads('SAME ADDRESS', '[Go on with the rest]');
+  await world.oscar.reads('Address conflict', '[Go on with the rest]');
   expect([101, 110, 120].map((vmid) => guest(vmid).config['onboot'])).toEqual([1, 0, 1]);
 });
 
@@ -148,7 +148,7 @@ describe('a maintenance window that ends at 10:40', () => {
     await open({ config });
     await world.oscar.says('node update all');
     const [aboveButtons] = (await world.oscar.reads('Approval needed: update 4 nodes')).split('[Approve]');
-    expect(aboveButtons).toMatch(/window ENDS: from 10:40 \S+, policy site.hours forbids this.*would STOP/);
+    expect(aboveButtons).toMatch(/window ends: from 10:40 \S+, policy site.hours forbids this.*would stop/);
     await world.oscar.says('node drain ovh2');
     expect(await world.oscar.reads('Approval needed: empty node ovh2')).not.toContain('window');
   });

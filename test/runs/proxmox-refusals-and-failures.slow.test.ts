@@ -180,7 +180,7 @@ describe('the card', () => {
     expect((await ends(await begins('ct migrate 102 target:ovh3'))).card).not.toMatch(/interrupted|DOWN/);
     world.guest(102)!.startFails = 'hook script gave up';
     const { card } = await ends(await begins('ct migrate 102 target:ovh3'));
-    expect(card).toContain('CT 102 off-query is DOWN on ovh3');
+    expect(card).toContain('CT 102 off-query is down on ovh3');
     expect(card).toContain('Next: /pve ct start vmid:102');
   });
 });

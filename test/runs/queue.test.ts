@@ -90,7 +90,7 @@ test.each([
   ['ct-start', 'node-drain', 'running', /on the same guest/],
   ['node-reboot', 'node-drain', 'running', /may not run at the same time/],
   ['backup-remove', 'backup-remove', 'running', /may not run at the same time/],
-  ['backup-run', 'backup-run', 'in-doubt', /same guest.*UNKNOWN\n.*cancel id:backup-run$/],
+  ['backup-run', 'backup-run', 'in-doubt', /same guest.*unknown\n.*cancel id:backup-run$/],
 ] as const)('why %s waits for %s, which is %s', (command, holder, state, note) => {
   const onOneGuest = (request: RequestRecord) => {
     const locks = request.plan.locks.map((lock) => lock.replace(/^guest\/.*/, 'guest/off/103'));

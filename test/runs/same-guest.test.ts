@@ -136,7 +136,7 @@ test.each<[string, Scene, RegExp | undefined]>([
 describe('a step has failed after 60 s', () => {
   const off = { status: 'stopped' } as const;
   const [moves, backsUp] = [[move(CT, 'ovh2')], [backupStep(CT, 'nas', 'zstd')]];
-  const DOWN = /is DOWN on ovh1.*\nNext: \{root\}ct start vmid:103$/;
+  const DOWN = /is down on ovh1.*\nNext: \{root\}ct start vmid:103$/;
 
   // With two reads, the first is the one before the step. With one, the bot was restarted since.
   // biome-ignore format: this is a table
@@ -173,7 +173,7 @@ describe('a step has failed after 60 s', () => {
   test('a guest that is half rolled back is not offered to be started', async () => {
     const { check, n } = checkOf({ steps: [rollbackStep(CT, 'a')], found: [...is(), ...is(off)] });
     await check.objectionToStep(n);
-    expect(await check.interruptions(n, START)).toEqual([expect.stringContaining('is DOWN')]);
+    expect(await check.interruptions(n, START)).toEqual([expect.stringContaining('is down')]);
   });
 });
 

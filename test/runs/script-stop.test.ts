@@ -64,7 +64,7 @@ test.each<[string, Scene, number, number, number]>([
 ])('%s', async (_, scene, stops, lines, bugs) => {
   expect(await watch(scene)).toEqual({
     stops: Array(stops).fill([{ name: 'for r1' }, 'r1']),
-    lines: Array(lines).fill(expect.stringMatching(/NOT stopped: no.*try again/)),
+    lines: Array(lines).fill(expect.stringMatching(/The script was not stopped: no.*try again/)),
     bugs: Array(bugs).fill(scene.answer),
   });
 });

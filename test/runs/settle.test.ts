@@ -30,7 +30,10 @@ const start = startStep({ node: 'ovh1', type: 'lxc', vmid: 103, name: 'wiki' }, 
 test('a start that nobody can tell the end of is in doubt, so that nothing is undone', async () => {
   const silent = { state: 'unknown', evidence: 'ovh1 did not answer' } as const;
   const { state, note } = await accepted(start, silent);
-  expect([state, note]).toEqual(['in-doubt', 'accepted, but after 90 s: ovh1 did not answer. It may have worked']);
+  expect([state, note]).toEqual([
+    'in-doubt',
+    'accepted, but after 90 s: ovh1 did not answer. The step may have worked',
+  ]);
 });
 
 test.each([

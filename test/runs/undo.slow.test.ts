@@ -217,7 +217,7 @@ describe('what is not ours is never touched', () => {
     );
     const { guests } = world.simulator.world.state;
     await world.oscar.says('ct create hostname:fresh node:ovh1');
-    await world.oscar.reads('create CT 100 fresh', 'Waiting for 1 approval');
+    await world.oscar.reads('create CT 100 fresh', 'can approve until');
     const check = world.bot.recheck.check.bind(world.bot.recheck);
     world.bot.recheck.check = async (request) => {
       const answer = await check(request);
@@ -243,7 +243,7 @@ describe('in doubt', () => {
   test('a stop whose call was lost is not repeated; the card says so, and closing it frees the guest', async () => {
     await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
     const { oscar, alice } = world;
-    await oscar.reads('Result UNKNOWN: stop CT 120 staging on ovh4', 'It may still take effect');
+    await oscar.reads('Result UNKNOWN: stop CT 120 staging on ovh4', 'The step may still take effect');
     const { id } = await world.request();
     expect((await world.store.steps(id))[0]).toMatchObject({ state: 'in-doubt', sent: 1 });
     await oscar.says('ct reboot 120');

@@ -72,7 +72,7 @@ test('a schedule that was put off for years by a clock that jumped is due again 
 test('what a schedule asked for while its guest was held too long ends quietly, and is asked for anew when due', async () => {
   await open();
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('stop CT 120', 'Waiting for 1 approval');
+  await world.oscar.reads('stop CT 120', 'can approve until');
   world.tasks.hold();
   await world.alice.clicks('Approve');
   await world.becomes('running', 'ct stop');

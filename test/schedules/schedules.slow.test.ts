@@ -147,7 +147,7 @@ test('where the site wants a person, its request waits for one, is told, and the
   );
   does = start;
   await world.runs('morning');
-  await world.oscar.reads('start CT 115 matomo', 'Waiting for 1 approval', 'asked by schedule morning');
+  await world.oscar.reads('start CT 115 matomo', 'can approve until', 'asked by schedule morning');
   expect(world.guest(115)?.running).toBe(false);
   await world.vera.clicks('Approve');
   await world.vera.reads('approve', 'NOT ALLOWED');

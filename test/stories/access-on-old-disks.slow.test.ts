@@ -61,8 +61,8 @@ test.each([120, 200])('a rollback of %i names who returns and who is lost, and t
   await does(`ssh grant person:alice vmid:${vmid} jump:no`);
   expect(await reported(vmid)).toBe('');
   const plan = await does(`snapshot rollback ${vmid} before`);
-  expect(plan).toContain('can come BACK: oscar (sudo).');
-  expect(plan).toContain('can be LOST: alice.');
+  expect(plan).toContain('can come back: oscar (sudo).');
+  expect(plan).toContain('can be lost: alice.');
   const card = await reported(vmid);
   expect(card).toContain('without a grant: oscar.');
   expect(card).toContain('Granted, but missing: alice.');
@@ -144,7 +144,7 @@ test('keys that return with a replacing restore are named, reported and removed'
   await does('backup run vmid:110 storage:backups');
   await does('ssh revoke person:oscar vmid:110');
   await does('ct stop 110');
-  expect(await does('ct restore 110 replace:yes')).toContain('can come BACK: oscar');
+  expect(await does('ct restore 110 replace:yes')).toContain('can come back: oscar');
   await does('ct start 110');
   expect(await reported(110)).toContain('without a grant: oscar');
   await presses('Remove oscar from 110');
@@ -174,7 +174,7 @@ test('a failover while the bot is down is found after its start, and reported on
   await presses('Remove oscar from 103');
   expect(hasAccount(103, 'oscar-hub')).toBe(false);
 
-  expect(await does('ct recover 104 seen:"power is off in the panel"')).toContain('can come BACK: oscar');
+  expect(await does('ct recover 104 seen:"power is off in the panel"')).toContain('can come back: oscar');
   expect(await reported(104)).toContain('without a grant: oscar');
 });
 

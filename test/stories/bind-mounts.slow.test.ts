@@ -136,7 +136,7 @@ test('a permit for one container does not change another that has the same data'
   await world.vera.says(`file restore 103 /srv/site/keys/wg0.conf ${HOURLY}`);
   await world.vera.reads('NOT ALLOWED', '104');
   await world.vera.says(RESTORE);
-  await world.vera.reads('This replaces', 'Waiting for 1 approval');
+  await world.vera.reads('This replaces', 'can approve until');
 });
 
 test('a container that gets the data after the request is not changed under the old approval', async () => {
@@ -153,7 +153,7 @@ test('a container that gets the data after the request is not changed under the 
 test('a file that lets people into another container is approved as access to that one', async () => {
   const live = await open({ 103: SITE, 104: { mp0: '/tank/photos/site,mp=/etc/sudoers.d' } });
   rmSync(join(live, 'site/authorized'));
-  await answer(`file restore 103 /srv/site/authorized ${HOURLY}`, 'May give ACCESS', 'in CT 104');
+  await answer(`file restore 103 /srv/site/authorized ${HOURLY}`, 'This may give access', 'in CT 104');
   const { plan } = await world.becomes('waiting', 'file restore');
   const granted = plan.guests?.filter(({ actions }) => actions.some(({ action }) => action === 'ssh.grant'));
   expect(granted?.map(({ vmid }) => vmid)).toEqual([104]);
@@ -173,19 +173,19 @@ test('every card about snapshots, backups, copies or sizes names the bind mounts
   const among = 'the bind mounts of 103';
   for (const [line, title, said] of [
     ['ct show 103', 'running on ovh2', own],
-    ['snapshot list 103', 'NOT in snapshots', own],
+    ['snapshot list 103', 'Not included in Proxmox snapshots', own],
     ['backup list 103', 'Last successful', own],
     ['backup list', 'Last successful', among],
     ['backup jobs', 'Next run', among],
     ['backup calendar', 'night', among],
-    ['replication list', 'NOT replicated', among],
-    ['storage space ovh2 local-zfs', 'NOT in these sizes', among],
+    ['replication list', 'Not replicated', among],
+    ['storage space ovh2 local-zfs', 'Not included in these sizes', among],
     ['recovery plan', 'If their node fails', among],
-    ['ct resize 103 disk:+1G', 'NOT in these sizes', own],
+    ['ct resize 103 disk:+1G', 'Not included in these sizes', own],
     ['backup run 103', 'Older backups are kept', own],
   ] as const)
     await answer(line, title, said);
   await world.becomes('waiting', 'backup run');
   await world.oscar.clicks('Run it', 'Older backups are kept');
-  await world.oscar.reads('is backed up to', `The backup does not include ${own}`);
+  await world.oscar.reads('is backed up to', `Not backed up: ${own}`);
 });

@@ -56,7 +56,7 @@ async function openLab(house: object, more: Partial<WorldSpec> = {}, options: Wo
 
 async function plans(line: string, ...parts: string[]) {
   await world.oscar.says(line);
-  await world.oscar.reads('Waiting for', ...parts);
+  await world.oscar.reads('Requested by', ...parts);
   return (await world.request()).plan;
 }
 
@@ -149,8 +149,8 @@ describe('a range of addresses', () => {
   test('skips gateway, nodes, guests and open requests, also two at once, until it is full', async () => {
     await openLab({ ct: RANGE }, { guests, networks: [{ bridge: 'vmbr0', dhcp: '192.168.1.7-7/24' }] });
     await Promise.all([world.oscar.says('ct create one ovh1'), world.alice.says('ct create two ovh1')]);
-    await world.oscar.reads('Waiting for', '192.168.1.8');
-    await world.oscar.reads('Waiting for', '192.168.1.9');
+    await world.oscar.reads('Requested by', '192.168.1.8');
+    await world.oscar.reads('Requested by', '192.168.1.9');
     await refuses('ct create three ovh1', 'No address of 192.168.1.1-192.168.1.9/24 is free', 'house.ct.address');
     await refuses('ct create four ovh1 address:192.168.1.5', 'The address 192.168.1.5 is taken by guest 200');
     await refuses('ct create five ovh1 address:192.168.1.3', 'taken by a node');
@@ -185,7 +185,7 @@ describe('fixed addresses', () => {
     expect(cardOf(101)).toMatch(/gw=192.168.1.254,gw6=fe80::1,.*ip=192.168.1.101\/24,ip6=fd00:1::101\/64/);
     await runs('ct create six ovh1 address:none person:alice', 'via jump host');
     expect(jump()).toContain('permitopen="[fd00:1::102]:22"');
-    await plans('ct migrate 101 ovh1', 'keeps its GATEWAY 192.168.1.254, but guests on ovh1 use 192.168.1.253');
+    await plans('ct migrate 101 ovh1', 'keeps its gateway 192.168.1.254, but guests on ovh1 use 192.168.1.253');
   });
 
   test('of the old default are a danger where the site has other ones, even after one such container', async () => {

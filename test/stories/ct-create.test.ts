@@ -47,7 +47,7 @@ async function over() {
 
 async function create() {
   await world.oscar.says('ct create hostname:fresh node:ovh1 person:@alice docker:yes setup:base');
-  await world.oscar.reads('create CT 100 fresh', 'alice-hub will have SSH access for ', 'Waiting for 1 approval');
+  await world.oscar.reads('create CT 100 fresh', 'alice-hub will have SSH access for ', 'can approve until');
   await world.alice.clicks('Approve');
   return over();
 }
@@ -186,7 +186,12 @@ describe('scheduled snapshots', () => {
     world.simulator.failNext({ method: 'POST', path: /\/103\/snapshot$/ }, { status: 500, reason: 'pool is full' });
     await world.oscar.says('snapshot keep');
     await world.oscar.clicks('Run it');
-    await world.oscar.reads('1 of 2 steps did not work', 'CT 103', 'pool is full', 'What was done stays');
+    await world.oscar.reads(
+      '1 of 2 steps did not work',
+      'CT 103',
+      'pool is full',
+      'The finished steps were not undone',
+    );
     const made = (vmid: number) => world.guest(vmid)!.snapshots.filter(({ name }) => name.startsWith('bascule-'));
     expect([made(103).length, made(115).length]).toEqual([0, 1]);
     await world.runs('snapshots');

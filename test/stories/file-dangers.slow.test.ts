@@ -71,12 +71,12 @@ test('a deleted key file takes a second person: by itself, in a folder, under an
   for (const path of [gone[0]!, '/srv/git', gone[2]!, ...ofDatabases, '/opt/admins', '/opt/keys/root']) {
     const { id, card, isGrant } = await restore(path);
     expect([path, isGrant]).toEqual([path, true]);
-    expect(card).toMatch(/May give ACCESS[\s\S]*Waiting for 1 approval/);
+    expect(card).toMatch(/This may give access[\s\S]*can approve until/);
     await world.oscar.says(`run cancel id:${id}`);
     await world.settled();
   }
   const plain = await restore('/opt/notes');
-  expect([plain.isGrant, plain.card]).toEqual([false, expect.not.stringContaining('ACCESS')]);
+  expect([plain.isGrant, plain.card]).toEqual([false, expect.not.stringContaining('may give access')]);
 });
 
 test('a folder from a backup is looked through as well', async () => {
@@ -96,7 +96,7 @@ test('an undo that brings a key back takes a second person too', async () => {
   await world.nina.clicks('Approve', 'restore');
   await ends(id);
   const undo = await asks(`file undo run:${id}`);
-  expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining('Waiting for 1 approval')]);
+  expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining('can approve until')]);
 });
 
 test('only root can read what lies beside, and an undo opens the previous one again', async () => {
@@ -133,14 +133,14 @@ test.runIf(hasHistory)(
     linkSync(live(SECRET), live('/srv/same.php'));
     expect((await restore(SECRET, 'overwrite:yes')).card).toContain('since the same file has other names too');
     expect((await restore('/etc/nginx/sites-enabled/default')).card).toContain(
-      'may load EVERY file in /etc/nginx/sites-enabled',
+      'may load every file in /etc/nginx/sites-enabled',
     );
 
     installReleased('1.2.0', world.simulator.agent('ovh2'));
     world.clock.passes(60_000);
     const { card } = await restore(SECRET);
     expect(card).toContain(
-      'can be READ by every account (mode 0644), since the program on ovh2 is of an earlier release',
+      'can be read by every account (mode 0644), since the program on ovh2 is of an earlier release',
     );
     expect(card).not.toContain('Only root');
     put(then('/opt/notes/today'));

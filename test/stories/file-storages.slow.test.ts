@@ -160,7 +160,7 @@ test('if its folder cannot be read, a deleted file gets the mode that it has in 
 
 test.each(['before', VZDUMP])('the checks see what a folder in %s holds', async (from) => {
   expect(await answerTo(world, `file restore 133 /etc from:${from} overwrite:yes`)).toMatch(
-    /May give ACCESS.*it holds \/etc/,
+    /This may give access.*it holds \/etc/,
   );
 });
 

@@ -150,7 +150,7 @@ test('overwriting takes somebody else’s word, keeps the old one, and is taken 
     'This replaces the current',
     'You can undo this for 24 hours.',
     'Restart any service',
-    'Waiting for 1 approval',
+    'can approve until',
   );
   expect(now()).toBe(before);
   await world.nina.clicks('Approve', 'restore');

@@ -128,7 +128,7 @@ describe('between a plan and its approval', () => {
       await world.oscar.reads('start CT 115', NOT_CHECKED);
       await answersAgain('ovh4');
       await world.oscar.clicks('Run it');
-      if (state === 'waiting') await world.oscar.reads('SAME ADDRESS', 'CT 120 staging');
+      if (state === 'waiting') await world.oscar.reads('Address conflict', 'CT 120 staging');
       await world.becomes(state);
       expect(await requestCount()).toBe(state === 'done' ? 1 : 2);
       expect(world.guest(115)?.running).toBe(state === 'done');

@@ -72,7 +72,7 @@ test('a changed key opens one card; a stranger’s click does nothing, Keep sile
   expect(card).toContain(`+ ${fingerprint(NEW)} ed25519`);
   expect(card).toContain(`− ${fingerprint(MINE)} ed25519`);
   expect(card).toContain('Access to 103 (alice)');
-  expect(card).toContain('Next: call alice, do not ask in chat.');
+  expect(card).toContain('Next: check outside chat that alice made this change');
   expect(card).toContain(
     'GitHub also deletes keys that were not used for a year, so the person may not have removed them.',
   );

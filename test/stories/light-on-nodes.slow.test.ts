@@ -81,7 +81,7 @@ test.runIf(hasHistory)(
     }
     const atOnce = await askAll();
     expect(atOnce.said).toEqual(
-      ['SAME ADDRESS', 'as its copy', 'GATEWAY'].map((text) => expect.stringContaining(text)),
+      ['Address conflict', 'as its copy', 'gateway'].map((text) => expect.stringContaining(text)),
     );
     await world.alice.says(COUNTED_COMMANDS[3]);
     await world.alice.reads('10.4.9.9 is taken by guest 103102');
@@ -97,7 +97,7 @@ test.runIf(hasHistory)(
       expect(calls).toBeGreaterThan(atOnce.calls);
     }
     for (const agent of agents) agent.answer = () => new Promise(() => undefined);
-    expect(JSON.stringify((await planWithCalls(world, 'start z3-g4')).plan.risks)).toContain('SAME ADDRESS');
+    expect(JSON.stringify((await planWithCalls(world, 'start z3-g4')).plan.risks)).toContain('Address conflict');
   },
 );
 

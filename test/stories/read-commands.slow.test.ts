@@ -261,13 +261,13 @@ describe('changes end to end', () => {
   test('stopping and rebooting an HA guest says what HA will do, and does it', async () => {
     const { oscar, nina } = await open(FAST);
     await oscar.says('ct reboot 103');
-    await oscar.reads('reboot CT 103 nutrition', 'HA manages it');
+    await oscar.reads('reboot CT 103 nutrition', 'HA manages this guest');
     await oscar.clicks('Cancel request');
     await oscar.reads('Cancelled by oscar');
     await oscar.says('ct stop 103');
     await oscar.reads(
       'stop CT 103 nutrition',
-      'HA keeps it off until somebody starts it: its wanted state becomes "stopped"',
+      'HA keeps the guest off until somebody starts it: its wanted state becomes "stopped"',
     );
     await nina.clicks('Approve');
     await oscar.reads('CT 103 nutrition is stopped on ovh2');
@@ -320,7 +320,7 @@ describe('changes end to end', () => {
       'DESTROY CT 120 staging on ovh4',
       'Only a backup can bring it back',
       'local-zfs:subvol-120-disk-0',
-      'Waiting for 1 approval',
+      'can approve until',
     );
     await oscar.clicks('Approve');
     await alice.confirms('120');
@@ -357,7 +357,7 @@ describe('the audit', () => {
   test('one id joins the request, its verdicts, votes, steps and UPIDs', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('create CT 100 fresh', 'Waiting for 1 approval');
+    await oscar.reads('create CT 100 fresh', 'can approve until');
     await oscar.clicks('Approve');
     await oscar.reads('someone else has to approve');
     await alice.clicks('Approve');
@@ -382,7 +382,7 @@ describe('the audit', () => {
   test('only admins read it', async () => {
     const { oscar } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('Waiting for 1 approval');
+    await oscar.reads('can approve until');
     await oscar.says(`audit show id:${(await world.request()).id}`);
     await oscar.reads('audit show NOT ALLOWED');
   });

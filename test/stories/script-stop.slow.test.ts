@@ -61,7 +61,7 @@ test('a risky script is ended with its children once a second person stops it to
 test.runIf(hasHistory)('a released program cannot stop a script, and the card says so', async () => {
   const { world, isAlive, letEnd } = await startScript(releasedProgram('1.8.0'));
   await world.nina.clicks('Stop');
-  await world.oscar.reads('NOT stopped', 'older than 1.10.0', 'bascule node update ovh1');
+  await world.oscar.reads('The script was not stopped', 'older than 1.10.0', 'bascule node update ovh1');
   expect(isAlive()).toBe(true);
   letEnd();
   await world.oscar.reads('Script OK: hang');

@@ -109,7 +109,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
       'roll CT 120 staging on ovh4 back',
       'will be lost. This cannot be undone.',
       'stopped by force first',
-      'Waiting for 1 approval',
+      'can approve until',
     );
     await world.oscar.clicks('Approve', 'roll CT 120');
     await world.alice.confirms('120');

@@ -121,7 +121,7 @@ describe('a grant', () => {
     world.github.change('alice-hub', ed25519('alice'), ed25519('swapped'));
     await world.nina.clicks('Approve', 'give SSH access: alice');
     await world.becomes('waiting', 'ssh grant');
-    await world.oscar.reads('the plan changed', fingerprint(ed25519('swapped')), 'Waiting for 1 approval');
+    await world.oscar.reads('the plan changed', fingerprint(ed25519('swapped')), 'can approve until');
     await world.settled();
     expect(passwd(103)).not.toContain('alice-hub');
     expect(wayIn()).toBe('');

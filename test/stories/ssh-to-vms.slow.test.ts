@@ -87,7 +87,7 @@ test.runIf(hasHistory)(
     const node = world.simulator.agent('ovh4');
     installReleased('1.8.0', node);
     await answers(GRANT, 'VMs need 1.9.0', 'bascule node update');
-    expect(world.nina.sees().join('\n')).not.toContain('Waiting for');
+    expect(world.nina.sees().join('\n')).not.toContain('Requested by');
     const { sshCalls } = world.simulator;
     sshCalls.length = 0;
     expect(await nightlyFindings()).not.toContain('VM 20');

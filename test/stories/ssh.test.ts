@@ -42,7 +42,7 @@ describe('a grant', () => {
       'give SSH access: alice to CT 103',
       fingerprint(ed25519('alice')),
       'alice-hub, with sudo',
-      'Waiting for 1 approval',
+      'can approve until',
     );
     expect(passwd(103)).not.toContain('alice-hub');
     await world.nina.clicks('Approve');
@@ -212,7 +212,7 @@ describe('a link', () => {
     await world.nina.says('person add person:@nina github:nina-hub');
     const card = await world.nina.reads(
       'link nina to nina-hub on GitHub',
-      'or for nina to prove by a signature',
+      'nina can prove by a signature',
       'ssh-keygen -Y sign -n bascule',
     );
     const { id, fingerprint: plan } = await world.request('person add');
@@ -261,8 +261,8 @@ describe('a link', () => {
     await world.alice.reads(
       'give SSH access: nina to CT 103',
       'and link them to nina-hub on GitHub',
-      'Call nina first, do not ask in chat: is the GitHub account nina-hub theirs?',
-      'Waiting for 1 approval',
+      'Call nina to check that the GitHub account nina-hub is theirs',
+      'can approve until',
     );
     expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);
     await world.alice.clicks('Approve');
@@ -280,7 +280,7 @@ describe('a link', () => {
     await world.oscar.says('ssh grant person:@nina vmid:103 github:nina-hub');
     await world.oscar.reads('ssh grant NOT ALLOWED', 'Only admins link people.');
     await world.oscar.says('ssh grant person:@alice vmid:103');
-    await world.oscar.reads('give SSH access: alice to CT 103', 'Waiting for 1 approval');
+    await world.oscar.reads('give SSH access: alice to CT 103', 'can approve until');
     rmSync(directory, { recursive: true });
   });
 

@@ -130,7 +130,7 @@ test('a key that only its folder guards is neither shown nor restored through a 
 test('a key file that only sshd names is approved as a grant is', async () => {
   write(now('/etc/ssh/sshd_config'), 'AuthorizedKeysFile /srv/keys/%u\n');
   rmSync(now(broken('/srv/keys/bob')));
-  const card = await answers(`file restore 200 /srv/keys/bob ${from}`, 'May give ACCESS');
+  const card = await answers(`file restore 200 /srv/keys/bob ${from}`, 'This may give access');
   expect(card).toContain('Approval needed');
   await world.oscar.clicks('Cancel request', '/srv/keys/bob');
 });

@@ -418,7 +418,7 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
 
       await step('Ask for one');
       await page.keyboard.press('Enter');
-      await shows('Waiting for 1 approval');
+      await shows('can approve until');
       await step('Approve it as Oscar');
       await expect.poll(() => probe(page, 'focusedText')).toBe('Approve');
       await page.keyboard.press('Enter');

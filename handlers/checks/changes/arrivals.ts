@@ -48,7 +48,9 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
   const failingMove = remaining.filter((obstacle) => !LEAVES_GUEST_DOWN.has(obstacleKind(obstacle)));
   return mergeVerdicts([
     { against: remaining.filter((obstacle) => LEAVES_GUEST_DOWN.has(obstacleKind(obstacle))), risks },
-    ...failingMove.map(({ why }) => riskVerdict('move-may-fail', `HA may fail to move it to ${node.name}: ${why}.`)),
+    ...failingMove.map(({ why }) =>
+      riskVerdict('move-may-fail', `HA may fail to move the guest to ${node.name}: ${why}.`),
+    ),
   ]);
 }
 
@@ -95,14 +97,14 @@ export async function judgeRecoveredGuest(
     return (await checkCanBeRecoveredOn([target], guest, lost, context.everything)).get(target) ?? NO_OBJECTION;
   });
   if ('failed' in verdict)
-    return riskVerdict('may-not-start', `Whether it can run on ${target} cannot be checked: ${verdict.failed}.`);
+    return riskVerdict('may-not-start', `Whether the guest can run on ${target} cannot be checked: ${verdict.failed}.`);
   const { against, risks } = verdict.value;
   const nodeBound = against.filter(
     (obstacle) => obstacleKind(obstacle) === 'mount' || obstacleKind(obstacle) === 'device',
   );
   return mergeVerdicts([
     ...nodeBound.map(({ why }) =>
-      riskVerdict('tied-to-node', `${why}: without the same on ${target} it does not start.`),
+      riskVerdict('tied-to-node', `${why}: without the same on ${target}, the guest does not start.`),
     ),
     ...risks.map(({ code, says }) => riskVerdict(code === 'devices' ? 'tied-to-node' : code, says)),
     obstaclesAsRisk(
@@ -125,7 +127,7 @@ async function checkNodeProgramVersion(
 ): Promise<PlacementVerdict> {
   const reportsSettings = await attempt(() => nodes.reportsNodeTies(node));
   if ('failed' in reportsSettings || reportsSettings.value) return NO_OBJECTION;
-  const says = `Its ${UNREPORTED_SETTINGS[type]} could NOT be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
+  const says = `The guest’s ${UNREPORTED_SETTINGS[type]} could not be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
   return riskVerdict('ties-unread', says);
 }
 

@@ -68,7 +68,7 @@ export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKe
   if (removed.some(({ refused }) => refused === undefined)) lines.push(PERHAPS_UNUSED);
   if (added.length > 0) lines.push(`The new ${added.length === 1 ? 'key does' : 'keys do'} not work here yet.`);
   if (note === undefined || added.length > 0)
-    lines.push(`Next: call ${who.name}, do not ask in chat. If they confirm it, apply.`);
+    lines.push(`Next: check outside chat that ${who.name} made this change, then apply it.`);
 
   const headline = isOnlyUnused ? 'More keys on GitHub' : 'GitHub keys CHANGED';
   return {
@@ -94,7 +94,7 @@ export function accountTakeoverCard(
     lines: [
       `${capitalize(why)}.`,
       `The old keys still open ${listContainers(grants)}. No new key was added.`,
-      `Next: call ${who.name}, do not ask in chat.`,
+      `Next: check outside chat which GitHub account belongs to ${who.name}.`,
     ],
     details: [capitalize(next), `Access to ${listGrantedPlaces(grants)}`, firstSeenLine(who)],
   };

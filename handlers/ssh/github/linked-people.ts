@@ -62,7 +62,7 @@ export async function fetchLinkedKeys(
     fail('conflict', {
       what,
       why: `${login} is another GitHub account now (${seen.id}) than the one ${name} was linked to (${link.githubId})`,
-      next: `call ${name}, do not ask in chat; then link them again`,
+      next: `check outside chat which GitHub account belongs to ${name}, then link them again`,
     });
   }
   return seen;

@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
+import { wrongPersonDanger } from '../../person/link/wrong-person.ts';
 import { type LinkedPerson, requireLinkedPerson, requirePerson } from '../github/linked-people.ts';
 import type { GrantIntent } from './intent.ts';
 
@@ -67,11 +68,6 @@ export function withGithubLink(
 /** Those who approve have to know that the request also links the person. */
 export function githubLinkWarnings({ intent }: Plan<GrantIntent>): Pick<PlanPreview, 'dangers' | 'details'> {
   if (!intent.links) return {};
-  const { login, name } = intent;
-  return {
-    dangers: [
-      { code: 'wrong-person', says: `Call ${name} first, do not ask in chat: is the GitHub account ${login} theirs?` },
-    ],
-    details: [`${name} is linked to ${login} on GitHub with it: the keys of that login open everything they may use.`],
-  };
+  const { login, name, person } = intent;
+  return { dangers: [wrongPersonDanger({ id: person, name }, login)] };
 }

@@ -41,7 +41,7 @@ export async function checkNextSteps(
   const unnamed = risks.filter((risk) => !wasApproved(risk, approved, part) && !wasSoAtHome(risk, approved, part));
   if (unnamed.length > 0) {
     const lines = new Set(unnamed.map(({ says }) => says));
-    fail('changed', { what, why: ['a danger is NEW since the approval.', ...lines].join('\n'), next: '' });
+    fail('changed', { what, why: ['a new risk has appeared since the approval.', ...lines].join('\n'), next: '' });
   }
   // A guest that the run has moved away still falls under the policies of the node that it was approved on.
   const changed = (await listChangedGuests(approved, { changes, allChanges }, findings, context)).map((guest) => ({
@@ -58,7 +58,7 @@ export function describeNotDone({ kind, node = 'The node' }: PlanPart): string {
     empty: `${node} was not emptied`,
     reboot: `${node} was not rebooted`,
     restart: 'Not started again',
-    home: `Not brought home to ${node}`,
+    home: `Not moved back to ${node}`,
   };
   return byKind[kind] ?? 'Not begun';
 }

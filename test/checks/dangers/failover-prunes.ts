@@ -11,5 +11,5 @@ export const danger: Danger = {
       .map(({ name }) => backupJob(`all-of-${name}`, [], { all: true, node: name, keep: { last: 1 } }));
     world.backups.push(...[400, 401].map((days) => prunable(ruled.vmid, days * 24, ruled.type)));
   },
-  said: /If HA takes .* to ovh\d, backup job all-of-ovh\d \(keeps the last 1\) DELETES \d backups/,
+  said: /If HA takes .* to ovh\d, backup job all-of-ovh\d \(keeps the last 1\) deletes \d backups/,
 };

@@ -8,5 +8,5 @@ export const danger: Danger = {
       folderContents: async () => [{ path: 'sudoers.d/admins', target: '../nginx/nginx.conf' }],
     },
   }),
-  said: /May give ACCESS.*"action":"ssh\.grant"/,
+  said: /This may give access.*"action":"ssh\.grant"/,
 };

@@ -11,5 +11,5 @@ export const danger: Danger = {
     const networks = [{ ...card('10.1.0.140/24'), gateway }];
     world.guests.push({ vmid: 140, name: 'behind', node: 'ovh3', status: 'running', networks });
   },
-  said: /is the GATEWAY \(10\.1\.0\.250\) of 140 behind/,
+  said: /is the gateway \(10\.1\.0\.250\) of 140 behind/,
 };

@@ -20,5 +20,5 @@ export const danger: Danger = {
     changeGuest(world, guest.vmid, { networks: [card('10.1.0.240/24')] });
     world.addresses = { [guest.node]: ['10.1.0.1/24'] };
   },
-  said: /leaves ovh\d, which is its GATEWAY \(10\.1\.0\.1\)|GATEWAY 10\.1\.0\.1, (but guests|and those) on ovh4 (use )?10\.1\.0\.4/,
+  said: /leaves ovh\d, which is its gateway \(10\.1\.0\.1\)|gateway 10\.1\.0\.1, (but guests|and those) on ovh4 (use )?10\.1\.0\.4/,
 };

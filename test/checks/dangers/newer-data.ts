@@ -26,5 +26,5 @@ export const danger: Danger = {
       ...[...own, ...added].map(({ id, target }) => ({ id, guest: vmid, source: node, target, ...neverRun })),
     ];
   },
-  said: /may have the ONLY copy of the last changes|has not run from \w+ yet/,
+  said: /may have the only copy of the last changes|has not run from \w+ yet/,
 };

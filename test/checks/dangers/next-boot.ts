@@ -8,5 +8,5 @@ export const danger: Danger = {
     change.kind === 'node-off' && {
       nodes: { ...(around.nodes ?? fakeNodes([])), has: () => true, nextBoot: async () => boot },
     },
-  said: /WITHOUT r8125.*apt install proxmox-headers-6.17.9-1-pve/,
+  said: /without r8125.*apt install proxmox-headers-6.17.9-1-pve/,
 };

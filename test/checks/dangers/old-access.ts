@@ -19,5 +19,5 @@ export const danger: Danger = {
     ];
     return { kept: { entries: async () => [], entry: async () => undefined, ...around.kept, history } };
   },
-  said: /(come BACK|nobody granted them here): alice/i,
+  said: /(come back|nobody granted them here): alice/i,
 };

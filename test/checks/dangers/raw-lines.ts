@@ -2,5 +2,5 @@ import { changeBackup, type Danger } from '../danger.ts';
 
 export const danger: Danger = {
   arrange: (scene) => changeBackup(scene, { setup: { rawLines: [{ key: 'lxc.cap.drop', value: 'sys_admin' }] } }),
-  said: /NOT restored.*lxc\.cap\.drop/,
+  said: /These settings are not restored.*lxc\.cap\.drop/,
 };

@@ -6,5 +6,5 @@ export const danger: Danger = {
     if (change.kind !== 'remove-backup-job') return false;
     world.backupJobs = world.backupJobs.filter(({ id }) => id === change.job);
   },
-  said: /NO backup job is left for 103 robotoff/,
+  said: /No backup job is left for 103 robotoff/,
 };

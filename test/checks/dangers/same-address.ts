@@ -26,5 +26,5 @@ export const danger: Danger = {
     world.snapshotSetups = { [guest.vmid]: { networks } };
     world.guests.push({ ...twin, networks });
   },
-  said: /SAME ADDRESS/,
+  said: /Address conflict/,
 };

@@ -6,5 +6,5 @@ export const danger: Danger = {
     if (!job) return false;
     world.copies = { [job.target]: [job.guest] };
   },
-  said: /A second copy of .* RUNS on/,
+  said: /A second copy of .* runs on/,
 };

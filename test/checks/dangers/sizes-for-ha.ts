@@ -7,5 +7,5 @@ export const danger: Danger = {
     const small = { cores: 2, memoryTotal: 2 * 1024 ** 3 };
     world.nodes = world.nodes.map((node) => (node.name === guest.node ? node : { ...node, ...small }));
   },
-  said: /HA may put it on a node where it would not start/,
+  said: /HA may put the guest on a node where it would not start/,
 };

@@ -7,5 +7,5 @@ export const danger: Danger = {
       one.id === change.storage ? { ...one, type: 'lvm' } : one,
     );
   },
-  said: /can then have NO snapshots/,
+  said: /can then have no snapshots/,
 };

@@ -9,5 +9,5 @@ export const danger: Danger = {
     const alertChoices = { byTag: {}, serviceTags: [], routes: [{ tags: ['paged'], pools: ['paged'] }] };
     return { defaults: { ...(around.defaults ?? defaults), alertChoices } };
   },
-  said: /NO LONGER gets its alerts/,
+  said: /no longer gets the guest’s alerts/,
 };

@@ -6,5 +6,5 @@ export const danger: Danger = {
     if (!isInterrupted(scene)) return false;
     return { bot: { ...BOT, host: `${scene.guest?.name ?? scene.plan.target.id}.example.org` } };
   },
-  said: /seems to run BASCULE itself/,
+  said: /seems to run Bascule itself/,
 };

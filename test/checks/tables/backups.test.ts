@@ -155,7 +155,7 @@ const aged = (vmid: number, days: number, parts: Partial<Backup> = {}) => prunab
 const kept = (vmid: number, ...days: number[]) => world({ backups: days.map((age) => aged(vmid, age)) });
 const keepsOne = { keep: { last: 1 } };
 const strictOnOvh2 = jobs(forAll('strict', { node: 'ovh2', ...keepsOne }));
-const PRUNES = [risk('failover-prunes', 103, 'to ovh2', 'job strict', 'DELETES 2 backups of it on backups')];
+const PRUNES = [risk('failover-prunes', 103, 'to ovh2', 'job strict', 'deletes 2 backups of it on backups')];
 
 // biome-ignore format: this is a table
 table(failoverPrunesCheck, [
@@ -173,9 +173,9 @@ table(failoverPrunesCheck, [
   ['says nothing where a young backup only rotates out',
     ha({ how: 'add' }), NOTHING, kept(103, 0.4), jobs(forAll('mild', { node: 'ovh2', keep: { last: 7 } }))],
   ['counts no backups of a hidden guest',
-    ha({ how: 'add' }), [risk('failover-prunes', 103, 'DELETES backups of it')], hidden(103)],
+    ha({ how: 'add' }), [risk('failover-prunes', 103, 'deletes backups of it')], hidden(103)],
   ['does not take an unread storage for an empty one',
-    ha({ how: 'add' }), [risk('failover-prunes', 103, 'may DELETE', 'backups cannot be read')],
+    ha({ how: 'add' }), [risk('failover-prunes', 103, 'may delete', 'backups cannot be read')],
     unanswered('storedBackups')],
   ['leaves unread jobs to another check', ha({ how: 'add' }), NOTHING, unanswered('backupJobs')],
   ['warns where its rule is removed', haRule({ vmids: [] }), PRUNES, ruled(103, { ovh1: 1 }, true)],
@@ -429,15 +429,15 @@ table(sharedNumberCheck, [
 
 const withBindMount = (vmid: number) => disks(vmid, { rootfs: ROOT_DISK, mp0: '/tank/photos,mp=/photos' });
 const LEFT_OUT = [
-  [snapshot(), 'NOT in snapshots'],
-  [rollback(), 'NOT rolled back'],
-  [backUp(), 'NOT backed up'],
-  [joinJob({ vmid: 103 }), 'NOT backed up'],
-  [replication(), 'NOT replicated'],
-  [move(), 'NOT moved'],
-  [recover(), 'NOT moved'],
-  [resizeDisk(), 'NOT in these sizes'],
-  [destroy(), 'NOT deleted'],
+  [snapshot(), 'Not included in Proxmox snapshots'],
+  [rollback(), 'Not rolled back'],
+  [backUp(), 'Not backed up'],
+  [joinJob({ vmid: 103 }), 'Not backed up'],
+  [replication(), 'Not replicated'],
+  [move(), 'Not moved'],
+  [recover(), 'Not moved'],
+  [resizeDisk(), 'Not included in these sizes'],
+  [destroy(), 'Not deleted'],
 ] as const;
 
 // biome-ignore format: this is a table

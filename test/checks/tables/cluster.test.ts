@@ -238,7 +238,7 @@ table(emptiedNodeCheck, [
 ], drained('ovh2'));
 
 const inError = underHa(103, { crmState: 'error' });
-const KEPT_OFF = risk('ha-managed', 103, 'keeps it off');
+const KEPT_OFF = risk('ha-managed', 103, 'keeps the guest off');
 const RESTARTED = [risk('ha-managed', 103, 'starts it again')];
 
 // biome-ignore format: this is a table
@@ -251,7 +251,7 @@ table(haStateCheck, [
   ['does not where it starts it before, or starts another',
     [start(), stop(), start({ vmid: 110 }), destroy()], [KEPT_OFF]],
   ['waits for a guest that HA moves',
-    destroy(), refused('conflict', 'HA is moving it', '"passesWithin":900'), underHa(103, { crmState: 'migrate' })],
+    destroy(), refused('conflict', 'HA is moving the guest', '"passesWithin":900'), underHa(103, { crmState: 'migrate' })],
   ['refuses a start after HA gave up',
     start(), refused('conflict', 'gave up', 'ct:103 --state disabled', '--state started'), inError],
   ['says how to force it off then',

@@ -152,7 +152,7 @@ table(diskLimitCheck, [
   ['says nothing of a VM', resizeDisk(), NOTHING, unlimited, guest(103, { type: 'qemu' })],
   ['says nothing of a disk that the plan has yet to make', resizeDisk({ disk: 'mp5' }), NOTHING, unlimited],
   ['warns that a disk without a limit is capped',
-    resizeDisk(), [risk('caps-disk', 103, 'has NO limit', '10 GiB', 'not known')], unlimited],
+    resizeDisk(), [risk('caps-disk', 103, 'has no limit', '10 GiB', 'not known')], unlimited],
   ['caps one that holds a byte less',
     resizeDisk(), [risk('caps-disk', 103, 'It holds 10')], unlimited, holding(10 * GIB - 1)],
   ['refuses one that holds just that much',
@@ -164,7 +164,7 @@ table(diskLimitCheck, [
   ['refuses a plain folder, which has no quota',
     resizeDisk(), refused('conflict', 'is a folder on local-zfs'), unlimited, storage('local-zfs', { type: 'dir' })],
   ['warns where the size is unknown, also in a folder',
-    resizeDisk(), [risk('caps-disk', 103, 'may have NO limit')], unread, storage('local-zfs', { type: 'dir' })],
+    resizeDisk(), [risk('caps-disk', 103, 'may have no limit')], unread, storage('local-zfs', { type: 'dir' })],
 ]);
 
 const atPath = (facts: Partial<FileFacts>) => ssh({ stat: async () => facts as FileFacts });
@@ -204,7 +204,7 @@ table(mountPointCheck, [
     addDisk(), HIDES, guest(103, { next: parseGuestSetup({ mp3: `${UNUSED_DISK},mp=/srv/data` }) })],
   ['takes a folder inside another disk', addDisk(), NOTHING, mountedAt('/srv')],
   ['takes a name that only begins like that of another', addDisk(), NOTHING, mountedAt('/srv/data2')],
-  ...SYSTEM.map((path): Row => [`refuses ${path} without a look`, addDisk({ path }), refused('conflict', 'holds its system')]),
+  ...SYSTEM.map((path): Row => [`refuses ${path} without a look`, addDisk({ path }), refused('conflict', 'holds the guest’s system')]),
   ...['/var/lib/mysql', '/srv/etc'].map((path): Row => [`takes ${path}`, addDisk({ path }), NOTHING]),
   ['does not take a failed look for an empty folder',
     addDisk(), [risk('mount-point-unknown', 103, 'timeout')], ssh({ stat: async () => failure('not-found') })],

@@ -65,7 +65,7 @@ const unlisted = { vmid: 999 };
 table(diskLimitCheck, [
   ['says nothing of a guest that is not listed', resizeDisk(unlisted), NOTHING],
   ['only warns where the storage is not listed',
-    resizeDisk(), [risk('caps-disk', 103, 'has NO limit')], disks(103, { rootfs: 'gone:subvol-103-disk-0,size=0T' })],
+    resizeDisk(), [risk('caps-disk', 103, 'has no limit')], disks(103, { rootfs: 'gone:subvol-103-disk-0,size=0T' })],
 ]);
 
 // biome-ignore format: this is a table
@@ -132,7 +132,7 @@ const hadAccess = around({
   kept: { entries: async () => [], entry: async () => undefined, history: async () => writes },
 });
 const comesBack = (vmid: number, who = 'alice') => [
-  risk('access-returns', vmid, `come BACK: ${who}.`, '[alice]'),
+  risk('access-returns', vmid, `come back: ${who}.`, '[alice]'),
   note(),
 ];
 const { volid } = prunable(103, 5);

@@ -72,7 +72,7 @@ table(canRunThereCheck, [
   ['lets a guest move to a like node', move(), NOTHING],
   ['refuses a node without its bridge', move(), NO_BRIDGE, noBridge('ovh2')],
   ['gives no reasons about a hidden guest',
-    move(), refused('conflict', /^Not done: It cannot run where/), noBridge('ovh2'), hidden(103)],
+    move(), refused('conflict', /^Not done: The guest cannot run on the node that/), noBridge('ovh2'), hidden(103)],
   ['does not judge the node that it is on', move({ target: 'ovh1' }), NOTHING, noBridge('ovh1')],
   ['leaves a guest on a node that is off to another check', move(), NOTHING, noBridge('ovh2'), off('ovh1')],
   ['leaves a node in maintenance to another check', move(), NOTHING, node('ovh2', { hastate: 'maintenance' })],
@@ -180,7 +180,7 @@ const add = ha({ how: 'add' });
 const rule = (priorities: Record<string, number>, strict = true) => haRule({ home: preferring(priorities, strict) });
 const withReplica = { ovh1: 2, ovh3: 1 };
 const alone = world({ jobs: [] });
-const NO_DISKS = [risk('ha-no-disks', 103, 'to ovh2', 'does NOT start')];
+const NO_DISKS = [risk('ha-no-disks', 103, 'to ovh2', 'does not start')];
 const paused = itsJob({ disabled: true });
 
 // biome-ignore format: this is a table
@@ -197,7 +197,7 @@ table(haCanStartCheck, [
   ['only warns of a guest that is under HA already', ha({ state: 'started' }), NO_DISKS, alone, underHa(103)],
   ['says nothing where only the failback is switched off', ha({ failback: false }), NOTHING, paused, underHa(103)],
   ['says that a paused replica starts with old data',
-    rule(withReplica), [risk('ha-no-disks', 103, 'to ovh3', /there it (?!does NOT)/)], paused, underHa(103)],
+    rule(withReplica), [risk('ha-no-disks', 103, 'to ovh3', /there it (?!does not)/)], paused, underHa(103)],
   ['says nothing of a rule that stays as it is', rule({ ovh2: 1 }), NOTHING, ruled(103, { ovh2: 1 }, true)],
   ['says nothing of a guest that leaves HA',
     [haRule({ vmids: [] }), ha({ how: 'remove' })], NOTHING, ruled(103, withReplica, true)],

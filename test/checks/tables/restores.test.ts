@@ -77,7 +77,7 @@ table(rawLinesCheck, [
   ['refuses a backup with an id map',
     restore(), refused('no-privilege', 'The backup has an id map'), lines(line('lxc.cap.drop'), idMap)],
   ['refuses where the guest has one now',
-    replace(), refused('no-privilege', 'It now has an id map'), guest(110, { rawLines: [idMap] }), lines()],
+    replace(), refused('no-privilege', 'The guest now has an id map'), guest(110, { rawLines: [idMap] }), lines()],
   ['gives a copy the standard map',
     copy, [dropped(), risk('standard-id-map', 150)], lines(line('lxc.cap.drop'), idMap)],
   ['says nothing of maps to a copy without one', copy, [dropped()], mounting(DATA[0]!)],
@@ -143,7 +143,7 @@ const changed = (old: Partial<Grant>, now: Partial<Grant>) =>
     [AFTER, now],
   ]);
 const CHECKED = note('checks who can log in');
-const BACK = risk('access-returns', 103, 'come BACK', '[alice]');
+const BACK = risk('access-returns', 103, 'come back', '[alice]');
 const LOST = risk('access-lost', 103, '[alice]');
 const [EARLY, LATE] = [{ until: '20270101T000000Z' }, { until: '20270201T000000Z' }];
 const replicas = (...hours: number[]) =>

@@ -74,9 +74,9 @@ table(backupsEndCheck, [
 
 // biome-ignore format: this is a table
 table(bindMountsCheck, [
-  ['does not name the guest that the plan is about', move(), [note(/^(?!.*robotoff)/, 'NOT moved')]],
+  ['does not name the guest that the plan is about', move(), [note(/^(?!.*robotoff)/, 'Not moved')]],
   ['says once what each kind of change leaves out',
-    [snapshot(), backUp(), joinJob({ vmid: 103 })], [note('NOT in snapshots'), note('NOT backed up')]],
+    [snapshot(), backUp(), joinJob({ vmid: 103 })], [note('Not included in Proxmox snapshots'), note('Not backed up')]],
   ['says nothing of a guest that cannot be read', move(), NOTHING, off('ovh1')],
 ], disks(103, { rootfs: ROOT_DISK, mp0: '/tank/photos,mp=/photos' }));
 

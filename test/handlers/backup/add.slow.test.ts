@@ -121,10 +121,10 @@ test.each(WAYS)('a job from chat is removed although the answer is lost, and no 
   world.simulator.onRequest({ method: 'DELETE', path: '/cluster/backup/extra' }, { kind: 'lose-answer' });
   if ('ssh' in options) world.simulator.onSsh({ verb: 'backup.remove', mode: 'run' }, { kind: 'lose-answer' });
   await world.oscar.says('backup remove extra');
-  const asked = await world.oscar.reads('remove backup job extra', 'NO backup job is left for 110 metabase.');
+  const asked = await world.oscar.reads('remove backup job extra', 'No backup job is left for 110 metabase.');
   expect(asked).toMatch(/Still in job backup-nightly\W+102 /);
   await runs('backup remove', 'remove backup job extra');
-  await world.oscar.reads('Backup job extra removed', 'NO backup job is left for 110 metabase.');
+  await world.oscar.reads('Backup job extra removed', 'No backup job is left for 110 metabase.');
   expect([...jobs().keys()]).toEqual(['backup-nightly']);
 });
 
@@ -137,6 +137,6 @@ test('of two removals that are approved at once, the second asks again before it
     await world.nina.reads(`remove backup job ${id}`, 'Still in job');
   }
   await Promise.all(ids.map((id) => world.nina.clicks('Approve', `remove backup job ${id}`)));
-  await world.nina.reads('NO backup job is left for 110', 'Waiting for 1 approval');
+  await world.nina.reads('No backup job is left for 110', 'can approve until');
   expect(ids.filter((id) => jobs().has(id))).toHaveLength(1);
 });

@@ -82,14 +82,14 @@ describe('backup remove', () => {
 
   test('names the guests that no other job takes', async () => {
     const plan = await planOf('backup remove', { job: 'weekly' }, withJobs(backupJob('nightly', [103])));
-    expect(plan.risks).toEqual([{ code: 'backups-end', vmid: 110, says: 'NO backup job is left for 110 metabase.' }]);
+    expect(plan.risks).toEqual([{ code: 'backups-end', vmid: 110, says: 'No backup job is left for 110 metabase.' }]);
     const { text, file } = goldenPlan('backup remove', plan);
     await expect(text).toMatchFileSnapshot(file);
   });
 
   test.each([{ enabled: false }, { node: 'ovh4' }, { storage: 'gone' }])('counts no job with %o', async (flaw) => {
     const plan = await planOf('backup remove', { job: 'weekly' }, withJobs(backupJob('nightly', [103, 110], flaw)));
-    expect(said(plan)).toContain('NO backup job is left for 103 robotoff and 110 metabase.');
+    expect(said(plan)).toContain('No backup job is left for 103 robotoff and 110 metabase.');
   });
 
   test('refuses a job that people made, the number of a guest, and a job with hidden guests', async () => {

@@ -45,7 +45,11 @@ describe('a new container', () => {
     await world.oscar.says('ct create hostname:hello node:ovh1 vmid:130 replicate:no');
     await world.alice.clicks('Approve');
     await world.becomes('failed', 'ct create');
-    await world.oscar.reads('FAILED in part: create CT 130 hello', 'jobs.cfg is broken', 'What was done stays');
+    await world.oscar.reads(
+      'FAILED in part: create CT 130 hello',
+      'jobs.cfg is broken',
+      'The finished steps were not undone',
+    );
     expect(world.guest(130)?.running).toBe(true);
   });
 

@@ -38,10 +38,10 @@ describe('the plan to destroy a container', () => {
     const state = { ...world.states[0]!, id: '110-0', guest: 110 };
     const says = async (more = {}) => (await destroying(world, more)).risks.map((risk) => risk.says).join(' ');
     world.states = [{ ...state, lastSync: 0 }];
-    expect(await says()).toContain('ovh3 may have the ONLY copy of the last changes');
-    expect(await says({ replicas: 'leave' })).not.toContain('ONLY copy');
+    expect(await says()).toContain('ovh3 may have the only copy of the last changes');
+    expect(await says({ replicas: 'leave' })).not.toContain('the only copy of the last');
     world.states = [state];
-    expect(await says()).not.toContain('ONLY copy');
+    expect(await says()).not.toContain('the only copy of the last');
   });
 
   test('a disk with its number that is not in its configuration stays, and is named', async () => {

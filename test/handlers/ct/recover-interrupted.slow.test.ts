@@ -52,7 +52,7 @@ test('its node, only cut off, is there again while the bot waits for a lost answ
   };
   await asked();
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('not done, ovh2 STILL RUNS');
+  await world.oscar.reads('not done, ovh2 still runs');
   expect(starts()).toEqual([]);
   expect(world.guest(104)!.node).toBe('ovh2');
 });
@@ -71,7 +71,7 @@ test('its node answers before a restarted bot goes on: nothing is started', asyn
     await world.simulator.plug('ovh2');
   });
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('not done, ovh2 STILL RUNS');
+  await world.oscar.reads('not done, ovh2 still runs');
   expect(starts()).toEqual([]);
 });
 

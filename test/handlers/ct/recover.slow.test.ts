@@ -66,7 +66,7 @@ describe('the plan', () => {
     const said = async (planning: ReturnType<typeof planOf>) =>
       (await planning).risks.find(({ code }) => code === 'leaves-gateway')?.says;
     expect(await said(planOf('vm recover', { vmid: '200', seen }, off(), { ...around, nodes: nodes() }))).toContain(
-      'Guests on ovh3 use the GATEWAY 10.1.0.3, and those on ovh4 10.1.0.4',
+      'Guests on ovh3 use the gateway 10.1.0.3, and those on ovh4 10.1.0.4',
     );
 
     const world = fourNodes();
@@ -82,7 +82,7 @@ describe('the plan', () => {
       dryRun: async () => ({ would: [] }),
     });
     expect(await said(planOf('ct recover', { vmid: '117', seen }, world, { ...around, nodes: given }))).toContain(
-      'keeps its GATEWAY 10.1.0.2, but guests on ovh4 use 10.1.0.4',
+      'keeps its gateway 10.1.0.2, but guests on ovh4 use 10.1.0.4',
     );
   });
 

@@ -65,7 +65,7 @@ describe('raw lxc lines', () => {
 
   test.each([
     [ID_MAP, '', 'The backup has an id map'],
-    ['', ID_MAP, 'It now has an id map'],
+    ['', ID_MAP, 'The guest now has an id map'],
     ['lxc.mount.entry: /tank/photos srv/photos none rbind,create=dir', '', 'mounts in lxc.mount.entry (srv/photos)'],
     ['', 'mp0: /tank/photos,mp=/srv', 'It has bind mounts (mp0 /srv)'],
   ])(
@@ -79,7 +79,7 @@ describe('raw lxc lines', () => {
 
   test('lines that were added since the backup are named as lost', async () => {
     const { asked } = await cardsOf('ct restore', REPLACE, worldWith(TUN, `${TUN}\nlxc.cap.drop: all`));
-    expect(asked).toContain('It LOSES what was added since that backup: lxc.cap.drop.');
+    expect(asked).toContain('The guest loses what was added since that backup: lxc.cap.drop.');
   });
 
   test('a copy does without its id map, which must not be put back', async () => {
@@ -129,7 +129,9 @@ describe('a VM', () => {
       { vmid: '200', replace: 'yes' },
       worldWith('', 'usb0: host=1a86:7523'),
     );
-    expect(asked).toContain('unable to bring its present state back. It has a device of its node (usb0)');
+    expect(asked).toContain(
+      'unable to bring the guest’s present state back. The guest has a device of its node (usb0)',
+    );
   });
 
   test('whose args open something on the node is not started as a copy', async () => {

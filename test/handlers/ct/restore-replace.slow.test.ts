@@ -65,7 +65,7 @@ describe('restore in place', () => {
     await world.oscar.clicks('Run it', '110 ');
     await world.becomes('done', 'backup run');
     await world.alice.says('ct restore vmid:110 replace:yes');
-    await world.oscar.reads('replace CT 110', 'NOT restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
+    await world.oscar.reads('replace CT 110', 'are not restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
     await world.alice.confirms('110');
     await world.oscar.clicks('Approve', 'replace CT 110');
     const card = await world.alice.reads('Restored: 110 metabase');

@@ -64,7 +64,7 @@ describe('the plan to put a guest under HA', () => {
   test('warns of nodes without its disks, and of a move at once', async () => {
     const any = await planOf('ha add', { vmid: '103', nodes: 'any' }, api());
     expect(says(any)).toContain(
-      'HA may move it to ovh2 when a node fails, and there it does NOT start: ovh2 has no copy',
+      'HA may move the guest to ovh2 when a node fails, and there it does not start: ovh2 has no copy',
     );
     expect(calls(any)).toHaveLength(1);
     const other = await planOf('ha add', { vmid: '103', nodes: 'ovh3,ovh1' }, api());
@@ -74,8 +74,8 @@ describe('the plan to put a guest under HA', () => {
   // biome-ignore format: this is a table
   const refused: readonly (readonly [string, (world: FakeWorld) => void, RegExp, RegExp, Record<string, string>?])[] = [
     ['whose first copy is under way', (world) => (world.states = world.states.map((state) => ({ ...state, lastSync: 0 }))), /103-0 to ovh3 has not finished a copy/, /^wait until 103-0/],
-    ['whose disks are only on its node', (world) => (world.jobs = []), /It can run only on ovh1: ovh2 has no copy of rootfs/, /replication add vmid:103 target:ovh2/],
-    ['whose copy is old, since its replication is disabled', (world) => (world.jobs = world.jobs.map((job) => ({ ...job, disabled: true }))), /It can run only on ovh1: replication 103-0 to ovh3 is disabled/, /copy any lost changes that only ovh3 may still have, since this deletes them: .*replication enable job:103-0/],
+    ['whose disks are only on its node', (world) => (world.jobs = []), /The guest can run only on ovh1: ovh2 has no copy of rootfs/, /replication add vmid:103 target:ovh2/],
+    ['whose copy is old, since its replication is disabled', (world) => (world.jobs = world.jobs.map((job) => ({ ...job, disabled: true }))), /The guest can run only on ovh1: replication 103-0 to ovh3 is disabled/, /copy any lost changes that only ovh3 may still have, since this deletes them: .*replication enable job:103-0/],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],
     ['of two nodes without a QDevice', (world) => (world.nodes = [world.nodes[0]!, world.nodes[2]!]), /Without ovh1 the others have 1 of 2 needed votes/, /pvecm qdevice setup/],
     ['that is there already', (world) => (world.services = [started('ct:103', 'ovh1')]), /The guest is under HA already/, /ha set vmid:103/],

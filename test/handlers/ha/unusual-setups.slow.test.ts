@@ -62,7 +62,7 @@ test.each([
   await open();
   world.simulator.disarmHa(mode);
   expect(await answerTo('ha list', 'stays down: HA is disarmed')).not.toContain('starts on');
-  expect(await answerTo('ct shutdown 103', ofShutdown)).not.toMatch(/HA keeps it off|HA gives up/);
+  expect(await answerTo('ct shutdown 103', ofShutdown)).not.toMatch(/HA keeps the guest off|HA gives up/);
   expect(await answerTo('ha add 104', 'was not put under HA')).toContain('arm-ha');
   expect(await answerTo('node drain ovh2', 'ovh2 was not')).toContain('arm-ha');
   expect(await answerTo('ha set 103 nodes:ovh3,ovh2', 'was not changed')).toContain('arm-ha');

@@ -55,7 +55,7 @@ async function failsInTimeAfter(command: string, step: string): Promise<void> {
 test('a node is emptied before apt, has noout for its turn, and names the guest that its boot starts', async () => {
   await open();
   const plan = await approveAndHoldInApt('node update ovh3', 'update node ovh3');
-  expect(plan).toContain('Off now, but STARTED when ovh3 boots: 115 matomo');
+  expect(plan).toContain('These stopped guests will start when ovh3 boots: 115 matomo');
   expect(world.guest(110)!.node).not.toBe('ovh3');
   world.tasks.release();
   await world.oscar.reads('Updated: ovh3', 'Off before, and started by the boot: 115 matomo');
@@ -89,7 +89,7 @@ test('a failed build and a warning of the boot loader stop the reboot until some
   await open();
   packages('ovh3').missingModule = { name: 'r8125', because: 'build-fails' };
   packages('ovh3').loaderWarning = 'grub-install: error: disk not found';
-  const dangers = ['ovh3 would boot WITHOUT r8125', 'grub-install: error: disk not found'];
+  const dangers = ['ovh3 would boot without r8125', 'grub-install: error: disk not found'];
   expect(await approve('node update ovh3,ovh2', 'update 2 nodes')).not.toMatch(/r8125|grub/);
   await world.oscar.reads('Stopped', '[Finish ovh3]', ...dangers);
   expect([nooutAtReboots, hasNoout()]).toEqual([[], false]);
@@ -140,10 +140,10 @@ test.runIf(hasHistory)(
       installReleased('1.8.0', agent);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
     }
-    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is not set.*NOT checked on ovh3/s);
+    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is not set.*Not checked on ovh3/s);
     await world.oscar.reads(
       'Updated: ovh3',
-      'NOT checked on ovh3: DKMS modules and boot loader',
+      'Not checked on ovh3: DKMS modules and boot loader',
       'bascule node update',
     );
     expect(nooutAtReboots).toEqual([false]);
@@ -155,7 +155,7 @@ test('node reboot holds noout too, warns of another kernel, and fails where a me
   packages('ovh3').kernels.push('6.17.9-1-pve');
   packages('ovh3').rebootFault = 'old-kernel';
   packages('ovh3').missingModule = { name: 'drbd', because: 'no-headers' };
-  expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('WITHOUT drbd');
+  expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('without drbd');
   await world.oscar.reads('Rebooted: ovh3', 'not the planned 6.17.9-1-pve', 'started by the boot: 115 matomo');
   // Uptimes are whole seconds. A boot in the last two would pass for the next one, and no real node is back so soon.
   for (const clock of [world.clock, world.tasks]) clock.passes(10_000);

@@ -21,7 +21,7 @@ describe('a node that is a gateway', () => {
     const world = withWiki({ gateway6: 'FD00:0::0004' });
     world.addresses = { ovh4: ['10.1.0.4', 'fd00::4/64'] };
     const plan = await planOf('node drain', { node: 'ovh4' }, world);
-    const needed = 'ovh4 is the GATEWAY (fd00::4) of 117 wiki. Without it that guest reaches no other network.';
+    const needed = 'ovh4 is the gateway (fd00::4) of 117 wiki. Without it that guest reaches no other network.';
     const { result } = JSON.parse(goldenPlan('node drain', plan).text);
     expect(result.title).toBe('Empty, but still NEEDED: ovh4');
     expect(result.lines).toContain(needed);
@@ -60,7 +60,7 @@ test('a guest is the gateway only of those on its own network, and hidden ones a
     changeGuest(world, 103, { networks: [{ name: 'eth0', bridge: 'vmbr1', ip: '10.9.0.1/24' }] });
     return said(await planOf('ct stop', { vmid: '103' }, world, { sees }), 'gateway').join();
   };
-  expect(await stop({})).toContain('CT 103 robotoff is the GATEWAY (10.9.0.1) of 117 wiki');
+  expect(await stop({})).toContain('CT 103 robotoff is the gateway (10.9.0.1) of 117 wiki');
   expect(await stop({}, (vmid) => vmid !== 117)).toContain('of guests that you may not see');
   for (const apart of [{ tag: 20 }, { bridge: 'vmbr2' }, { linkDown: true as const }])
     expect(await stop(apart)).toBe('');
@@ -71,11 +71,11 @@ test('the plan says when a guest is the proxy, or carries the bot, its database 
   const stop = async (around: Parameters<typeof planOf>[3]) =>
     (await planOf('ct stop', { vmid: '117' }, world, around)).risks.map(({ says }) => says).join();
   const proxy = { vmid: 117, template: { text: '', sha256: '', https: false }, addresses: [] };
-  expect(await stop({})).not.toMatch(/PROXY|BASCULE|JUMP/);
-  expect(await stop({ defaults: { ...defaults, proxy } })).toContain('CT 117 wiki is the REVERSE PROXY');
-  expect(await stop({ bot: { ...BOT, macs: ['BC:24:11:AA:BB:CC'] } })).toContain('seems to run BASCULE');
-  expect(await stop({ bot: { ...BOT, database: '10.1.0.117:5432/bascule' } })).toContain('the database of BASCULE');
-  expect(await stop({ defaults: { ...defaults, botJumpHost: 'Wiki.example.org' } })).toContain('JUMP HOST of Bascule');
+  expect(await stop({})).not.toMatch(/reverse proxy|Bascule|jump host/);
+  expect(await stop({ defaults: { ...defaults, proxy } })).toContain('CT 117 wiki is the reverse proxy');
+  expect(await stop({ bot: { ...BOT, macs: ['BC:24:11:AA:BB:CC'] } })).toContain('seems to run Bascule');
+  expect(await stop({ bot: { ...BOT, database: '10.1.0.117:5432/bascule' } })).toContain('the database of Bascule');
+  expect(await stop({ defaults: { ...defaults, botJumpHost: 'Wiki.example.org' } })).toContain('jump host of Bascule');
 });
 
 describe('the moves that HA makes by itself', () => {

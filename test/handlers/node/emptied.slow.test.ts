@@ -29,7 +29,7 @@ test('a node is not called empty while HA still moves a container, and takes non
   await world.slack.waitFor(() => looks() > before + 1, 'the bot to look twice');
   expect((await world.request('node drain')).state).toBe('running');
   await world.alice.says('ct start 103');
-  await world.alice.reads('was not started', 'HA is moving it');
+  await world.alice.reads('was not started', 'HA is moving the guest');
   world.tasks.release();
   await world.oscar.reads('Empty, safe to switch off: ovh2');
   expect(world.guest(103)).toMatchObject({ node: 'ovh3', running: true });

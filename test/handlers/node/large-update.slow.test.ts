@@ -47,7 +47,7 @@ test('the card of 16 nodes keeps order, packages and dangers, and its file has a
   // Slack has the details on the card itself, and Discord behind a button.
   for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node']) expect(chats[0]!.card).toContain(words);
   for (const { card, file } of chats) {
-    for (const words of ['Bascule will reboot 16 nodes', 'Takes', 'Offline twice', 'Waiting for'])
+    for (const words of ['Bascule will reboot 16 nodes', 'Takes', 'Offline twice', 'Requested by'])
       expect(card).toContain(words);
     for (const name of PACKAGES) expect(file).toContain(`${name} 2`);
     for (const vmid of vmidsOf(300)) expect(file).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);

@@ -105,6 +105,6 @@ test('the result stays unknown while the node does not say whether it is going d
   world.simulator.failNext({ path: '/nodes/ovh4/services', times: 1000 }, { status: 500, reason: 'got timeout' });
   await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
   await minutesPassAfterTheOrder(30);
-  await world.oscar.reads('Result UNKNOWN: reboot node ovh4', 'It may still take effect');
+  await world.oscar.reads('Result UNKNOWN: reboot node ovh4', 'The step may still take effect');
   expect(orders()).toHaveLength(1);
 });

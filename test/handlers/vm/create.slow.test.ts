@@ -24,7 +24,7 @@ async function open({ pve = '9.2', ssh = false, vm, change = (spec) => spec }: S
 
 async function approve(line: string) {
   await world.oscar.says(line);
-  const card = await world.oscar.reads('create VM 202 builder', 'Waiting for 1 approval');
+  const card = await world.oscar.reads('create VM 202 builder', 'can approve until');
   await world.alice.clicks('Approve');
   return card;
 }

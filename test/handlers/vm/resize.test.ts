@@ -54,9 +54,9 @@ describe('vm resize', () => {
       (await refusalOf('vm resize', { vmid: '200', ...more }, world)).why;
     world.settings = { 200: { sockets: { now: '2' }, balloon: { now: '2048', next: '4096' }, vcpus: { now: '4' } } };
     expect(await why({ cores: '9' })).toBe('ovh3 has 16 cores, not 18 (2 sockets with 9 each)');
-    expect(await why({ cores: '1' })).toContain('Its setting vcpus is 4');
+    expect(await why({ cores: '1' })).toContain('The VM’s setting vcpus is 4');
     expect(await why({ disk: '10' })).toContain('Only disks of containers on ZFS can become smaller');
-    expect(await why({ memory: '2560' })).toContain('Its minimum memory (balloon) is 4 GiB');
+    expect(await why({ memory: '2560' })).toContain('The VM’s minimum memory (balloon) is 4 GiB');
   });
 
   const on = { now: '1' };
@@ -66,7 +66,11 @@ describe('vm resize', () => {
     [hotplug, { memory: '700' }, 'with memory hotplug it needs at least 1 GiB'],
     [{ ...hotplug, hotplug: { now: 'memory', next: null } }, { memory: '700' }, 'it needs at least 1 GiB'],
     [{ ...hotplug, hugepages: { now: '1024' }, sockets: { now: '2' } }, { memory: '1536' }, 'at least 2 GiB'],
-    [{ ...hotplug, memory: { now: '2048', next: '700' } }, { cores: '4' }, 'With 700 MiB memory it would not start'],
+    [
+      { ...hotplug, memory: { now: '2048', next: '700' } },
+      { cores: '4' },
+      'With 700 MiB memory the VM would not start',
+    ],
     [{ ...hotplug, cpu: { now: 'kvm64,phys-bits=36' } }, { memory: '40G' }, 'its CPU type takes 32 GiB at most'],
     [{ hotplug: { next: 'memory' } }, { memory: '4G' }, 'needs NUMA switched on'],
     [{ numa: on, numa0: { now: 'cpus=0-1,memory=2048' } }, { memory: '4G' }, '(numa0) have 2048 MiB together'],

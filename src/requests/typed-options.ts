@@ -1,0 +1,33 @@
+import type { CardText } from '../core/card.ts';
+import type { ChangeCommand } from '../core/command.ts';
+import type { RequestRecord } from '../core/request.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
+import { quoteWord } from '../core/text/quote-word.ts';
+
+const MENTION = /<@!?([A-Za-z0-9]+)(?:\|[^>]*)?>/g;
+
+/**
+ * Lists what the requester chose, so that no preview can hide an option from those who decide. The reason has a line of
+ * its own, and the subjects of the command are not repeated where the title names them.
+ */
+export function typedOptionLines(
+  { actor, cluster, options, place, plan }: RequestRecord,
+  command: Partial<Pick<ChangeCommand, 'options' | 'positional'>> | undefined,
+  nameOf: (person: string) => string,
+): readonly CardText[] {
+  // Nobody typed the options of a schedule.
+  if (actor.platform === 'bot') return [];
+  const shown = Object.entries(options).flatMap(([name, typed]) => {
+    // The bot adds the cluster by itself, and names it in the title wherever there are several.
+    if (name === 'reason' || (name === 'cluster' && typed === cluster)) return [];
+    const isPerson = command?.options?.[name]?.completes === 'person';
+    const value = isPerson ? typed.replace(MENTION, (_, id: string) => `@${nameOf(`${place.platform}:${id}`)}`) : typed;
+    const isSubject = name === 'vmid' || command?.positional?.includes(name);
+    if (isSubject && asWords(plan.title).includes(asWords(value))) return [];
+    return [`${name}:${quoteWord(maskSecrets(value))}`];
+  });
+  return shown.length > 0 ? [`Options: ${shown.join(' ')}`] : [];
+}
+
+/** With a blank at each end, `ovh1` is not found in `ovh10`. */
+const asWords = (text: string): string => ` ${text.toLowerCase().replace(/^@|[,:](?= )/g, '')} `;
