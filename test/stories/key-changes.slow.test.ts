@@ -282,7 +282,7 @@ test('a container that fails holds up no other, and the book tells only what hap
   await world.alice.reads(
     'GitHub keys CHANGED',
     'Access to 103, jump ovh1',
-    `NOT removed everywhere: request ${again.id}`,
+    `not removed everywhere: request ${again.id}`,
   );
   world.clock.passes(7 * HOUR);
   await world.runs('key-drift');
