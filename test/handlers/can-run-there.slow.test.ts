@@ -60,9 +60,9 @@ test('a VM with a mapped device is shut down by a drain, unless its mapping can 
 test('the raw lines of a container are read through the API, and from another node when its own is off', async () => {
   config(104, { lxc: 'lxc.environment: TOKEN=secret\nlxc.mount.entry: /srv/dumps dumps none bind' });
   await world.oscar.says('ct migrate 104');
-  await world.oscar.reads('move CT 104', 'The guest uses /srv/dumps of ovh2');
+  await world.oscar.reads('move CT 104', 'The container uses /srv/dumps of ovh2');
   await world.oscar.clicks('Cancel request', 'move CT 104');
   await world.simulator.unplug('ovh2');
   await world.oscar.says('ct recover 104 seen:"power is off in the panel"');
-  await world.oscar.reads('instead of ovh2', 'The guest uses /srv/dumps of ovh2');
+  await world.oscar.reads('instead of ovh2', 'The container uses /srv/dumps of ovh2');
 });

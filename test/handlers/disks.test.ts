@@ -113,7 +113,7 @@ describe('disk attach', () => {
       (await planOf('disk attach', options, world)).risks.find(({ code }) => code === 'ha-shutdown-late')?.says;
     expect(await lateRisk()).toBeUndefined();
     world.services = [{ sid: 'vm:200', node: 'ovh3', state: 'started' }];
-    expect(await lateRisk()).toMatch(/^HA waits 3 min .* FORCED OFF/);
+    expect(await lateRisk()).toMatch(/^HA waits 3 min .* stopped by force and loses unsaved data/);
   });
 
   test('refuses to exchange a disk of a paused VM, which cannot shut down', async () => {

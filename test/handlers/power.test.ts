@@ -28,3 +28,15 @@ test.each([
 ] as const)('%s with HA %s says: %s', async (command, ha, says) => {
   expect((await atTheEnd(command, ha)).endsWith(says)).toBe(true);
 });
+
+test.each([
+  ['1m', '1 minute'],
+  ['90s', '1 minute 30 seconds'],
+])('a timeout of %s is written out', async (timeout, words) => {
+  const { preview } = commandNamed('ct reboot') as ChangeCommand;
+  const { dangers = [] } = preview(await planOf('ct reboot', { vmid: '103', timeout }, fourNodes()));
+  expect(dangers.map(({ says }) => cardTextAsString(says))).toEqual([
+    'robotoff will be offline while it reboots.',
+    `If it has not shut down after ${words}, ${FORCED}`,
+  ]);
+});

@@ -111,7 +111,7 @@ describe('a node is not switched off', () => {
     world.nodes[3] = { ...world.nodes[3]!, online: false };
     const plan = await planOf('node shutdown', { node: 'OVH2', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says)).toContain(
-      'Without ovh2 the cluster has no quorum: 2 of 3 needed votes. Nothing can be changed or started until somebody switches the node on again.',
+      'Without ovh2 the cluster has no quorum: 2 of 3 needed votes. Nothing can be changed or started until somebody switches it on again.',
     );
     world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
     expect((await refusalOf('node shutdown', { node: 'ovh2', down: 'yes' }, world)).why).toContain(

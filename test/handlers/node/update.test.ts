@@ -50,7 +50,10 @@ test('a guest that cannot move is named, and goes down only with down:yes', asyn
   const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, cluster(), { nodes });
   const says = risks.find(({ code }) => code === 'guests-down')?.says;
   expect(says).toMatch(/Offline while ovh2 reboots: 117 wiki.*Offline while ovh3 reboots: 200 win/);
-  expect(says?.match(/117 wiki|FORCED OFF/g)).toEqual(['117 wiki', 'stopped by force and loses unsaved data']);
+  expect(says?.match(/117 wiki|stopped by force and loses unsaved data/g)).toEqual([
+    '117 wiki',
+    'stopped by force and loses unsaved data',
+  ]);
 });
 
 test('no node is updated while placement groups of Ceph are not clean', async () => {
