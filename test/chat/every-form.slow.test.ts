@@ -78,9 +78,7 @@ test.each([
 });
 
 test('the form of a known guest names its snapshots, but not to a stranger', async () => {
-  await world.alice.says('snapshot create 104 before_v2');
-  await world.oscar.clicks('Approve');
-  await world.becomes('done', 'snapshot create');
+  world.guest(104)!.snapshots.push({ name: 'before_v2', description: '', snaptime: 1_000_000, config: {} });
   const shown = async () => world.slack.visibleText(await world.alice.opens('snapshot delete 104'));
   await expect.poll(shown).toContain('In this guest: before_v2');
   expect(world.slack.visibleText(await world.mallory.opens('snapshot delete 104'))).not.toContain('In this guest: ');

@@ -1,5 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
+import { commands } from '../../handlers/index.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { unreadableLines } from '../support/oracles/suggested-lines.ts';
 import type { SlackView } from '../support/platforms/slack.ts';
 
 /** Forms keep what was typed: they stay open where something is wrong, and can be opened again where they could not. */
@@ -59,6 +61,9 @@ test('a command typed wrong is corrected by a button, with all that was typed', 
   const { nina, oscar } = await open();
   await oscar.says('ct create hostname:notes node:ovh1 memory:lots');
   await oscar.reads('"lots" is not', '[Correct it…]');
+  // Every world checks the lines on its cards in this way when it closes.
+  const spoiled = JSON.stringify(oscar.screen('Correct it…').blocks).replaceAll('memory:2048', 'memory:much');
+  expect(unreadableLines(JSON.parse(spoiled), commands).join()).toContain('memory cannot be read');
   expect(nina.sees().join()).not.toContain('Correct it…');
   const errors = await oscar.fills('Correct it…', { memory: '4 GB' });
   expect(errors).toEqual({});

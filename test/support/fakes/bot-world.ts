@@ -20,6 +20,7 @@ import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord } from '../../../src/core/request.ts';
 import type { Schedule } from '../../../src/core/schedule.ts';
 import { inFields } from '../../contract/slack-driver.ts';
+import { unreadableLines } from '../oracles/suggested-lines.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
@@ -332,6 +333,10 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       await backupServer?.close();
       await simulator.close();
       rmSync(folder, { recursive: true, force: true });
+      const cards = slack.world.messages.map(({ blocks, edits }) => [blocks, edits]);
+      const unreadable = unreadableLines(cards, await loadCommands(config));
+      if (unreadable.length > 0)
+        throw new Error(`cards suggest lines that fail when copied:\n${unreadable.join('\n')}`);
     },
   };
 }

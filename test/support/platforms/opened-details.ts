@@ -1,5 +1,5 @@
 import type { StoredDetails } from '../../../src/core/store.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { cardTextAsString, cardTextParts } from '../../../src/core/text/card-text.ts';
 import { visibleLine } from '../../../src/core/text/untrusted.ts';
 import { noteText } from './garbled-text.ts';
 
@@ -13,6 +13,8 @@ type Json = Record<string, unknown>;
 
 interface OpenedDetails extends Pick<StoredDetails, 'actions'> {
   readonly lines: readonly string[];
+  /** What is set as code in them. */
+  readonly code: readonly string[];
 }
 
 const byRef = new Map<unknown, OpenedDetails>();
@@ -20,7 +22,10 @@ const byRef = new Map<unknown, OpenedDetails>();
 export function noteDetails({ ref, details, actions }: StoredDetails): void {
   const lines = details.map((line) => visibleLine(cardTextAsString(line)));
   noteText(lines.join(' '));
-  byRef.set(ref, { lines, actions });
+  const code = details
+    .flatMap(cardTextParts)
+    .flatMap((part) => (typeof part === 'object' && 'isCode' in part ? part.says : []));
+  byRef.set(ref, { lines, code, actions });
 }
 
 export const detailsBehind = (ref: unknown): OpenedDetails | undefined => byRef.get(ref);
