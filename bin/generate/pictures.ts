@@ -1,88 +1,99 @@
-// Takes the pictures of the manual from the demo: `npm run pictures`. It needs Debian's chromium.
+// Draws the pictures of the manual from what the bot sends to Slack and Discord: `npm run pictures`.
 // A picture that follows a line to type shows the card that this very line brings, so the two cannot drift apart.
-import { globSync, mkdirSync, readFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { chromium, type Locator, type Page } from 'playwright-core';
-import { startDemo } from '../../src/cli/demo.ts';
+import { openScreen } from './pictures/screen.ts';
+import type { Capture, DrawnPlatform } from './pictures/site.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { values } = parseArgs({
+const CAPTURES = join(root, 'node_modules/.cache/pictures');
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
     width: { type: 'string', default: '640' },
     to: { type: 'string', default: join(root, 'docs/pictures') },
+    redraw: { type: 'boolean', default: false },
   },
 });
 
-/** HA needs about two minutes for a failover, and the demo does not hurry it. */
-const PATIENCE_MS = 300_000;
-const LINE_AND_PICTURE = /^ *\/pve (.+)\n *```\n\n *!\[.*\]\((?:docs\/)?pictures\/([\w-]+)\.png\)/gm;
+const PICTURE = /(?:^ *\/pve (.+)\n *```\n\n *)?!\[.*\]\((?:docs\/)?pictures\/([\w-]+)\.png\)/gm;
 
-/** Returns the line to type for each picture that follows one. */
-function linesOfTheManual(): Map<string, string> {
-  const pages = globSync(['README.md', 'docs/*.md'], { cwd: root }).sort();
-  const found = pages.flatMap((page) => [...readFileSync(join(root, page), 'utf8').matchAll(LINE_AND_PICTURE)]);
-  // `recover` refuses the words of its own example, so that nobody pastes them without having looked at the node.
-  const inOwnWords = (line: string) => line.replace(/seen:".*"/, 'seen:"I have switched it off myself"');
-  return new Map(found.map(([, line = '', name = '']) => [name, inOwnWords(line)]));
+/** Returns the name of each picture, with the line to type if it follows one. */
+function picturesOfTheManual(): Map<string, string | undefined> {
+  const pictures = new Map<string, string | undefined>();
+  for (const page of globSync(['README.md', 'docs/*.md'], { cwd: root }).sort())
+    // `recover` refuses the words of its own example, so that nobody pastes them without having looked at the node.
+    for (const [, line, name = ''] of readFileSync(join(root, page), 'utf8').matchAll(PICTURE))
+      pictures.set(name, line?.replace(/seen:".*"/, 'seen:"I have switched it off myself"') ?? pictures.get(name));
+  return pictures;
 }
 
-async function save(card: Locator, name: string): Promise<void> {
-  await card.screenshot({ path: join(values.to, `${name}.png`), animations: 'disabled' });
-  process.stdout.write(`${name}: ${await card.locator('h3 > span').last().innerText()}\n`);
-}
+/** `quorum-discord` is the picture `quorum`, on Discord. */
+const subjectOf = (name: string) => name.replace(/-discord$/, '');
+const platformOf = (name: string): DrawnPlatform => (subjectOf(name) === name ? 'slack' : 'discord');
+const captureFile = (name: string) => join(CAPTURES, `${name}.json`);
 
-/** Types the line, saves the answer, and takes the request back, so that it stands in the way of no later one. */
-async function saveAnswer(page: Page, name: string, line: string): Promise<void> {
-  await page.locator('#line').fill(line);
-  await page.locator('#composer .send').click();
-  const typed = page.locator('#messages > [data-kind=said]', { hasText: line }).last();
-  const answers = typed.locator('xpath=following-sibling::li').locator('.card');
-  const card = answers.filter({ hasNot: page.locator('h3', { hasText: 'Waiting for' }) }).first();
-  await card.waitFor();
-  await page.waitForFunction('[...document.images].every((image) => image.complete)');
-  await save(card, name);
-  const cancel = card.locator('.action', { hasText: 'Cancel request' });
-  if ((await cancel.count()) === 0) return;
-  await cancel.click();
-  await cancel.waitFor({ state: 'detached' });
-}
+const AFTER_BACKUP = ['backup-failed', 'alert-list', 'task-list'];
+const AFTER_OUTAGE = ['node-unreachable', 'failover', 'recover'];
 
-async function takePictures(page: Page): Promise<void> {
-  const alert = (text: string | RegExp) => page.locator('#messages > li > .body > .card', { hasText: text }).first();
-  const flip = (id: string) => page.locator(`[data-switch=${id}]`).dispatchEvent('click');
-  const lines = linesOfTheManual();
-  const afterTrouble = ['alert-list', 'task-list', 'recover'];
-  const saveAnswers = async (names: readonly string[]) => {
-    for (const [name, line] of lines) if (names.includes(name)) await saveAnswer(page, name, line);
+async function captureAll(names: readonly string[], lines: ReadonlyMap<string, string | undefined>): Promise<void> {
+  const { FAILOVER, openSite } = await import('./pictures/site.ts');
+  const alerts: Readonly<Record<string, RegExp>> = {
+    'backup-failed': /Backup FAILED/,
+    'node-unreachable': /Node UNREACHABLE/,
+    failover: FAILOVER,
   };
-
-  await alert('Monitoring started').waitFor();
-  await saveAnswers([...lines.keys()].filter((name) => !afterTrouble.includes(name)));
-
-  await flip('guest-lock');
-  await save(alert('Backup FAILED'), 'backup-failed');
-  await saveAnswers(['alert-list', 'task-list']);
-
-  await flip('ovh2');
-  await save(alert('Node UNREACHABLE'), 'node-unreachable');
-  await save(alert(/Failover from ovh2.*runs on.*do not start or reconnect ovh2/s), 'failover');
-  await saveAnswers(['recover']);
+  const site = await openSite();
+  const captureOne = (name: string): Promise<Capture> => {
+    const alert = alerts[subjectOf(name)];
+    if (alert) return site.alert(platformOf(name), alert);
+    const line = lines.get(name) ?? lines.get(subjectOf(name));
+    if (line === undefined) throw new Error(`The manual has no line to type for the picture ${name}`);
+    return site.answerTo(platformOf(name), line);
+  };
+  const playScene = async (subjects: readonly string[], prepare?: () => Promise<unknown>) => {
+    if (!names.some((name) => subjects.includes(subjectOf(name)))) return;
+    await prepare?.();
+    for (const subject of new Set(subjects)) {
+      // Later pictures need the alert, even if its own picture is not wanted.
+      if (alerts[subject]) await site.alert('slack', alerts[subject]);
+      for (const name of names.filter((one) => subjectOf(one) === subject))
+        writeFileSync(captureFile(name), JSON.stringify(await captureOne(name)));
+    }
+  };
+  try {
+    await site.alert('slack', /Monitoring started/);
+    await playScene(['audit-show'], async () => {
+      await site.carryOut('snapshot create wiki before-upgrade');
+      await site.carryOut('reboot wiki');
+      await site.answerTo('slack', 'shutdown wiki');
+    });
+    const staged = ['audit-show', ...AFTER_BACKUP, ...AFTER_OUTAGE];
+    await playScene(names.map(subjectOf).filter((subject) => !staged.includes(subject)));
+    await playScene(AFTER_BACKUP, () => site.turnOff('guest-lock'));
+    await playScene(AFTER_OUTAGE, () => site.turnOff('ovh2'));
+  } finally {
+    await site.close();
+  }
 }
 
-mkdirSync(values.to, { recursive: true });
-const demo = await startDemo();
-const browser = await chromium.launch({
-  executablePath: '/usr/bin/chromium',
-  args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'],
-});
-try {
-  // The window is high enough for any card, since the list of messages would cut off what it has to scroll.
-  const page = await browser.newPage({ viewport: { width: Number(values.width), height: 1800 }, colorScheme: 'light' });
-  page.setDefaultTimeout(PATIENCE_MS);
-  await page.goto(demo.url);
-  await takePictures(page);
-} finally {
-  await browser.close();
-  await demo.stop();
+async function drawAll(names: readonly string[]): Promise<void> {
+  const screen = await openScreen(Number(values.width));
+  try {
+    for (const name of names) {
+      const { png, reach, overflow } = await screen.draw(JSON.parse(readFileSync(captureFile(name), 'utf8')));
+      writeFileSync(join(values.to, `${name}.png`), png);
+      process.stdout.write(`${name}: ${reach} px to its buttons${overflow > 0 ? `, ${overflow} px cut off` : ''}\n`);
+      if (overflow > 0) process.exitCode = 1;
+    }
+  } finally {
+    await screen.close();
+  }
 }
+
+const pictures = picturesOfTheManual();
+const wanted = positionals.length > 0 ? positionals : [...pictures.keys()];
+for (const folder of [CAPTURES, values.to]) mkdirSync(folder, { recursive: true });
+if (!values.redraw) await captureAll(wanted, pictures);
+await drawAll(wanted);

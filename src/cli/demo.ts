@@ -12,6 +12,7 @@ import { assembleBot, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { wantedAllowances } from '../config/wanted-allowances.ts';
 import { GIB } from '../core/byte-units.ts';
+import type { Chat } from '../core/chat.ts';
 import { systemClock } from '../core/clock.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/defaults.ts';
 import { type Log, makeLog } from '../core/log.ts';
@@ -43,6 +44,15 @@ export interface DemoOptions {
   /** How many times faster HA and replication are than on a real cluster. */
   readonly speed?: number;
   readonly log?: Log;
+  readonly otherChats?: OtherChats;
+}
+
+/** Chats beside the web page, with what they add to the config. The pictures of the manual are taken there. */
+interface OtherChats {
+  readonly chats: readonly Chat[];
+  readonly settings: object;
+  readonly cluster: object;
+  accountsOf(person: string): object;
 }
 
 /**
@@ -73,7 +83,7 @@ export async function startDemo(options: DemoOptions = {}) {
   });
   const shells = await openShells(simulator);
   const hookSecret = randomBytes(16).toString('hex');
-  const config = demoConfig(simulator, hookSecret);
+  const config = demoConfig(simulator, hookSecret, options.otherChats);
   simulator.allowOnNodes(wantedAllowances(config, 'demo'));
   simulator.allowVms('200-299');
   const staging = simulator.world.guest(200);
@@ -86,7 +96,7 @@ export async function startDemo(options: DemoOptions = {}) {
   const bot = assembleBot({
     config,
     commands: await loadCommands(config),
-    chats: [web],
+    chats: [web, ...(options.otherChats?.chats ?? [])],
     store,
     clusters: connectClusters(config, systemClock, log),
     ssh: connectSsh(config, systemClock, log),
@@ -143,10 +153,11 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
   return simulator;
 }
 
-export function demoConfig(simulator: Simulator, hookSecret: string): Config {
+export function demoConfig(simulator: Simulator, hookSecret: string, others?: OtherChats): Config {
   return configSchema.parse({
+    ...others?.settings,
     hooks: { port: 0 },
-    clusters: { demo: demoClusterSettings(simulator, hookSecret) },
+    clusters: { demo: { ...demoClusterSettings(simulator, hookSecret), ...others?.cluster } },
     scripts: DEMO_SCRIPTS,
     github: { apiUrl: simulator.github.apiUrl },
     // Somebody who removes a key in the demo should not wait an hour.
@@ -154,7 +165,13 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
     people: Object.fromEntries(
       DEMO_PEOPLE.map(({ id, name, roles, ...more }) => [
         id,
-        { name, web: id, roles: [...roles], github: 'github' in more ? more.github : undefined },
+        {
+          name,
+          web: id,
+          ...others?.accountsOf(id),
+          roles: [...roles],
+          github: 'github' in more ? more.github : undefined,
+        },
       ]),
     ),
     store: { file: ':memory:' },

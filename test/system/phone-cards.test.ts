@@ -1,0 +1,54 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openScreen } from '../../bin/generate/pictures/screen.ts';
+import { type Capture, FAILOVER, openSite } from '../../bin/generate/pictures/site.ts';
+import { useRealTime } from '../setup/time.ts';
+import { CHROMIUM } from './chromium.ts';
+
+// The renderers tell times by the clock of the browser.
+useRealTime();
+
+const PLATFORMS = ['slack', 'discord'] as const;
+/** Each line has words of its answer, so that a short refusal cannot pass in its place. */
+const LINES = [
+  ['help', 'What you can do'],
+  ['quorum', 'Quorum OK'],
+  ['ct list', '117 wiki'],
+  ['backup list', '117 wiki'],
+  ['file versions nutrition /etc/nginx/nginx.conf', 'older 2'],
+  ['ct create robotoff', 'Approval needed'],
+  ['ssh grant @nina wiki github:nina sudo:yes', 'Approval needed'],
+  ['reboot wiki reason:"kernel settings changed"', 'Approval needed'],
+] as const;
+const ALERTS = [
+  ['guest-lock', /Backup FAILED/],
+  ['ovh2', FAILOVER],
+] as const;
+
+test.skipIf(!CHROMIUM)(
+  'at a width of 390 px, the ten commonest cards reach their buttons within 700 px on Slack and Discord',
+  async () => {
+    const screen = await openScreen(390);
+    onTestFinished(() => screen.close());
+    const site = await openSite({ speed: 10 });
+    onTestFinished(() => site.close());
+    const expectToFit = async (what: string, capture: Capture) => {
+      const { reach, overflow } = await screen.draw(capture);
+      expect.soft(reach, `${what} on ${capture.platform}`).toBeGreaterThan(60);
+      expect.soft(reach, `${what} on ${capture.platform}`).toBeLessThanOrEqual(700);
+      expect.soft(overflow, `${what} on ${capture.platform} is cut off`).toBe(0);
+    };
+
+    await site.alert('slack', /Monitoring started/);
+    for (const [line, words] of LINES)
+      for (const platform of PLATFORMS) {
+        const answer = await site.answerTo(platform, line);
+        expect.soft(JSON.stringify(answer.payload), line).toContain(words);
+        await expectToFit(line, answer);
+      }
+    for (const [id, alert] of ALERTS) {
+      await site.turnOff(id);
+      for (const platform of PLATFORMS) await expectToFit(alert.source, await site.alert(platform, alert));
+    }
+  },
+  300_000,
+);
