@@ -9,9 +9,12 @@ export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>)
   const audit = followAudit(store);
   return {
     steps: [
-      ...failedBackupSteps(simulator),
       ...newContainerSteps(audit),
+      ...sshAccessSteps(audit),
+      replicationStep(audit),
+      quorumStep(audit),
       ...brokenFileSteps(audit),
+      ...failedBackupSteps(simulator),
       ...ownScriptSteps(simulator, audit),
       ...updateSteps(audit),
       ...failedNodeSteps(simulator, audit),
@@ -49,31 +52,67 @@ function failedBackupSteps({ effects, tasks, world }: Simulator): readonly Guide
   ];
 }
 
+const approvalStep = (audit: Audit, command: string, title: string, about: string): GuideStep => ({
+  title,
+  about,
+  person: 'oscar',
+  press: 'Approve',
+  happened: () => audit.has('done', command),
+});
+
 function newContainerSteps(audit: Audit): readonly GuideStep[] {
+  const command = 'ct create';
   return [
     {
-      part: 'A new container',
-      title: 'Ask for one, with SSH access for Alice',
+      part: 'Create a container',
+      title: 'Ask for a container',
       about: 'You see the whole plan before anything happens.',
       person: 'alice',
-      fill: 'ct create hostname:hello node:ovh1 person:@alice',
-      happened: () => audit.has('request', 'ct create', 'person'),
+      fill: `${command} hello node:ovh1`,
+      happened: () => audit.has('request', command),
     },
-    {
-      title: 'Approve it as Oscar',
-      about: 'Nobody can approve their own request. The result shows the ssh command to type.',
-      person: 'oscar',
-      press: 'Approve',
-      happened: () => audit.has('done', 'ct create', 'person'),
-    },
+    approvalStep(audit, command, 'Approve the container as Oscar', 'Nobody can approve their own request.'),
   ];
 }
+
+function sshAccessSteps(audit: Audit): readonly GuideStep[] {
+  const command = 'ssh grant';
+  return [
+    {
+      part: 'Give SSH access',
+      title: 'Ask for access to wiki',
+      about: 'The keys come from the GitHub account of Alice.',
+      person: 'alice',
+      fill: `${command} @alice wiki`,
+      happened: () => audit.has('request', command),
+    },
+    approvalStep(audit, command, 'Approve the access as Oscar', 'The result shows the ssh command to type.'),
+  ];
+}
+
+const replicationStep = (audit: Audit): GuideStep => ({
+  part: 'Replicate a guest',
+  title: 'Replicate off-query, then press Run it',
+  about: 'You confirm a routine change yourself. The first copy can take a minute.',
+  person: 'alice',
+  fill: 'replication add off-query ovh3',
+  happened: () => audit.has('done', 'replication add'),
+});
+
+const quorumStep = (audit: Audit): GuideStep => ({
+  part: 'Check quorum',
+  title: 'See how many nodes may fail',
+  about: 'A command that only reads needs no approval.',
+  person: 'alice',
+  fill: 'quorum',
+  happened: () => audit.has('read', 'quorum'),
+});
 
 function brokenFileSteps(audit: Audit): readonly GuideStep[] {
   const file = 'vmid:103 path:/etc/nginx/nginx.conf';
   return [
     {
-      part: 'A file is broken',
+      part: 'Get a file back',
       title: 'Find its older versions',
       about: 'In snapshots, replicas and backups.',
       person: 'alice',
@@ -108,13 +147,12 @@ function ownScriptSteps({ world }: Simulator, audit: Audit): readonly GuideStep[
       press: 'Run prune-logs',
       happened: () => audit.has('request', command),
     },
-    {
-      title: 'Approve the script as Oscar',
-      about: 'Its output is on the card, and the alert is resolved.',
-      person: 'oscar',
-      press: 'Approve',
-      happened: () => audit.has('done', command),
-    },
+    approvalStep(
+      audit,
+      command,
+      'Approve the script as Oscar',
+      'Its output is on the card, and the alert is resolved.',
+    ),
   ];
 }
 
@@ -130,13 +168,12 @@ function updateSteps(audit: Audit): readonly GuideStep[] {
       fill: `${command} ovh4`,
       happened: () => audit.has('request', command),
     },
-    {
-      title: 'Approve the update as Oscar',
-      about: 'With all in place of ovh4, the other nodes are emptied and rebooted, one after the other.',
-      person: 'oscar',
-      press: 'Approve',
-      happened: () => audit.has('done', command),
-    },
+    approvalStep(
+      audit,
+      command,
+      'Approve the update as Oscar',
+      'With all in place of ovh4, the other nodes are emptied and rebooted, one after the other.',
+    ),
   ];
 }
 
@@ -175,8 +212,7 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
 type Fact = 'read' | 'request' | 'done';
 
 interface Audit {
-  /** With `option`, only a command that was given this option counts. */
-  has(fact: Fact, command: string, option?: string): Promise<boolean>;
+  has(fact: Fact, command: string): Promise<boolean>;
 }
 
 const PAGE_SIZE = 200;
@@ -198,10 +234,9 @@ function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
     }
   };
   return {
-    async has(fact, command, option) {
+    async has(fact, command) {
       await readNewEntries();
-      const isGiven = ({ options }: AuditEntry['body']) => option === undefined || Object.hasOwn(options ?? {}, option);
-      return facts.some((entry) => entry.fact === fact && entry.asked['command'] === command && isGiven(entry.asked));
+      return facts.some((entry) => entry.fact === fact && entry.asked['command'] === command);
     },
   };
 }

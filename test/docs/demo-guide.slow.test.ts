@@ -6,13 +6,17 @@ import { listen, openSession, post } from '../contract/web-client.ts';
 
 /** What people read in the chat after each step of the demo's guide, in its order. */
 const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
-  ['Lock container 117 wiki', 'Backup FAILED: 117 wiki (1 of 3 on ovh1)'],
-  ['Unlock it'],
-  ['Press Retry 117, then Run it', 'Resolved: 117 wiki is backed up again'],
-  ['Ask for one, with SSH access for Alice', 'create CT 105 hello on ovh1'],
-  ['Approve it as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.105'],
+  ['Ask for a container', 'create CT 100 hello on ovh1'],
+  ['Approve the container as Oscar', 'CT 100 hello runs on ovh1'],
+  ['Ask for access to wiki', 'SSH access'],
+  ['Approve the access as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.117'],
+  ['Replicate off-query, then press Run it', '102 off-query'],
+  ['See how many nodes may fail', 'Quorum OK'],
   ['Find its older versions', 'manual-by-admin'],
   ['Restore one, then press Run it', 'Copy saved, /etc/nginx/nginx.conf unchanged'],
+  ['Lock container 117 wiki', 'Backup FAILED: 117 wiki (1 of 4 on ovh1)'],
+  ['Unlock it'],
+  ['Press Retry 117, then Run it', 'Resolved: 117 wiki is backed up again'],
   ['Let a log fill the disk of container 102', 'Run prune-logs in 102'],
   ['Press Run prune-logs in 102', 'run script prune-logs in CT 102 off-query'],
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
@@ -58,8 +62,6 @@ test('every step of the guide works in the demo, and is ticked off when it has r
     // What breaks before that existed when monitoring started, and is no news.
     const started = async () => (await cards('alice')).map(({ card }) => card!.title);
     await expect.poll(started, { timeout: 20_000 }).toEqual([expect.stringMatching(/^Monitoring started/)]);
-    // A container without SSH access for somebody is another one than the guide means.
-    await deliver('/api/say', { person: 'nina', channel: 'ops', input: { text: 'ct create hostname:bare node:ovh4' } });
     let person = 'alice';
     for (const [index, step] of steps.entries()) {
       expect(done(), `before: ${step.title}`).toBe(index);

@@ -310,18 +310,20 @@ describe.skipIf(!CHROMIUM)('the chat page in Chromium', () => {
     expect(await page.locator('#line').inputValue()).toBe('ct create hostname:hello node:ovh1');
   });
 
-  test('a thread unfolds as it grows and lies folded for who comes later', async () => {
+  test('a thread unfolds only for trouble, and lies folded for who comes later', async () => {
     const page = await open();
     const parent = await demo.web.post({ platform: 'web', channel: 'ops' }, cards.bare, 'parent', false);
     const inside = { platform: 'web', channel: 'ops', thread: parent.message } as const;
-    await demo.web.post(inside, cards.quorum, 'child-1', false);
+    await demo.web.post(inside, { title: 'Step done', tone: 'plain' }, 'child-0', false);
+    await page.locator('.thread:not([open]) > summary', { hasText: '1 message in the thread' }).waitFor();
+    await demo.web.post(inside, { ...cards.quorum, tone: 'warning' }, 'child-1', false);
     await shows(page, cards.quorum.title);
     await demo.web.update(parent, { title: 'edited', tone: 'good' });
     await shows(page, 'edited');
     expect(await count(page, cards.quorum.title)).toBe(2);
     await demo.web.post(inside, cards.backup, 'child-2', false);
     const later = await open();
-    await later.locator('summary', { hasText: '2 messages in the thread' }).press('Enter');
+    await later.locator('summary', { hasText: '3 messages in the thread' }).press('Enter');
     await shows(later, cards.backup.title);
   });
 

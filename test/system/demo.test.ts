@@ -152,47 +152,51 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
   test('the guide alone leads through it', async () => {
     const page = await open();
     const steps = page.locator('#guide button');
-    await expect.poll(() => steps.count()).toBe(16);
-    await steps.nth(0).click();
+    const choose = (title: string) => steps.filter({ hasText: title }).click();
+    const take = async (title: string) => {
+      await choose(title);
+      await page.keyboard.press('Enter');
+    };
+    const isDone = (title: string) =>
+      page.locator('#guide li[data-state=done]', { hasText: title }).waitFor({ timeout: 90_000 });
+    const askAndApprove = async (ask: string, plan: string, approve: string) => {
+      await take(ask);
+      await card(page, 'Approval needed', plan).locator('.action', { hasText: 'Approve' }).waitFor();
+      await take(approve);
+      await isDone(approve);
+    };
+    await expect.poll(() => steps.count()).toBe(20);
+    await askAndApprove('Ask for a container', 'create CT 100', 'Approve the container');
+    await shows(page, 'CT 100 hello runs on ovh1');
+    await askAndApprove('Ask for access', '117 wiki', 'Approve the access');
+    await shows(page, 'ssh -J bascule-jump@');
+    await take('Replicate off-query');
+    await press(page, 'Run it', 'Run it');
+    await isDone('Replicate off-query');
+    await take('See how many nodes');
+    await shows(page, 'Quorum OK');
+    await take('Find its older versions');
+    await shows(page, 'older 2');
+    await take('Restore one');
+    await press(page, 'Run it', 'Run it');
+    await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
+    await choose('Lock container');
     await shows(page, 'Backup FAILED: 117 wiki');
-    await steps.nth(1).click();
+    await choose('Unlock it');
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
     await shows(page, 'Backup FAILED: 117 wiki', 'Retry 117');
-    await steps.nth(2).click();
-    await page.keyboard.press('Enter');
+    await take('Press Retry');
     await press(page, 'back up CT 117', 'Run it');
     await shows(page, 'Resolved: 117 wiki is backed up again');
-    await steps.nth(3).click();
-    await page.keyboard.press('Enter');
-    await shows(page, 'create CT 100', 'Approve');
-    await steps.nth(4).click();
-    await page.keyboard.press('Enter');
-    await shows(page, 'CT 100 hello runs on ovh1', 'ssh -J bascule-jump@');
-    await steps.nth(5).click();
-    await page.keyboard.press('Enter');
-    await shows(page, 'versions of /etc/nginx/nginx.conf', 'older 2');
-    await steps.nth(6).click();
-    await page.keyboard.press('Enter');
-    await press(page, 'Restore', 'Run it');
-    await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
-    await steps.nth(7).click();
+    await choose('Let a log fill');
     await shows(page, 'Disk FULL', 'Run prune-logs in 102');
-    await steps.nth(8).click();
-    await page.keyboard.press('Enter');
-    await shows(page, 'prune-logs', 'Approve');
-    await steps.nth(9).click();
-    await page.keyboard.press('Enter');
-    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(10);
-    await steps.nth(10).click();
-    await page.keyboard.press('Enter');
-    await shows(page, 'update node ovh4', 'Approve');
-    await steps.nth(11).click();
-    await page.keyboard.press('Enter');
+    await askAndApprove('Press Run prune-logs', 'prune-logs', 'Approve the script');
+    await askAndApprove('Ask to update', 'update node ovh4', 'Approve the update');
     await shows(page, 'Updated: ovh4');
-    await steps.nth(12).click();
+    await choose('Turn off ovh2');
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
-    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(13);
-  });
+    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(17);
+  }, 300_000);
 
   test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {
     const [page, phone] = [await open(), await open(PHONE)];
@@ -231,7 +235,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     for (const [line, shown] of [
       ['ct list', 'metabase'],
       ['node list', 'ovh4'],
-      ['replication list', '100-0'],
+      ['replication list', 'ovh2 → ovh3'],
       ['cluster status', 'ovh1'],
       ['help', 'What you can do, Nina'],
       ['whoami', 'You are Nina'],

@@ -52,8 +52,9 @@ export function createStream(context) {
     else parentList.prepend(entry.element);
     if (!parent) return;
     countThread(parent.thread);
-    // A new reply opens its thread. A replayed one opens it only while the work still goes on.
-    if (!catchingUp || parent.message.card?.tone === 'busy') parent.thread.details.open = true;
+    // The logs of steps that went well would outweigh the result, so only news of trouble opens a thread.
+    const isTrouble = [entry, parent].some(({ message }) => ['warning', 'bad'].includes(message.card?.tone));
+    if (!catchingUp && isTrouble) parent.thread.details.open = true;
   };
 
   const draw = (message, thread) => {

@@ -197,13 +197,11 @@ test.each([
     await carryOut(() => chat.types(lineOf('replication add').replace('pve2', target)));
     expect(targets()).toContain(target);
 
-    const original = readFileSync(inside('etc/hostname'), 'utf8');
+    writeFileSync(inside('home/alice/hello.txt'), 'hello\n');
     await carryOut(() => chat.types(lineOf('snapshot create')));
-    writeFileSync(inside('etc/hostname'), 'broken\n');
-    chat.types(lineOf('file versions'));
-    await expect.poll(() => (buttonFor('alice', 'Replace') ? 'offered' : screen()), PATIENCE).toBe('offered');
-    await carryOut(() => buttonFor('alice', 'Replace')!.press('Replace'));
-    expect(readFileSync(inside('etc/hostname'), 'utf8')).toBe(original);
+    rmSync(inside('home/alice/hello.txt'));
+    await carryOut(() => chat.types(lineOf('file restore')));
+    expect(readFileSync(inside('home/alice/hello.txt'), 'utf8')).toBe('hello\n');
 
     terminal.press('\u0003');
     expect(await terminal.ended).toBe(0);
