@@ -1,7 +1,7 @@
 import type { Table } from '../../src/core/card.ts';
-import { layOutTable } from '../../src/core/text/table.ts';
+import { rowAsLine, tableHeading } from '../../src/core/text/table.ts';
 import { moreItemsNote, truncate } from '../../src/core/text/untrusted.ts';
-import { fencedLines } from './markdown.ts';
+import { escapeForDiscord, escapeForDiscordWithin, fencedLines } from './markdown.ts';
 
 /** A part of a card that can be shortened by leaving out whole items at its end. */
 export interface EmbedSection {
@@ -34,14 +34,15 @@ export const CODE_LINE_MAX = 1000;
 /** More parts than this would each get too little room to say anything. */
 const SECTIONS_MAX = 16;
 
-export function tableSection({ columns, rows }: Table): EmbedSection {
-  const texts = layOutTable({ columns, rows: rows.slice(0, ITEMS_MAX) });
-  return {
-    ...embedSection(texts, 'row', (text) => fencedLines(text, CODE_LINE_MAX).join('\n')),
-    omitted: Math.max(0, rows.length + 1 - ITEMS_MAX),
-    head: 1,
-    fenced: true,
-  };
+const ROW_VALUES_MAX = 1000;
+
+/** Each row is a line of ordinary text, since a phone wraps a code block out of its columns. */
+export function tableSection(table: Table): EmbedSection {
+  const rows = embedSection(table.rows, 'row', (row) => {
+    const { name, values } = rowAsLine(table.columns, row);
+    return `**${escapeForDiscord(name)}**${escapeForDiscordWithin(values, ROW_VALUES_MAX)}`;
+  });
+  return { ...rows, items: [`-# ${escapeForDiscord(tableHeading(table) || '–')}`, ...rows.items], head: 1 };
 }
 
 export const codeSection = (text: string): EmbedSection => ({

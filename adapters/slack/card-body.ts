@@ -1,24 +1,21 @@
 import type { types } from '@slack/bolt';
-import type { Card, CardFact, CardProgress, CardText, Table } from '../../src/core/card.ts';
+import type { Card, CardFact, CardProgress, CardText } from '../../src/core/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { moreItemsNote, visibleLine } from '../../src/core/text/untrusted.ts';
 import { LINE_MAX } from './limits.ts';
 import { elementLength, lineElements, textElements } from './rich-text.ts';
-import { cellElements, tableBlock, tableText } from './table.ts';
+import { tableElements } from './table.ts';
 import { fitCode, fitLines, fitPlainText, progressBar } from './text.ts';
 
 /** Renders what stands between the title and the buttons of a card. */
 
 type Block = types.KnownBlock;
 type RichElement = types.RichTextSection | types.RichTextPreformatted;
-type Part = RichElement | types.TableBlock;
-
-/** With `text`, a table is shown as a block of code, for places where Slack takes no table block. */
-export type TableStyle = 'native' | 'text';
 
 /** The body takes at most `room` characters. */
-export function cardBodyBlocks(card: Card, room: number, tableStyle: TableStyle): Block[] {
-  return groupIntoBlocks(bodyParts(card, room, tableStyle));
+export function cardBodyBlocks(card: Card, room: number): Block[] {
+  const elements = joinSections(bodyParts(card, room));
+  return elements.length > 0 ? [{ type: 'rich_text', elements }] : [];
 }
 
 export const visibleWords = (text: CardText): string => visibleLine(cardTextAsString(text));
@@ -33,13 +30,13 @@ const preformatted = (text: string): types.RichTextPreformatted => ({
 });
 
 /** Each part may use its even share of `room`, and what earlier ones left. */
-function bodyParts(card: Card, room: number, tableStyle: TableStyle): Part[] {
-  const parts: ((share: number) => Part[])[] = [];
+function bodyParts(card: Card, room: number): RichElement[] {
+  const parts: ((share: number) => RichElement[])[] = [];
   const { code = [], facts = [], lines = [], progress, table } = card;
   if (progress) parts.push((share) => progressPart(progress, share));
   if (lines.length > 0) parts.push((share) => linesPart(lines, share));
   if (facts.length > 0) parts.push((share) => factsPart(facts, share));
-  if (table) parts.push((share) => tablePart(table, share, tableStyle));
+  if (table) parts.push((share) => [section(...tableElements(table, share))]);
   if (code.length > 0) parts.push((share) => codePart(code, share));
   let left = room;
   return parts.flatMap((part, index) => {
@@ -47,24 +44,6 @@ function bodyParts(card: Card, room: number, tableStyle: TableStyle): Part[] {
     left -= countCharacters(elements);
     return elements;
   });
-}
-
-/** A table is a block of its own between the others. */
-function groupIntoBlocks(parts: readonly Part[]): Block[] {
-  const blocks: Block[] = [];
-  let elements: RichElement[] = [];
-  const endRichText = () => {
-    if (elements.length > 0) blocks.push({ type: 'rich_text', elements: joinSections(elements) });
-    elements = [];
-  };
-  for (const part of parts) {
-    if (part.type === 'table') {
-      endRichText();
-      blocks.push(part);
-    } else elements.push(part);
-  }
-  endRichText();
-  return blocks;
 }
 
 /** Joins neighbouring sections and drops the line break at their end, since Slack shows either as an empty line. */
@@ -89,11 +68,10 @@ function withoutFinalBreak(element: RichElement): RichElement {
 }
 
 /** How many characters of a message the parts use up. */
-function countCharacters(parts: readonly Part[]): number {
+function countCharacters(parts: readonly RichElement[]): number {
   let characters = 0;
   for (const part of parts) {
-    const elements = part.type === 'table' ? cellElements(part) : part.elements;
-    for (const element of elements) characters += elementLength(element);
+    for (const element of part.elements) characters += elementLength(element);
   }
   return characters;
 }
@@ -127,16 +105,6 @@ function progressPart(progress: CardProgress, share: number): RichElement[] {
   return [
     section({ type: 'text', text: `${progressBar(progress.done, progress.total)} ${says}`.trimEnd().concat('\n') }),
   ];
-}
-
-function tablePart(table: Table, share: number, tableStyle: TableStyle): Part[] {
-  const native = tableStyle === 'native' && tableBlock(table, share);
-  if (!native) {
-    const text = tableText(table, share);
-    return [preformatted(text.trim() === '' ? 'nothing' : text)];
-  }
-  if (native.left === 0) return [native.block];
-  return [native.block, section({ type: 'text', text: `${moreItemsNote(native.left, 'row')}\n` })];
 }
 
 function codePart(code: readonly string[], share: number): RichElement[] {

@@ -29,8 +29,3 @@ export const FOOTER_MAX = 400;
 export const FIELD_ERROR_MAX = 300;
 /** This limits details that are shown as small print. */
 export const DETAILS_MAX = LONGEST_CARD_DETAILS;
-/** The column names count as a row. A message holds one table. */
-export const TABLE_ROWS_MAX = 100;
-export const TABLE_CELLS_MAX = 20;
-/** This limit for one cell is ours. */
-export const CELL_MAX = 600;

@@ -1,8 +1,9 @@
 import type { types } from '@slack/bolt';
 import { type Card, type CardButton, type Tone, withPictureAsText } from '../../src/core/card.ts';
 import type { Picture } from '../../src/core/picture.ts';
+import { tableLines } from '../../src/core/text/table.ts';
 import { moreItemsNote, truncate, visibleLine } from '../../src/core/text/untrusted.ts';
-import { cardBodyBlocks, type TableStyle, visibleWords } from './card-body.ts';
+import { cardBodyBlocks, visibleWords } from './card-body.ts';
 import {
   ALT_MAX,
   BUTTON_LABEL_MAX,
@@ -16,7 +17,6 @@ import {
   VIEW_BLOCKS_MAX,
 } from './limits.ts';
 import { textElements } from './rich-text.ts';
-import { tableLines } from './table.ts';
 import { escapeEntitiesWithin, fitLines, fitPlainText, progressBar } from './text.ts';
 
 /**
@@ -39,16 +39,16 @@ export const BUTTON_ID_PREFIX = 'card-button-';
 const TONE_MARKS: Record<Tone, string> = { plain: '', good: '✅ ', warning: '⚠️ ', bad: '🔴 ', busy: '⏳ ' };
 
 /** `file` is the id of the card's picture at Slack. Without it, the card shows the description of the picture. */
-export function renderCard(card: Card, file?: string, tableStyle: TableStyle = 'native'): SlackMessageBody {
+export function renderCard(card: Card, file?: string): SlackMessageBody {
   const shown = file === undefined ? withPictureAsText(card) : card;
-  return { text: fallbackText(shown), blocks: cardBlocks(shown, tableStyle, '', file) };
+  return { text: fallbackText(shown), blocks: cardBlocks(shown, '', file) };
 }
 
 /** Renders the home tab of one person, with each card below the other. */
 export function homeBlocks(cards: readonly Card[]): Block[] {
   const blocks: Block[] = [];
   for (const [index, card] of cards.entries()) {
-    const next = cardBlocks(withPictureAsText(card), 'text', `${index}-`);
+    const next = cardBlocks(withPictureAsText(card), `${index}-`);
     if (blocks.length + next.length + 2 > VIEW_BLOCKS_MAX) {
       blocks.push(smallPrint(`… ${cards.length - index} more cards`));
       break;
@@ -61,7 +61,7 @@ export function homeBlocks(cards: readonly Card[]): Block[] {
 }
 
 /** `prefix` keeps the ids of buttons apart where several cards share a view. */
-function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: string): Block[] {
+function cardBlocks(card: Card, prefix: string, file?: string): Block[] {
   const title = heading(card);
   const buttons = (card.actions ?? []).slice(0, BUTTONS_MAX);
   const notes = smallPrintTexts(card);
@@ -71,7 +71,7 @@ function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: s
     title.length + buttons.length * BUTTON_LABEL_MAX + notes.join('').length + (card.tip ? FOOTER_MAX : 0);
 
   const blocks: Block[] = [{ type: 'header', text: { type: 'plain_text', text: title, emoji: false } }];
-  blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved, tableStyle));
+  blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved));
   if (card.picture && file !== undefined) blocks.push(imageBlock(card.picture, file));
   const elements = buttons.map((button, index) => buttonElement(button, `${BUTTON_ID_PREFIX}${prefix}${index}`));
   if (elements.length > 0) blocks.push({ type: 'actions', elements });
@@ -128,7 +128,7 @@ function buttonElement(action: CardButton, id: string): types.Button {
   return element;
 }
 
-/** Notifications, screen readers and clients that draw no tables get this text. It has all but code and buttons. */
+/** Notifications and screen readers get this text. It has all but code and buttons. */
 function fallbackText(card: Card): string {
   const { details = [], lines = [], facts = [], progress, footer, table } = card;
   const parts = [heading(card)];

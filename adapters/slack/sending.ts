@@ -46,8 +46,6 @@ export async function sendCard<T>(
   } catch (error) {
     const code = slackErrorCode(error);
     if (slackRefusal(code)?.isAboutBlocks) {
-      const withTextTable = card.table && (await sendWithTextTable(card, send, log));
-      if (withTextTable) return withTextTable;
       log({
         level: 'error',
         says: 'Slack refused the form of a message; its text is sent alone',
@@ -59,22 +57,6 @@ export async function sendCard<T>(
     const otherMentions = card.mentions?.filter((id) => id !== 'here') ?? [];
     const lines = [...(card.lines ?? []), `${HERE_REFUSED}.`];
     return { answer: await send(renderCard({ ...card, lines, mentions: otherMentions })), note: HERE_REFUSED };
-  }
-}
-
-/** Not every Slack takes its own tables: the same card with the table as text keeps its buttons. */
-async function sendWithTextTable<T>(
-  card: Card,
-  send: (message: SlackMessageBody) => Promise<T>,
-  log: SlackLog,
-): Promise<SentCard<T> | undefined> {
-  try {
-    const answer = await send(renderCard(card, undefined, 'text'));
-    log({ level: 'warn', says: 'Slack refused a table, and took it as text' });
-    return { answer };
-  } catch (error) {
-    if (slackRefusal(slackErrorCode(error))?.isAboutBlocks) return undefined;
-    throw error;
   }
 }
 

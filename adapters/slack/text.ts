@@ -2,7 +2,7 @@ import { leadingLinesWithin, lengthOfLines } from '../../src/core/card-limits.ts
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** This much is kept free for a note such as `… 123456 more columns`. */
-export const NOTE_ROOM = 32;
+const NOTE_ROOM = 32;
 
 /** Fits text into a plain_text field. Slack refuses empty and blank text, so `otherwise` stands in for that. */
 export function fitPlainText(text: string, max: number, otherwise: string): string {

@@ -144,6 +144,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
     lines,
     table: {
       columns: ['What', 'Result', 'Who', 'Approval', 'When', 'Id'],
+      detailColumns: ['Approval', 'Id'],
       rows: await Promise.all(
         shown.map(async (entry) => {
           const { what, result, who, approval, at } = summarizeAudit(entry, await records.audit(entry.id));

@@ -140,10 +140,10 @@ async function findNewGuests(
 }
 
 function describeJobs(jobs: readonly BackupJob[]): string {
-  if (jobs.length === 0) return 'NO backup job';
+  if (jobs.length === 0) return 'no backup job';
   const enabled = jobs.filter((job) => job.enabled);
   if (enabled.length > 0) return enabled.map((job) => job.id).join(', ');
-  return `ONLY DISABLED: ${jobs.map((job) => job.id).join(', ')}`;
+  return `only disabled: ${jobs.map((job) => job.id).join(', ')}`;
 }
 
 const NOT_DUE = 'new, no backup due yet';
@@ -183,6 +183,7 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
     facts: sourceFacts(inventory),
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
+      detailColumns: ['Storage', 'Size', 'Job'],
       rows: rows.map((row) => overviewCells(row, leftOutDisks.get(row.guest.vmid) ?? [], now)),
       claims: backupClaims(rows.map(({ last }) => last)),
     },
@@ -217,7 +218,7 @@ function sharedNumberLines(rows: readonly GuestBackupState[], { backups }: Backu
   const twins = rows.filter(({ guest }) => byGuest(backups).get(guest.vmid)?.some(isOfAnotherCluster));
   if (twins.length === 0) return lines;
   return [
-    `Another cluster has backups under the same number: ${nameGuests(twins)}. They do not count here, and the jobs of each cluster may DELETE those of the other.`,
+    `Another cluster has backups under the same number: ${nameGuests(twins)}. They do not count here, and the jobs of each cluster may delete those of the other.`,
     ...lines,
   ];
 }
@@ -225,10 +226,11 @@ function sharedNumberLines(rows: readonly GuestBackupState[], { backups }: Backu
 function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], now: number): string[] {
   const { guest, last, job, overdue, isUnknown, isNew } = row;
   const notes: string[] = [];
-  if (overdue) notes.push('OVERDUE');
+  if (overdue && (last || !row.uncovered)) notes.push('overdue');
+  if (row.uncovered) notes.push(job);
   if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
   else if (isUnknown && last) notes.push('a newer one may exist');
-  if (row.hasNewerDamaged) notes.push('newest: DAMAGED');
+  if (row.hasNewerDamaged) notes.push('newest: damaged');
   if (isNew) notes.push(NOT_DUE);
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
@@ -309,7 +311,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
     });
   facts.push({ label: 'Job', value: job });
   const leftOutDisks = detail ? disksNotBackedUp(detail) : [];
-  if (leftOutDisks.length > 0) facts.push({ label: 'NOT backed up', value: leftOutDisks.join(', ') });
+  if (leftOutDisks.length > 0) facts.push({ label: 'Not backed up', value: leftOutDisks.join(', ') });
   facts.push(...sourceFacts(inventory));
 
   const isBad = overdue || row.hasNewerDamaged || isUnknown || uncovered || inventory.unread.length > 0;
@@ -346,6 +348,7 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
   ]);
   return {
     columns: ['When', 'Storage', 'Note', 'Size', 'Age'],
+    detailColumns: ['Size', 'Age'],
     rows,
     claims: backupClaims(backups.filter(isUsableBackup)),
   };
@@ -365,8 +368,8 @@ function backupNote(backup: Backup): string {
   const notes: string[] = [];
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
-  if (damage) notes.push(`DAMAGED: ${damage}`);
-  else if (backup.skipped) notes.push('INCOMPLETE: files were skipped');
+  if (damage) notes.push(`damaged: ${damage}`);
+  else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');
   return notes.join(', ');

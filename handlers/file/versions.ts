@@ -108,6 +108,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     lines,
     table: {
       columns: ['Version', 'Changed', 'Size', 'From'],
+      detailColumns: damaged.length > 0 ? undefined : ['From'],
       rows: rows.map(([version, label]) => tableRow(version, label, context)),
       ...(claims.length > 0 ? { claims } : {}),
     },

@@ -64,13 +64,19 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
   });
   const [first] = shown;
   if (!first) return emptyListCard(type, filter, nodes, context);
+  const needsNotes = shown.some(({ lock, hastate }) => Boolean(lock) || hastate === 'error');
   let counts = `${countOf(shown.length, GUEST_WORD[type])}, ${running} running`;
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
     nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
     tone: unknown > 0 ? 'warning' : 'plain',
-    table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows, problems },
+    table: {
+      columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'],
+      detailColumns: needsNotes ? ['Memory'] : ['Memory', 'Notes'],
+      rows,
+      problems,
+    },
     footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
   };
 }

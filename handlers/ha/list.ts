@@ -72,6 +72,7 @@ export const haList = defineCommand({
       lines,
       table: {
         columns: ['Guest', 'If its node fails', 'State', 'Node', 'May run on'],
+        detailColumns: ['Node', 'May run on'],
         rows: rows.map(({ cells }) => cells),
         problems: rows.flatMap(({ rank }, index) => (rank < PROTECTED ? [index] : [])),
       },

@@ -21,6 +21,7 @@ export const nodeList = defineCommand({
     const total = countOf(nodes.length, 'node');
     const table = {
       columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
+      detailColumns: ['CPU', 'Up', 'Guests'],
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
       problems: nodes.flatMap(({ online, isUnreported }, index) => (!online || isUnreported ? [index] : [])),
     };

@@ -55,6 +55,7 @@ export const replicationList = defineCommand({
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
+        detailColumns: ['Schedule', 'Job'],
         problems: rows.flatMap(({ state }, index) => (state.well ? [] : [index])),
         rows: rows.map(({ job, state }) => [
           `${job.guest} ${names.get(job.guest) ?? '?'}`,

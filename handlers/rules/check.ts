@@ -69,17 +69,21 @@ function cardOf(
     lines.push(...logins.says);
     code.push(logins.code);
   }
-  lines.push(...advice.lines);
+  // Advice on other systems must not bury the broken rules that the title announces.
+  const isWrong = broken.length > 0 || brokenNodes.length > 0;
+  if (!isWrong) lines.push(...advice.lines);
+  else if (systems.length > 0)
+    lines.push(`Details also has advice on: ${systems.map(({ title }) => title).join(', ')}.`);
 
   const details = [
     ...addresses.slice(MOST_ADDRESS_LINES),
     ...obstacleLines(broken),
     ...checked.flatMap(exceptionLines),
+    ...(isWrong ? advice.lines : []),
     ...advice.details,
   ];
   if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
 
-  const isWrong = broken.length > 0 || brokenNodes.length > 0;
   const nodeRows = brokenNodes.flatMap(({ node, breaches }) => breaches.map(({ says }) => [node, says]));
   const hasRules = Object.values(withUnchosenRules(context.defaults).rules).includes(true);
   if (!hasRules) {

@@ -192,7 +192,7 @@ function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly HiddenSn
     return { at: snapshot.taken, row };
   });
   const oldestFirst = [...hiddenRows.toReversed(), ...shownRows].sort((a, b) => a.at - b.at);
-  return { columns, rows: oldestFirst.toReversed().map(({ row }) => row) };
+  return { columns, detailColumns: ['Made by', 'Space'], rows: oldestFirst.toReversed().map(({ row }) => row) };
 }
 
 function makerOf(snapshot: Snapshot): string {

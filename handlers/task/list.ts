@@ -21,6 +21,7 @@ import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from '.
 import { describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
 
 const PAGE_SIZE = 15;
+const COLUMNS = { columns: ['When', 'Task', 'Result', 'Who', 'Node', 'Id'], detailColumns: ['Who', 'Node', 'Id'] };
 const MAX_BUTTONS = 4;
 const DEFAULT_AGE = 7 * DAY;
 const NOT_LISTED = 'No tasks were listed';
@@ -85,7 +86,7 @@ export const taskList = defineCommand({
       title: `${countTasks(tasks.length, failed.length, filter, gaps)} since ${when(filter.since)}: cluster ${reader.name}`,
       tone,
       lines,
-      table: rows.length > 0 ? { columns: ['When', 'Task', 'Result', 'Who', 'Node', 'Id'], rows, problems } : undefined,
+      table: rows.length > 0 ? { ...COLUMNS, rows, problems } : undefined,
       offers: [...showOffers([...failed, ...shown], when), ...olderOffers(wanted, filter, tasks, zone)],
       footer: rows.length > 0 ? `Newest ${rows.length}. Cause and log of one: ${root}task show ID` : undefined,
     };

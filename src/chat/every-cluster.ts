@@ -84,8 +84,10 @@ function joinTables(summaries: readonly ClusterSummary[]): Table | undefined {
     const problems = new Set(table?.problems);
     return (table?.rows ?? []).map((cells, index) => ({ cluster, cells, isProblem: problems.has(index) }));
   });
+  const isDetail = (column: string) => summaries.every(({ table }) => table?.detailColumns?.includes(column));
   return {
     columns: columns.toSpliced(2, 0, 'Cluster'),
+    detailColumns: summaries[0]?.table?.detailColumns?.filter(isDetail),
     rows: rows
       .toSorted((a, b) => Number(b.isProblem) - Number(a.isProblem))
       .map(({ cluster, cells }) => cells.toSpliced(2, 0, cluster)),

@@ -230,8 +230,11 @@ export interface CardFact extends Omit<Fact, 'value'> {
   readonly value: CardText;
 }
 
+/** A list. Slack and Discord show each row as one line, which begins with its first cell in bold. */
 export interface Table {
   readonly columns: readonly string[];
+  /** These columns are shown only under Details, so that each line stays short. They never hold a warning. */
+  readonly detailColumns?: readonly string[];
   readonly rows: readonly (readonly string[])[];
   /** The indexes of the rows that show a problem. In the joined table of several clusters, they come first. */
   readonly problems?: readonly number[];

@@ -4,6 +4,7 @@ import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
 import type { CardReaders } from '../core/store.ts';
 import { cardTextAsString, cardTextParts, mapCardTextWords } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
+import { withTableDetails } from '../core/text/table.ts';
 import { type FindCommand, withCommandsAsCode } from './commands-as-code.ts';
 import type { FoldDetails } from './details.ts';
 import { type FindLink, withLinks } from './links.ts';
@@ -123,7 +124,7 @@ export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): 
     if (spell) card = cardWithSpelling(card, root, spell);
     if (findLink) card = await withLinks(card, { platform, channel }, findLink);
     const readers: CardReaders = { platform, channel: card.private ? undefined : channel, account: to.account };
-    return fold ? fold(card, readers, to.message) : card;
+    return fold ? fold(withTableDetails(card), readers, to.message) : card;
   };
   const withPreparedReplies = <T extends Pick<IncomingCommand, 'actor' | 'place' | 'reply'>>(ask: T): T => ({
     ...ask,

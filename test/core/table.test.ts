@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { layOutTable, PHONE_WIDTH } from '../../src/core/text/table.ts';
+import { layOutTable, PHONE_WIDTH, tableLines, withTableDetails } from '../../src/core/text/table.ts';
 
 const columns = ['Guest', 'Last successful', 'Note', 'Storage', 'Size'];
 
@@ -49,4 +49,27 @@ test('no line is wider than a phone, apart from a single word, and no word is lo
       for (const text of any.rows.flat().flatMap((one) => one.split(' '))) expect(shown).toContain(text);
     }),
   );
+});
+
+test('in a line, an empty cell keeps its place, so that what is deleted does not read as created', () => {
+  const rows = [
+    ['102 wiki', '', 'daily'],
+    ['103 nutrition', 'daily', ''],
+  ];
+  expect(tableLines({ columns: ['Guest', 'Create', 'Delete'], rows }, 2)).toEqual([
+    '102 wiki · – · daily',
+    '103 nutrition · daily',
+  ]);
+});
+
+test('detail columns leave the list, and the details have the whole rows', () => {
+  const table = {
+    columns,
+    detailColumns: ['Storage', 'Size'],
+    rows: [['102 wiki', '3 d ago', 'overdue', 'pbs', '4 GiB']],
+  };
+  expect(withTableDetails({ title: 'Backups', tone: 'plain', table, details: ['Asked ovh1'] })).toMatchObject({
+    table: { columns: ['Guest', 'Last successful', 'Note'], rows: [['102 wiki', '3 d ago', 'overdue']] },
+    details: [columns.join(' · '), '102 wiki · 3 d ago · overdue · pbs · Size 4 GiB', 'Asked ovh1'],
+  });
 });

@@ -81,7 +81,7 @@ test('of a Backup Server without its token, the logs say what was made, and the 
   await open('pbs');
   await backUp('pbs', [103]);
   const list = await answerTo('backup list', 'Unknown if there is a recent backup', 'pbs: task logs: made, but');
-  expect(list).not.toMatch(/OVERDUE|none found/);
+  expect(list).not.toMatch(/overdue|none found/i);
   await answerTo('ct show 103', 'ago on pbs', 'by its task log');
   await answerTo('ct show 102', 'unknown: none in the task logs');
   await answerTo('backup list 102', 'Last backup UNKNOWN: CT 102');

@@ -237,7 +237,7 @@ describe('a silence for all clusters', () => {
     await confirms(alice, 'end the silence', 'Silence ended: backup server central on 3 clusters');
     const after = await world.hears(() => world.passes(1));
     const [, id = ''] =
-      /(\w+) \| Backup server does NOT ANSWER/.exec(after.messages.map(({ text }) => text).join()) ?? [];
+      /(\w+) · Backup server does NOT ANSWER/.exec(after.messages.map(({ text }) => text).join()) ?? [];
     expect(await answer('alice', `alert show id:${id}`)).toMatch(
       /^https:\S+: (connection refused|the connection was cut)$/m,
     );
@@ -262,7 +262,7 @@ describe('a silent cluster', () => {
     const list = await answer('alice', 'ct list');
     faults.clear();
     expect(list).toContain('Cluster s6: NO ANSWER, last seen');
-    expect(list).toContain('100 s1-g0 | running');
+    expect(list).toContain('100 s1-g0 · running');
   });
 
   test('gives what was last seen, with its age, even before monitoring has missed it', async () => {
@@ -277,7 +277,7 @@ describe('a silent cluster', () => {
     expect(await answer('alice', 'task list s6-g2')).toMatch(/3\d min ago.*has no saved data for task list/s);
     const list = await answer('oscar', 'ct list');
     expect(list).toContain('Problems on 1 of 3 clusters: s6');
-    expect(list).toContain('100 s6-g0 | was running');
+    expect(list).toContain('100 s6-g0 · was running');
     expect(list).not.toContain('s6-g1');
   });
 

@@ -62,9 +62,9 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
       'NO backup job: cluster off',
       'No backup found: ',
       '103 nutrition',
-      'OVERDUE',
+      'overdue',
       'protected',
-      'NO backup job',
+      'no backup job',
     );
     await backUp();
     const run = await over('backup run');

@@ -47,7 +47,7 @@ test('cards come with what the other storages hold, and name the one that was no
     answer('ct migrate 120 ovh3', 'Approval needed', 'staging'),
     answer('storage space', '% full: backups', 'What fills it is unknown'),
   ]);
-  expect(shown + list).not.toMatch(/OVERDUE|none found/);
+  expect(shown + list).not.toMatch(/overdue|none found/i);
 });
 
 test('a restore takes a backup of another storage, and its approval holds when the storage answers again', async () => {

@@ -15,17 +15,14 @@ export const publicBreachText = ({ rule, says }: Breach): string =>
 
 export const checkedGuestName = ({ guest }: CheckedGuest): string => `${guest.vmid} ${guest.name}`;
 
-/** The table has a row for each breach. Nodes come first: a person who can log in there can do everything. */
+/** The table has a row for each guest. Nodes come first: a person who can log in there can do everything. */
 export const breachTable = (
   broken: readonly CheckedGuest[],
   text: (breach: Breach) => string,
   nodes: readonly (readonly string[])[],
 ): Table => ({
   columns: [nodes.length > 0 ? 'Node or guest' : 'Guest', 'Differs'],
-  rows: [
-    ...nodes,
-    ...broken.flatMap((checked) => checked.breaches.map((breach) => [checkedGuestName(checked), text(breach)])),
-  ],
+  rows: [...nodes, ...broken.map((checked) => [checkedGuestName(checked), checked.breaches.map(text).join('; ')])],
 });
 
 /** There is one button for each rule that `rules fix` can fix. */

@@ -1,12 +1,12 @@
-import type { Table } from '../card.ts';
-import { displayWidth, truncate, visibleLine } from './untrusted.ts';
+import type { Card, Table } from '../card.ts';
+import { displayWidth, moreItemsNote, truncate, visibleLine } from './untrusted.ts';
 
 /**
- * Lays tables out for a phone. The first two columns hold what matters most. If a table has more than three, each row is
- * folded into two lines: the first two values, and all others below them.
+ * Lays tables out for a phone: as one line of ordinary text for each row in a chat, and in fixed-width columns for pagers
+ * and files. The first two columns hold what matters most.
  */
 
-/** Slack and Discord fit this many fixed-width characters into a line on a phone that is 390 pixels wide. */
+/** This many fixed-width characters fit into a line on a phone that is 390 pixels wide. */
 export const PHONE_WIDTH = 38;
 const MAX_UNFOLDED_COLUMNS = 3;
 const GAP = '  ';
@@ -40,6 +40,49 @@ export function foldTableRow(columns: readonly string[], row: readonly string[])
     values.push(isLabelled ? `${label} ${cell}` : cell);
   }
   return { first, second, rest: values.join(VALUE_SEPARATOR) };
+}
+
+/** A row as one line. `values` begins with its separator, so that a chat can set the name in bold. */
+export interface RowLine {
+  readonly name: string;
+  readonly values: string;
+}
+
+const EMPTY_CELL = '–';
+
+export const tableHeading = ({ columns }: Table): string =>
+  truncate(columns.map(cleanCell).filter(Boolean).join(VALUE_SEPARATOR), MAX_CELL_LENGTH);
+
+export function rowAsLine(columns: readonly string[], row: readonly string[]): RowLine {
+  const { first, second, rest } = foldTableRow(columns, row);
+  // The heading is enough to explain a few values, provided that an empty one keeps its place.
+  const others = isTableFolded({ columns }) ? rest : cleanCell(row[2] ?? '');
+  const values = others === '' ? [second].filter(Boolean) : [second || EMPTY_CELL, others];
+  return { name: first || EMPTY_CELL, values: values.map((value) => VALUE_SEPARATOR + value).join('') };
+}
+
+/** Returns a line of plain text for each of the first `most` rows, and one that counts the others. */
+export function tableLines({ columns, rows }: Table, most: number): string[] {
+  const shown = rows.slice(0, most).map((row) => rowAsLine(columns, row));
+  const lines = shown.map(({ name, values }) => name + values);
+  if (rows.length > most) lines.push(moreItemsNote(rows.length - most, 'row'));
+  return lines;
+}
+
+/** No chat has room for more whole rows than this. */
+const MAX_DETAIL_ROWS = 100;
+
+/** Takes the detail columns out of the card's table, and puts the whole rows among its details. */
+export function withTableDetails(card: Card): Card {
+  if (!card.table?.detailColumns) return card;
+  const { detailColumns, ...table } = card.table;
+  const isKept = table.columns.map((column) => !detailColumns.includes(column));
+  const shorten = (row: readonly string[]) => row.filter((_, index) => isKept[index]);
+  return {
+    ...card,
+    table: { ...table, columns: shorten(table.columns), rows: table.rows.map(shorten) },
+    details: [tableHeading(table), ...tableLines(table, MAX_DETAIL_ROWS), ...(card.details ?? [])],
+  };
 }
 
 interface ColumnLayout {

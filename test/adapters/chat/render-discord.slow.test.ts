@@ -93,11 +93,11 @@ describe('cards on Discord', () => {
     expect(renderEmbedMessage(card).components.flatMap((row) => row.components)).toHaveLength(25);
   });
 
-  test('each row of a large table is at least two lines that fit on a phone', () => {
-    const [, head, ...lines] = seen(cards.table).split('\n').slice(0, -1);
-    expect(head).toBe('Guest                     Status');
-    expect(lines.slice(0, 2)).toEqual(['100 guest-0.example.org   stopped', '  ovh1 · Memory 0.5/16 GiB']);
-    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(38);
+  test('each row of a table is one line of ordinary text', () => {
+    expect(renderEmbedMessage(cards.table).embeds[0]?.description?.split('\n').slice(0, 2)).toEqual([
+      '-# Guest · Status · Node · Memory · Disk',
+      '**100 guest-0.example.org** · stopped · ovh1 · Memory 0.5/16 GiB · Disk 0/200 GiB',
+    ]);
   });
 
   test('what names a row is never cut: people copy it into their next command', () => {

@@ -57,28 +57,15 @@ describe('cards on Slack', () => {
   test('a table says how many rows are left out', () => {
     const rows = Array.from({ length: 400 }, (_, row) => [`guest-${row}`, 'running', 'ovh1', '1 GiB']);
     const table = { columns: ['Guest', 'Status', 'Node', 'Memory'], rows };
-    for (const tables of ['native', 'text'] as const) {
-      const shown = seen(renderCard({ title: 'x', tone: 'plain', table }, undefined, tables));
-      const left = Number(/… (\d+) more rows/.exec(shown)?.[1]);
-      expect(left + [...shown.matchAll(/guest-\d+/g)].length).toBe(400);
-    }
+    const shown = seen(renderCard({ title: 'x', tone: 'plain', table }));
+    const left = Number(/… (\d+) more rows/.exec(shown)?.[1]);
+    expect(left + [...shown.matchAll(/guest-\d+/g)].length).toBe(400);
   });
 
-  test('a table with many columns becomes two, so that a phone shows all of it', () => {
-    const { text, blocks } = renderCard(cards.table);
-    const table = blocks.find((block) => block.type === 'table');
-    expect(table?.rows.map(({ length }) => length)).toEqual(Array.from({ length: 13 }, () => 2));
-    expect(seen({ text, blocks })).toContain(
-      '100 guest-0.example.org | stopped\novh1 · Memory 0.5/16 GiB · Disk 0/200 GiB',
-    );
-    // For notifications, screen readers and clients without tables.
-    expect(text).toContain('\n100 guest-0.example.org · stopped · ovh1 · Memory 0.5/16 GiB · Disk 0/200 GiB\n');
-  });
-
-  test('the home tab, which takes no table, has it as text', () => {
-    const blocks = homeBlocks([cards.table]);
-    expect(blocks.some((block) => block.type === 'table')).toBe(false);
-    expect(seen({ text: '', blocks })).toContain('100 guest-0.example.org   stopped\n  ovh1 · Memory 0.5/16 GiB');
+  test('a row is one line in a message, in its notification and on the home tab', () => {
+    const message = renderCard(cards.table);
+    for (const shown of [seen(message), message.text, seen({ text: '', blocks: homeBlocks([cards.table]) })])
+      expect(shown).toContain('\n100 guest-0.example.org · stopped · ovh1 · Memory 0.5/16 GiB · Disk 0/200 GiB\n');
   });
 
   const text = fc.oneof(

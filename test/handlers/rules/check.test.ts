@@ -71,11 +71,10 @@ test('every difference is named, the worst guest first, with a button for what a
   const answer: CardWithOffers = await answerOf('rules check', {}, world);
   expect(answer.title).toBe('3 of 4 guests break the house rules: cluster off');
   expect(answer.table?.rows).toEqual([
-    ['117 wiki', 'does not start at boot'],
-    ['117 wiki', 'protection is off'],
-    ['117 wiki', 'address 10.1.0.171, not 10.1.0.117'],
-    ['117 wiki', 'not replicated'],
-    ['117 wiki', 'no backup job'],
+    [
+      '117 wiki',
+      'does not start at boot; protection is off; address 10.1.0.171, not 10.1.0.117; not replicated; no backup job',
+    ],
     ['103 robotoff', 'swap 512 MiB, not 256 MiB'],
     ['200 win', 'protection is off'],
   ]);
@@ -159,7 +158,10 @@ test('a restored copy follows no rule until somebody starts it', async () => {
   world.guests.push({ ...copy, status: 'stopped' });
   expect((await answerOf('rules check', {}, world)).tone).toBe('good');
   world.guests[4] = { ...copy, status: 'running' };
-  expect((await answerOf('rules check', {}, world)).table?.rows).toContainEqual(['150 metabase-copy', 'no backup job']);
+  expect((await answerOf('rules check', {}, world)).table?.rows).toContainEqual([
+    '150 metabase-copy',
+    expect.stringMatching(/no backup job/i),
+  ]);
 });
 
 test('what is off may be off on purpose, and a disabled replication is for people to decide', async () => {

@@ -28,9 +28,6 @@ const SLACK = {
   FOOTER_MAX: longest('text_object.text'),
   FIELD_ERROR_MAX: longest('text_object.text'),
   DETAILS_MAX: longest('text_object.text'),
-  TABLE_ROWS_MAX: count('table.rows'),
-  TABLE_CELLS_MAX: count('table.rows[]'),
-  CELL_MAX: longest('text_object.text'),
 };
 
 const DISCORD = {
