@@ -21,7 +21,7 @@ export const deny = defineCommand({
     if (state !== 'waiting')
       fail('conflict', {
         what: `Not denied, it no longer waits: ${titleInSentence(plan)}`,
-        why: `It is ${requestStateText({ state, left })}`,
+        why: `The request is ${requestStateText({ state, left })}`,
         next: canBeCancelled ? `to stop it, ${root}run cancel id:${requestId}` : '',
       });
     await denyRequest(requestId, why);

@@ -74,14 +74,14 @@ async function act(wanted: string, signature: string, context: ControlContext): 
   if (signer === undefined) {
     fail('bad-input', {
       what: NOT_ACCEPTED,
-      why: 'It is not a valid signature of the sentence on the card, in the namespace bascule',
+      why: 'This is not a valid signature of the sentence on the card, in the namespace bascule',
       next: `sign exactly this and send the whole output in quotes: ${proofSignCommand(plan, id)}`,
     });
   }
   if (!seen.keys.some(({ fingerprint }) => fingerprint === signer)) {
     fail('forbidden', {
       what: NOT_ACCEPTED,
-      why: `It was signed by ${signer}, which is not one of the accepted keys of ${login}`,
+      why: `The proof was signed by ${signer}, which is not one of the accepted keys of ${login}`,
       next: `sign with one of ${seen.keys.map(({ fingerprint }) => fingerprint).join(', ')}`,
     });
   }

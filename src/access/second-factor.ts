@@ -140,7 +140,7 @@ export const notEnrolledError = (person: string): Failed =>
 const wrongCode = (): Failed =>
   refused(
     'the code is wrong',
-    'It does not match, or was used already',
+    'The code does not match, or was used already',
     'press the button again and type what your authenticator app shows then',
   );
 

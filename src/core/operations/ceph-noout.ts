@@ -33,7 +33,7 @@ export function setNooutStep(on: boolean): PlannedStep<ApiCall> {
 const nooutByHand = (verb: 'set' | 'unset') => (): ByHand => ({
   does: `${verb} noout`,
   on: 'a node with Ceph',
-  caution: verb === 'set' ? 'It stays until somebody unsets it.' : undefined,
+  caution: verb === 'set' ? 'The flag stays until somebody unsets it.' : undefined,
   lines: [`ceph osd ${verb} noout`],
 });
 
