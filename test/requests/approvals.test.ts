@@ -267,7 +267,7 @@ describe('saying no', () => {
     await nina.reads('Denied: stop CT 120 staging');
     await oscar.reads('DENIED by nina: stop CT 120', '"an import runs until 15:00"');
     await nina.says(`deny ${id}`);
-    await nina.reads('Not denied, it no longer waits: stop CT 120 staging', 'It is denied');
+    await nina.reads('Not denied, it no longer waits: stop CT 120 staging', 'The request is denied');
   });
 
   test('where a policy asks for a reason, nobody denies without one', async () => {

@@ -137,7 +137,7 @@ test('five wrong codes lock that account alone, tell everybody, and a right code
   expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
   const refused = (await world.store.auditOf(id)).filter(({ kind }) => kind === 'refused');
   const why = refused.map(({ body }) => String(body['why']).split(',')[0]);
-  expect(why.slice(0, 4)).toEqual(Array(4).fill('Not counted: the code is wrong. It does not match'));
+  expect(why.slice(0, 4)).toEqual(Array(4).fill('Not counted: the code is wrong. The code does not match'));
   expect(why.slice(4)).toEqual(Array(2).fill(expect.stringContaining('too many wrong codes')));
   // Nobody else is any the worse for it.
   await world.nina.types('Approve', phones['nina']!.code(), 'code');

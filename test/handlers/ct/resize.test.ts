@@ -108,7 +108,7 @@ describe('ct resize', () => {
     await world.oscar.reads('was not resized', 'Disk rootfs has no limit, so there is nothing to add to');
     await world.oscar.says('ct resize 120 disk:10G');
     const asked = await world.oscar.reads('resize CT 120 staging: rootfs 10 GiB', 'no limit → 10 GiB');
-    expect(asked).toContain('rootfs has no limit now. This caps it at 10 GiB');
+    expect(asked).toContain('Disk rootfs has no limit now. This caps it at 10 GiB');
     expect(asked).not.toContain('larger');
     await world.oscar.clicks('Run it', 'resize CT 120');
     await world.oscar.reads('Resized: CT 120 staging has rootfs 10 GiB');
