@@ -25,11 +25,20 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
   if (incident.repeats && isAboutLinks(incident)) return [];
   const [first] = incident.news;
   const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
+  // The card has the latest forecast for the guests, and an escalation says when the outage has become critical.
+  const isStillUnreachable = (item: News) => first !== undefined && [first, item].every(isOnlyUnreachable);
   return news.filter(
     (item) =>
-      !isFirst(item) && !isAboutToRun(item) && !isSaidAgain(incident, item) && !isRedundantFencingMail(incident, item),
+      !isFirst(item) &&
+      !isAboutToRun(item) &&
+      !isStillUnreachable(item) &&
+      !isSaidAgain(incident, item) &&
+      !isRedundantFencingMail(incident, item),
   );
 }
+
+const isOnlyUnreachable = ({ kind, facts }: News): boolean =>
+  kind === 'node-lost' && (facts?.state === 'silent' || facts?.state === 'lost') && !facts.recovered;
 
 /** The card shows that a guest is starting. The thread gets the outcome, which mostly follows within seconds. */
 const isAboutToRun = ({ kind, endedAt, facts }: News): boolean =>

@@ -72,10 +72,10 @@ describe('the summary of deleted backups', () => {
   test.each<[string, Partial<Pruning>, RegExp]>([
     ['names no other cluster for our own', {}, /^Backup job nightly \(keeps .+\) will delete 1 backup of CT 103 on pbs\.$/],
     ['does not shout of a rotation', { onlyRotates: true }, /\) will eventually delete 1 backup of CT 103 on pbs/],
-    ['counts one of another cluster', { first: foreign(1), later: days(9) }, /pbs\. Of these, 1 is of .*CLUSTER\.$/],
-    ['counts two', { first: foreign(2) }, /pbs\. Of these, 2 are of .*CLUSTER\.$/],
+    ['counts one of another cluster', { first: foreign(1), later: days(9) }, /pbs\. Of these, 1 belongs to .*another cluster\.$/],
+    ['counts two', { first: foreign(2) }, /pbs\. Of these, 2 belong to .*another cluster\.$/],
     ['counts those of an unknown owner apart', { first: backups(1, 2, 'unknown'), later: days(9) }, /pbs\. Of these, 2 may be/],
-    ['says both', { first: foreign(1), later: backups(1, 2, 'unknown') }, /1 is of .*CLUSTER\. Of these, 2 may be/],
+    ['says both', { first: foreign(1), later: backups(1, 2, 'unknown') }, /1 belongs to .*another cluster\. Of these, 2 may be/],
   ])('%s', (_, parts, text) => expect(summarizePruning(loss(parts), context)).toMatch(text));
 });
 
@@ -102,7 +102,7 @@ describe('the danger of deleted backups', () => {
 
   test('counts two guests, and the backups of another cluster among theirs', () => {
     const other = loss({ guest: guest(110), first: backups(1, 2, 'another-cluster') });
-    expect(withLongName(loss(), other).says).toMatch(/3 backups of 2 guests, 3 of them.* Of these, 2 are of/);
+    expect(withLongName(loss(), other).says).toMatch(/3 backups of 2 guests, 3 of them.* Of these, 2 belong to/);
   });
 });
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { bold } from '../../src/core/text/parts.ts';
 import { incidentOffers } from '../../src/incidents/card.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
 import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
@@ -14,7 +15,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
     'Only ovh2 may still have the lost changes of 103, 110. When the node rejoins the cluster, replication will delete them.',
-    'Next: do not start or reconnect ovh2 before the lost changes are kept.',
+    ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' before the lost changes are kept.'],
     'To keep them: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
@@ -36,8 +37,8 @@ test('a node that is up again before its guests run elsewhere is not told to be 
   const up = { ...unreachable, phase: 'goes-on' as const, facts: { stillDown: [], up: T + 90 } };
   const { lines = [], title } = drawnCard(of(...failover.news, up), scene);
   expect(lines.slice(-2)).toEqual([
-    'Only ovh2 may still have the lost changes of 103, 110. It has rejoined, so replication can delete them at any moment.',
-    'Next: if you need the lost changes, keep them now: {root}replication keep node:ovh2',
+    'Only ovh2 may still have the lost changes of 103, 110. The node has rejoined, so replication can delete them at any moment.',
+    ['Next: if you need the lost changes, ', bold('keep them now'), ': {root}replication keep node:ovh2'],
   ]);
   expect(`${title}${lines.join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
 });

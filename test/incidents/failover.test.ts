@@ -77,6 +77,8 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(3);
   const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === thread.ts);
   const lines = below.map((one) => world.slack.visibleText(one));
+  expect(lines.filter((line) => /UNREACHABLE(?!.*fencing)/.test(line))).toEqual([]);
+  expect(lines.filter((line) => line.includes('Node FENCED'))).toHaveLength(1);
   // Each guest has one line, however often its times are known better.
   expect(lines.filter((line) => line.includes('103 nutrition from ovh2 to ovh3'))).toEqual([
     expect.stringContaining('was down'),

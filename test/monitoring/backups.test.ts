@@ -90,10 +90,10 @@ describe('a backup run', () => {
       'job errors',
       {
         kind: 'backup-failed',
-        text: 'Backup FAILED on ovh1\nIts log could not be read.\nNext: {root}task list node:ovh1 type:backup',
+        text: 'Backup FAILED on ovh1\nThe task log could not be read.\nNext: {root}task list node:ovh1 type:backup',
       },
     ],
-    ['OK', { kind: 'backup-succeeded', text: 'Backup OK on ovh1, in 5 min\nIts log could not be read.' }],
+    ['OK', { kind: 'backup-succeeded', text: 'Backup OK on ovh1, in 5 min\nThe task log could not be read.' }],
     ['unable to get last line from task log - sysseek failed', { kind: 'backup-aborted', facts: { nodeDied: true } }],
     ['unable to read tail (got 0 bytes)', { kind: 'backup-aborted', facts: { nodeDied: true } }],
   ])('that ended with %s and has no log counts no guests', (status, told) => {

@@ -43,7 +43,7 @@ test('a failover to a node without a copy names the good one although no config 
   recover(line, 'ovh2', 'ovh3');
   inError(line.until(200)).until(260);
   const failed = () => newsOf(line).findLast(({ kind }) => kind === 'ha-failover-failed');
-  expect(failed()?.text).toContain('NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
+  expect(failed()?.text).toContain('no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
   line.node('ovh2', { up: true, state: 'online' }).until(400);
   expect(failed()?.facts?.['missingDisks']).toMatchObject({ from: 'ovh2', fromIsUp: true });
 });
@@ -56,7 +56,7 @@ test.each([
   line.service('ct:103', { state: 'starting' }).until(50);
   line.service('ct:103', { node: 'ovh3' }).until(70).task('vzstart', 'ovh3', 103, 'root@pam', NO_DATASET);
   const { text } = lastOf(inError(line.until(at)).until(200), 'ha/ct:103')!;
-  expect(text).toContain('NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
+  expect(text).toContain('no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
   expect(text).toContain('Next: give it back to ovh2, which is up: {root}ct recover vmid:103 target:ovh2');
 });
 

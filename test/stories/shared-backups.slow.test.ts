@@ -207,7 +207,9 @@ test('a single cluster keeps the backups of a renamed guest, and those with othe
     [1, 'final'],
   ] as const)
     backedUp(hours, notes);
-  expect(await answer('backup list 100', '5 backups: CT 100 shop', '1 h ago')).not.toMatch(/UNKNOWN|CLUSTER/);
+  expect(await answer('backup list 100', '5 backups: CT 100 shop', '1 h ago')).not.toMatch(
+    /UNKNOWN|owner unknown|another cluster/,
+  );
   expect(await answer('ct destroy 100', 'CT 100 shop on off1', '1 h ago on backups')).not.toContain('another cluster');
 });
 

@@ -332,9 +332,9 @@ table([
   ['is partial under the lock', replaced, byTask('partial'), restoring(FAILED), halfMade()],
   ['says that a failure has deleted the guest', replaced, byTask('absent', 'GONE'), restoring(FAILED), gone(103)],
   ['says that it has deleted the disks',
-    replaced, byTask('absent', 'NO disks'), restoring(FAILED), config(103, { mp0: '/tank,mp=/a' })],
+    replaced, byTask('absent', 'no disks'), restoring(FAILED), config(103, { mp0: '/tank,mp=/a' })],
   ['says that it has deleted nothing',
-    replaced, byTask('absent', 'NOT touched'), restoring(FAILED),
+    replaced, byTask('absent', 'not touched'), restoring(FAILED),
     config(103, { rootfs: 'a:subvol-103-disk-0', mp0: '/tank,mp=/a' })],
 ]);
 

@@ -81,7 +81,7 @@ describe('backup cover', () => {
     expect((await refusal({ vmid: '103' })).why).toBe('Backup job nightly takes them already');
     expect((await refusal({ vmid: '110', job: 'x' })).next).toBe('choose one of job:nightly');
     four.backupJobs = [backupJob('old', [], { enabled: false }), backupJob('one', [], { node: 'ovh3' })];
-    expect((await refusal({ vmid: '110', job: 'old' })).why).toContain('disabled: it backs up nobody');
+    expect((await refusal({ vmid: '110', job: 'old' })).why).toContain('disabled, so it makes no backups');
     expect((await refusal({ vmid: '110', job: 'one' })).why).toContain('only takes guests on ovh3');
     four.backupJobs = [backupJob('all', [], { all: true })];
     expect((await refusal({})).why).toBe('Every guest that you may see has a backup job');

@@ -93,7 +93,7 @@ describe('the plan', () => {
       'rollback',
     );
     world.answering = ['ovh3'];
-    expect((await refusalOf('vm recover', given, world, { nodes: nodes() })).why).toContain('ovh3 STILL RUNS');
+    expect((await refusalOf('vm recover', given, world, { nodes: nodes() })).why).toContain('ovh3 is still running');
     const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodes() });
     expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
     for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
@@ -215,7 +215,7 @@ describe('ct recover', () => {
     test('while the node is only cut off, whatever somebody saw', async () => {
       world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
       await world.oscar.says(`ct recover 104 ${SEEN}`);
-      expect(await world.oscar.reads('ovh2 STILL RUNS')).toContain('it is cut off from the cluster');
+      expect(await world.oscar.reads('ovh2 is still running')).toContain('it is cut off from the cluster');
       await world.simulator.silence('ovh2');
       world.simulator.agent('ovh1').answering.add(world.simulator.world.node('ovh2').ip);
       await world.oscar.says(`ct recover 104 ${SEEN}`);

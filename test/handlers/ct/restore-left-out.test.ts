@@ -67,7 +67,7 @@ describe('raw lxc lines', () => {
     [ID_MAP, '', 'The backup has an id map'],
     ['', ID_MAP, 'The guest now has an id map'],
     ['lxc.mount.entry: /tank/photos srv/photos none rbind,create=dir', '', 'mounts in lxc.mount.entry (srv/photos)'],
-    ['', 'mp0: /tank/photos,mp=/srv', 'It has bind mounts (mp0 /srv)'],
+    ['', 'mp0: /tank/photos,mp=/srv', 'The guest has bind mounts (mp0 /srv)'],
   ])(
     'a replacement is refused with %j in the backup and %j now, and root is told what to type',
     async (then, now, why) => {

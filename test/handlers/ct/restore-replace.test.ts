@@ -35,7 +35,7 @@ test('snapshots and replicas that go are named', async () => {
   world.jobs = [job('110-0', 'ovh1', 'ovh3')];
   world.snapshots = { 110: world.snapshots[103]! };
   const says = (await replacing(world)).risks.map((risk) => risk.says).join('\n');
-  expect(says).toContain('Proxmox deletes its disks and 2 snapshots first.');
+  expect(says).toContain('Proxmox deletes the guest’s disks and 2 snapshots first.');
   expect(says).toContain('The replica on ovh3 is deleted and copied again.');
 });
 
@@ -65,7 +65,7 @@ test('is refused while it runs, is protected, or HA could start it', async () =>
     world.guests[1] = { ...world.guests[1]!, ...more };
     return world;
   };
-  expect(await refusal(set({ status: 'running' }))).toMatchObject({ why: 'It is running' });
+  expect(await refusal(set({ status: 'running' }))).toMatchObject({ why: 'The guest is running' });
   expect((await refusal(set({ protection: true }))).next).toContain('ct unprotect vmid:110');
   const managed = backedUp();
   managed.services = [{ sid: 'ct:110', node: 'ovh1', state: 'error', requested: 'started' }];

@@ -340,7 +340,7 @@ describe('services and clocks', () => {
   });
 
   test.each([
-    [{ state: 'synchronised', offset: -0.08 }, 'WRONG on a\nIt is 80 ms off'],
+    [{ state: 'synchronised', offset: -0.08 }, 'WRONG on a\nThe clock is 80 ms off'],
     [{ state: 'unsynchronised' }, 'NOT synchronised'],
     [{ state: 'stopped' }, 'Chrony does not answer'],
   ])('a clock %o is posted after ten minutes, and is not called right when chrony is removed', (clock, words) => {

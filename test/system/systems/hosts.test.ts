@@ -63,7 +63,7 @@ test.skipIf(!existsSync(CHRONYD))(
     await says().toContain('no time server');
     await once(silent.close(), 'close');
     chronyd('server', `port ${port}`, 'bindaddress 127.0.0.1', 'allow 127.0.0.1', 'local stratum 8');
-    await says().toMatch(/It is (29|30) s off/);
+    await says().toMatch(/The clock is (29|30) s off/);
     await stopDaemons();
     await says().toContain('Chrony does not answer');
   },
