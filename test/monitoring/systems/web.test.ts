@@ -110,7 +110,7 @@ describe('a site of the proxy', () => {
     expect([web.minutes(2), web.minutes(5)]).toEqual([[], ['Site DOWN: shop']]);
     expect(web.card).toMatchInlineSnapshot(`
       "Site DOWN: shop
-      It does not answer in time.
+      The server does not answer in time.
       Behind it is 102 shop, which runs on ovh1.
       nginx runs, and port 80 of 102 shop takes connections. No good answer follows.
       Next: check the service on port 80 of 102 shop."
@@ -147,7 +147,7 @@ describe('a site of the proxy', () => {
     web.minutes(3);
     expect(web.news).toEqual([]);
     expect(web.fails('shop', 'open', { status }).minutes(9)).toEqual(['Site DOWN: shop']);
-    expect(web.card).toContain(`It answers with error ${status}.`);
+    expect(web.card).toContain(`The server answers with error ${status}.`);
     web.sites['shop'] = {};
     expect(web.minutes(1)).toEqual(['shop answers again']);
   });

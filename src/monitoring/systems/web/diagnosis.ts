@@ -21,7 +21,7 @@ export function describeSiteSymptom(
   { name, address, status = 0, failure, upstream }: MonitoredSite,
   isOneOfMany: boolean,
 ): string {
-  const subject = address ?? (isOneOfMany ? name : 'It');
+  const subject = address ?? (isOneOfMany ? name : 'The server');
   if (failure) return `${subject} ${FAILURES[failure]}.`;
   if (isDownBehindPassword({ status, upstream }))
     return `${subject} asks for its password, but nothing answers behind it.`;
