@@ -2,6 +2,7 @@ import { examinePeople } from './access/departed-people.ts';
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
+import { withNamedOptions } from './commands/named-options.ts';
 import { commandNamed } from './commands/registry.ts';
 import { PLATFORMS } from './core/platforms.ts';
 import { shortMenuSpelling } from './core/short-menu.ts';
@@ -59,7 +60,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const chats = given.chats.map((chat) => {
     const hasShortMenu = PLATFORMS[chat.platform].hasShortMenu(given.config);
     const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
-    return chatWithPrefix(chat, commandPrefixAt(chat, given.config), { ...outgoing, spell });
+    const root = commandPrefixAt(chat, given.config);
+    const nameOptions =
+      PLATFORMS[chat.platform].needsOptionNames &&
+      ((line: string): string => withNamedOptions(line, side.registry, root));
+    return chatWithPrefix(chat, root, { ...outgoing, nameOptions, spell });
   });
   const lostBackups = async (): Promise<readonly LostBackup[]> => {
     const monitoredBy = [...new Set(Object.values(given.config.pbs).map(({ cluster }) => cluster))];

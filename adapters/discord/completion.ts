@@ -12,7 +12,9 @@ import { unformattedText } from './markdown.ts';
 /** Offers values for the option of a slash command that somebody is typing. */
 export async function completeOption(context: InteractionContext, interaction: AutocompleteInteraction): Promise<void> {
   const choices = await findChoices(context, interaction);
-  await interaction.respond(choices.slice(0, COMMAND_CHOICES_MAX).filter(isOfferable).map(renderChoice));
+  const offered = choices.slice(0, COMMAND_CHOICES_MAX).filter(isOfferable).map(renderChoice);
+  context.labels.remember(interaction.user.id, readSlashCommand(interaction).focused?.name ?? '', offered);
+  await interaction.respond(offered);
 }
 
 /** Completion must never hold up typing, so a search that fails or is too slow finds nothing. */

@@ -2,6 +2,7 @@ import type { ChatListener, IncomingCommand, MenuEntry } from '../../src/core/ch
 import type { Clock } from '../../src/core/clock.ts';
 import type { DiscordApi } from './api.ts';
 import type { EditTokens } from './edit-tokens.ts';
+import type { OfferedLabels } from './offered-labels.ts';
 import type { CardPoster } from './posts.ts';
 
 /** The parts of the adapter that every interaction is handled with. */
@@ -18,6 +19,7 @@ export interface InteractionParts {
 /** The parts, and what is known about one interaction. */
 export interface InteractionContext extends InteractionParts {
   readonly findCommand: (root: string, verb?: string) => MenuEntry | undefined;
+  readonly labels: OfferedLabels;
   /** Who sent the interaction, and where. */
   readonly origin: Pick<IncomingCommand, 'actor' | 'place'>;
 }

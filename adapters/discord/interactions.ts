@@ -17,6 +17,7 @@ import { cannotViewChannel } from './edit-tokens.ts';
 import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from './inputs.ts';
 import type { InteractionContext, InteractionParts } from './interaction-context.ts';
 import { renderModal } from './modal.ts';
+import { OfferedLabels } from './offered-labels.ts';
 import { personOfForm, renderPersonForm } from './person-form.ts';
 import { refInCustomId, renderEmbedMessage } from './render.ts';
 import { createClickReply, createCommandReply } from './replies.ts';
@@ -50,11 +51,12 @@ const PERSON_TWICE: Card = {
 /** The handler resolves when the interaction has been answered, and never rejects. */
 export function interactionHandler(parts: InteractionParts): (interaction: Interaction) => Promise<void> {
   const findCommand = createCommandFinder(parts.receiver.menu);
+  const labels = new OfferedLabels();
   return async (interaction) => {
     try {
       const place = discordPlace(interaction);
       if (!place) return;
-      await route({ ...parts, findCommand, origin: { actor: discordActor(interaction), place } }, interaction);
+      await route({ ...parts, findCommand, labels, origin: { actor: discordActor(interaction), place } }, interaction);
     } catch (error) {
       parts.warn(`an interaction of type ${interaction.type} was not answered`, error);
     }
@@ -81,7 +83,8 @@ async function replyPrivately(interaction: RepliableInteraction, card: Card): Pr
 }
 
 async function handleSlashCommand(context: InteractionContext, interaction: ChatInputCommandInteraction) {
-  const { root, verb, options: given } = readSlashCommand(interaction);
+  const { root, verb, options: sent } = readSlashCommand(interaction);
+  const given = context.labels.toValues(interaction.user.id, sent);
   const entry = context.findCommand(root, verb);
   const command = entry?.name ?? [root, verb].filter(Boolean).join(' ');
   const { [PICKER_OPTION]: member, ...typed } = given;

@@ -17,6 +17,8 @@ interface PlatformTraits {
   hasShortMenu(config: { readonly discord?: { readonly shortMenu: boolean } }): boolean;
   /** Matches the id of an account within a text. */
   readonly accountId: RegExp;
+  /** The chat takes a pasted command apart itself, and needs the name of every option for that. */
+  readonly needsOptionNames?: true;
   /** Matches each of its ids that the config may list to be mentioned. */
   readonly mentionId: RegExp;
   /** Whether the channel is a conversation with the bot, which only one person sees. */
@@ -60,6 +62,7 @@ const SERVICES = {
     commandPrefix: () => '/',
     hasShortMenu: ({ discord }) => discord?.shortMenu === true,
     accountId: /\d+/,
+    needsOptionNames: true,
     mentionId: /^(role:)?\d{17,20}$/,
     // The commands are registered on a server, so they come from its channels alone.
     isDirectChannel: () => false,

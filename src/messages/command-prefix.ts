@@ -97,11 +97,25 @@ function cardWithSpelling(card: Card, root: string, spell: SpellCommands): Card 
   return spelled;
 }
 
+function withCodeRewritten(card: Card, rewrite: SpellCommands): Card {
+  const inPart = (part: CardTextPart) =>
+    typeof part === 'object' && 'isCode' in part ? { ...part, says: rewrite(part.says) } : part;
+  const inText = (text: CardText): CardText => (typeof text === 'string' ? text : cardTextParts(text).map(inPart));
+  return {
+    ...card,
+    lines: card.lines?.map(inText),
+    facts: card.facts?.map((fact) => ({ ...fact, value: inText(fact.value) })),
+    details: card.details?.map(inText),
+    tip: card.tip && inText(card.tip),
+  };
+}
+
 /** A step whose part is missing is left out. */
 interface OutgoingParts {
   readonly names?: () => PersonNames;
   readonly findLink?: FindLink;
   readonly findCommand?: FindCommand;
+  readonly nameOptions?: SpellCommands;
   readonly spell?: SpellCommands;
   readonly fold?: FoldDetails;
 }
@@ -113,7 +127,7 @@ type Channel = Pick<ChatPlace, 'platform' | 'channel'>;
  * its links, and its button Details.
  */
 export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): Chat {
-  const { names = () => NO_NAMES, findLink, findCommand, spell, fold } = parts;
+  const { names = () => NO_NAMES, findLink, findCommand, nameOptions, spell, fold } = parts;
   const prepare = async (
     written: Card,
     { platform, channel }: Channel,
@@ -121,6 +135,7 @@ export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): 
   ) => {
     let card = findCommand ? withCommandsAsCode(written, root, findCommand) : written;
     card = await cardWithNames(card, root, names());
+    if (nameOptions) card = withCodeRewritten(card, nameOptions);
     if (spell) card = cardWithSpelling(card, root, spell);
     if (findLink) card = await withLinks(card, { platform, channel }, findLink);
     const readers: CardReaders = { platform, channel: card.private ? undefined : channel, account: to.account };

@@ -126,3 +126,11 @@ test('on Discord, a name that means nobody is corrected with the picker', async 
   await alice.fills('Correct it…', { Person: discord.user('oscar').id });
   expect((await world.becomes('waiting', 'ssh grant')).plan.title).toContain('oscar');
 });
+
+test('on Discord, a suggested line names its options, and a pasted label is its value', async () => {
+  const alice = atDiscord(discord, world)('alice');
+  const [offered] = await discord.user('alice').types('ct destroy', { vmid: '120' });
+  expect(offered?.name).toContain('120 staging (');
+  alice.uses('ct destroy', { vmid: offered!.name });
+  await alice.reads('/ct shutdown vmid:120');
+});

@@ -135,7 +135,7 @@ test('admins are mentioned on critical alerts only', async () => {
 test('cards name the commands of the short menu on Discord, and those of always on Slack', async () => {
   expect(() => alice.uses('ct shutdown', { vmid: '120' })).toThrow('"shutdown" is not registered');
   alice.uses('destroy', { vmid: '120' });
-  expect(await alice.reads('shut it down first')).toContain(' /shutdown 120');
+  expect(await alice.reads('shut it down first')).toContain(' /shutdown vmid:120');
   await world.alice.says('destroy 120');
   expect(await world.alice.reads('shut it down first')).toContain('/pve ct shutdown 120');
   alice.uses('help', { command: 'ct resize' });
