@@ -27,3 +27,16 @@ export function fill({ world }: Simulator, share: number): void {
   if (!storage) throw new Error('the simulated cluster has no storage backups');
   storage.used = storage.total * share;
 }
+
+/** These requests of Oscar wait in the folders `waiting-<release>`. None changes what a later one has planned with. */
+export const WAITING_LINES = [
+  'ct create hostname:waits node:ovh2 cores:2 person:@alice',
+  'ssh grant person:@nina vmid:103 github:nina-hub sudo:yes',
+  'snapshot create 103 before',
+  'ct reboot 101',
+  'ct resize 102 cores:3',
+  'replication add 110 ovh1',
+  'set 117 tags:edge',
+  'ct migrate 115 ovh1',
+  'ct stop 120',
+];

@@ -7,15 +7,18 @@ import { openSqlite } from '../../adapters/store/sqlite.ts';
 import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
-import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest } from './scene.ts';
+import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest, WAITING_LINES } from './scene.ts';
 
 /**
  * Writes what a killed bot of this version leaves behind into `store-<format>/`: one request that waits for approval, one
  * run in the middle of a step that Proxmox works on, one whose call was sent and never answered, an open incident, and
  * besides a grant, a link, a silence, buttons, second factors and a sealed audit. Run it once per store format, with the
  * code that is released: `node test/released/write-store.ts`.
+ *
+ * With the number of a release as its argument, it writes only requests that wait, into `waiting-<release>/`.
  */
 const NOTE = 'Made for tests: these keys open nothing else.';
+const release = process.argv[2];
 
 const world = await openWorld({
   ssh: true,
@@ -26,13 +29,21 @@ const world = await openWorld({
 try {
   restoreKeyFiles(world.config.keys, { audit: AUDIT_KEY.toString('hex'), factor: FACTOR_KEY.toString('hex') });
   const phone = await enrolled(world.config, 'nina', world.clock);
-  await leaveBehind(world);
+  await (release ? leaveWaiting(world) : leaveBehind(world));
   await write(world, phone.secret);
 } finally {
   world.tasks.release();
   // The call that nobody answers ends with its connection.
   for (const node of world.simulator.nodes) await world.simulator.silence(node);
   await world.close();
+}
+
+async function leaveWaiting({ oscar, settled, slack, store }: World): Promise<void> {
+  for (const [index, line] of WAITING_LINES.entries()) {
+    await oscar.says(line);
+    await slack.waitFor(async () => (await store.requests({ states: ['waiting'] })).length > index);
+    await settled();
+  }
 }
 
 async function leaveBehind(world: World): Promise<void> {
@@ -73,7 +84,7 @@ async function leaveBehind(world: World): Promise<void> {
 async function write({ config, slack, clock }: World, secret: string): Promise<void> {
   const file = 'file' in config.store ? config.store.file : '';
   const db = openSqlite(file);
-  const folder = join(import.meta.dirname, `store-${await schemaVersion(db)}`);
+  const folder = join(import.meta.dirname, release ? `waiting-${release}` : `store-${await schemaVersion(db)}`);
   await db.destroy();
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'store.sql'), sqlOf(file));
