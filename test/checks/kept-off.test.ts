@@ -18,7 +18,7 @@ test('a job is not run towards a node that must stay off, also before it has tur
     const world = without('ovh3');
     world.jobs = [{ ...world.jobs[0]!, ...ends, disabled: true }];
     expect(await refusalOf('replication enable', job, world, order('ovh3'))).toMatchObject({
-      why: 'it needs ovh3, which must not be started or reconnected yet',
+      why: 'this needs ovh3, which must not be started or reconnected yet',
       next: expect.stringContaining('alert show k3m9x'),
     });
   }

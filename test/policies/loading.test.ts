@@ -117,7 +117,7 @@ describe('the schema', () => {
     ['read', 'Guest', 'guest.see'],
     ['read', 'Request', 'request.see'],
     ['routine', ANY, 'backup.test file.restore snapshot.keep ssh.revoke'],
-    ['disruptive', ANY, 'ceph.unset ct.restore factor.reset person.add ssh.grant ssh.sync vm.restore'],
+    ['disruptive', ANY, 'ceph.unset ct.create ct.restore factor.reset person.add ssh.grant ssh.sync vm.create vm.restore'],
     ['destructive', ANY, 'vm.destroy'],
     ['control', 'Request', 'approve break-glass break-glass.review deny person.prove run.cancel withdraw'],
     ['control', 'Cluster', 'alert.ack alert.snooze alert.test'],

@@ -33,7 +33,7 @@ function draw(plan: Plan, request: Partial<RequestRecord>, needs: readonly Polic
 }
 
 const LOSS = /\b(lost|loses?|delet(e|es|ed)|destroys?|overwrit\w+)\b/i;
-const ACCESS = /\b(SSH access|log in|GitHub keys)\b/i;
+const ACCESS = /\b(access|log in|GitHub keys|can then open)\b/i;
 const DENIES = /\b(no|not|nothing|never|without)\b/i;
 
 describe.each(planned)('$title', ({ command, options, plan }) => {

@@ -105,7 +105,7 @@ test('on hold while nothing may be changed: it can only be denied or cancelled',
       "On hold: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "The guest has no backup job, and is not managed by HA. Its data is replicated to ovh3 every 5 min.",
-      "Not now: The bot is in read-only mode.",
+      "This cannot run now: The bot is in read-only mode.",
       "Requested by Alice. The request stays open until 21:02 CET.",
       "[Deny] [Cancel request]",
     ]

@@ -77,8 +77,8 @@ const REVIEW = { by: 'nina', at: NIGHT, reason: 'fire', lacked: LACKED, due: MOR
 describe('the alarm', () => {
   test('says who did it, why, and which approvals were missing without the override', async () => {
     const { shown, records, judged } = await raised();
-    const lines = matching(/fire$/, /run cancel id:r1$/, /reviews/);
-    expect(shown).toMatchObject([{ tone: 'bad', lines, details: [`It had ${LACKED}`], footer: 'r1 · off' }]);
+    const lines = matching(/fire$/, /run cancel id:r1$/, /asked to review/);
+    expect(shown).toMatchObject([{ tone: 'bad', lines, details: [`The request had ${LACKED}`], footer: 'r1 · off' }]);
     expect([records.get('r1'), judged]).toEqual([REVIEW, [vote('oscar')]]);
   });
 
@@ -94,7 +94,7 @@ describe('the alarm', () => {
     expect(desk.records.get('r1')).toEqual({ ...REVIEW, reason: '', lacked: '' });
     await desk.tickAt(MORNING);
     expect(desk.shown).toMatchObject([
-      { lines: matching(/Reason: $/, /./, /./), details: matching(/not the approvals/) },
+      { lines: matching(/Reason: $/, /./, /./), details: matching(/fewer approvals/) },
       { details: matching(/02:00.*fewer approvals/), mentions: ['operator but nina'] },
     ]);
   });

@@ -51,7 +51,7 @@ describe('the answers of a form', () => {
     [[], undefined, { typed: false, reason: '' }],
     [[], { typed: '103', reason: 'unasked' }, { typed: true, reason: '' }],
     [[TYPED], { typed: ' 103 ' }, { typed: true, reason: '' }],
-    [[TYPED], { typed: 'web' }, 'bad-input typed'],
+    [[TYPED], { typed: 'webs' }, 'bad-input typed'],
     [[TYPED], {}, 'bad-input typed'],
     [[REASON], { reason: ' disk  \n\n  full\nnow ' }, { typed: false, reason: 'disk full now' }],
     [[REASON], { reason: 'x'.repeat(400) }, { typed: false, reason: 'x'.repeat(400) }],

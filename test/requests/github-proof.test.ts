@@ -20,7 +20,7 @@ const plan = (person: string): Plan => ({
   cluster: 'off',
   target: { kind: 'person', id: person, name: person },
   title: `Link ${person} to GitHub`,
-  intent: { user: person, keys: [] },
+  intent: { login: person, user: person, keys: [] },
   guards: [],
   observations: [],
   risks: [],

@@ -9,6 +9,7 @@ import type { ChangeCommand } from '../../src/core/command.ts';
 import { rankOf } from '../../src/core/dangers.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { bold } from '../../src/core/text/parts.ts';
 import { cardWithPrefix, withRoot } from '../../src/messages/command-prefix.ts';
 import { requestCard } from '../../src/requests/cards.ts';
 import { START } from '../runs/scripted.ts';
@@ -42,7 +43,7 @@ const onSlack = (card: Card) => visibleText(renderCard(card) as never);
 const aboveButtons = (card: Card): readonly (readonly string[])[] => [
   onSlack(card).split('\n[Approve]')[0]!.split('\n').slice(1),
   renderEmbedMessage({ ...card, details: [] })
-    .embeds[0]!.description!.replace(/\\(.)|\u200B/g, '$1')
+    .embeds[0]!.description!.replace(/\\(.)|\u200B|\*\*/g, '$1')
     .split('\n'),
   render(card).lines.map((line) => cardTextAsString(line as never)),
 ];
@@ -91,4 +92,11 @@ test('the emergency override stands beside Approve only when a guest of a failed
       .join(' ');
   expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
   expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
+});
+
+test('bold reaches every chat, and its words stay text', () => {
+  const card = cardWithPrefix({ title: 'Plan', tone: 'plain', lines: [['It is', bold(' *off* '), 'now']] }, '/pve ');
+  expect(JSON.stringify(renderCard(card))).toContain('"text":" *off* ","style":{"bold":true}');
+  expect(renderEmbedMessage(card).embeds[0]!.description).toBe('It is **\\*off\\*** now');
+  expect(render(card).lines).toEqual([['It is', { says: ' *off* ', isBold: true }, 'now']]);
 });

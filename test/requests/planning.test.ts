@@ -262,7 +262,7 @@ const ofGuests = ({ resource }: PolicyQuestion) => (resource.type === 'Guest' ? 
 test.each<[string, Scene, RegExp | undefined]>([
   ['allows it', {}, undefined],
   ['forbids it for the guest', { refuses: /Guest off/ }, /^forbidden$/],
-  ['wants an approval for the guest', { needs: ofGuests }, /policy a, b wants/],
+  ['wants an approval for the guest', { needs: ofGuests }, /policy a, b requires/],
   ['binds the whole cluster', { refuses: /(Guest|Cluster) off/ }, undefined],
   ['never looks at guests', { refuses: /Guest/, ignoresResource: 'ct.start' }, undefined],
 ])('why a schedule leaves a guest out if a policy %s', (_, scene, why) => {

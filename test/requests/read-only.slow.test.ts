@@ -22,7 +22,12 @@ describe('readonly on', () => {
     await nina.says('readonly on reason:"storage moves" for:2h');
     await oscar.reads('Read-only mode ON: off', 'nina switched it on', 'storage moves', 'readonly off');
 
-    await oscar.reads('stop CT 120', 'Not now: The bot is in read-only mode', 'nina switched it on', 'storage moves');
+    await oscar.reads(
+      'stop CT 120',
+      'This cannot run now: The bot is in read-only mode',
+      'nina switched it on',
+      'storage moves',
+    );
     await alice.clicks('Approve', old);
     await alice.reads('approve', 'NOT ALLOWED', 'nina switched it on', 'until', 'storage moves');
     await oscar.says('ct start 115');
@@ -80,11 +85,14 @@ describe('readonly on', () => {
     await oscar.says('ct reboot 103');
     await oscar.reads('reboot CT 103', 'can approve until');
     await alice.says('readonly on reason:"a look at the night" for:20min');
-    await oscar.reads('stop CT 120', 'Not now');
+    await oscar.reads('stop CT 120', 'This cannot run now');
     await nina.denies(undefined, 'reboot CT 103');
     await oscar.reads('DENIED by nina: reboot CT 103');
     world.clock.passes(21 * MINUTES);
-    await world.slack.waitFor(() => !oscar.sees().some((text) => text.includes('Not now')), 'the card without it');
+    await world.slack.waitFor(
+      () => !oscar.sees().some((text) => text.includes('This cannot run now')),
+      'the card without it',
+    );
     await alice.clicks('Approve', 'stop CT 120');
     await oscar.reads('CT 120 staging is stopped');
     await alice.says('readonly off');
@@ -157,7 +165,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await oscar.reads('stop CT 110', 'can approve until');
     fails();
     await world.restart();
-    await oscar.reads('stop CT 110', 'Not now: group roles are unknown');
+    await oscar.reads('stop CT 110', 'This cannot run now: group roles are unknown');
     await nina.clicks('Deny', 'stop CT 110');
     await nina.reads('Not counted: your roles are unknown', 'group roles are unknown');
     await oscar.clicks('Cancel request', 'stop CT 110');
@@ -172,7 +180,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     const { nina, oscar } = await asked();
     fails();
     await world.restart();
-    await oscar.reads('stop CT 120', 'Not now: group roles are unknown');
+    await oscar.reads('stop CT 120', 'This cannot run now: group roles are unknown');
     world.slack.heals();
     await oscar.reads('stop CT 120', 'can approve until');
     await nina.clicks('Approve');

@@ -133,7 +133,12 @@ describe('a vote of Nina', () => {
     ['the request of another', 'r1', { ...own, requester: 'alice' }, /^forbidden: only alice/],
     ['a guest', 'r1', { requester: 'nina' }, /^forbidden: a signature/],
     ['a request that has ended', 'r1', { ...own, state: 'expired' }, /^conflict: request r1 is expired/],
-    ['what she has proved before', 'r1', { ...own, votes: [vote('nina', 'proof')] }, /^conflict: One proof/],
+    [
+      'what she has proved before',
+      'r1',
+      { ...own, votes: [vote('nina', 'proof')] },
+      /^conflict: Each person counts only once/,
+    ],
   ])('as a proof for %s', async (_, id, request, outcome) => {
     const proving = deskOf({ request }).requests.prove(id, nina.person, nina);
     expect(

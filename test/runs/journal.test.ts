@@ -108,7 +108,7 @@ describe('a call', () => {
 
   test.each([
     [[], /^ovh1 is lost$/],
-    [[begun], /^ovh1 is lost.*UNKNOWN/],
+    [[begun], /^ovh1 is lost.*unknown/],
   ])('fails when its node is lost, after the rows %j', async (rows, why) => {
     const { journal, audit } = await watched(rows, { writer });
     const last = await journal.perform(0, 'a', 'A', { ...SNAPSHOT, lost: AbortSignal.abort('ovh1 is lost') });

@@ -70,7 +70,11 @@ test('an update holds only the guests of its current part, lets what is urgent p
   world.clock.passes(6 * 60_000);
   await until(stop, 'to ask again', ({ state }) => state === 'waiting');
   world.clock.passes(60 * 60_000);
-  const expired = await world.oscar.reads('Expired: stop CT 110', 'It was approved', `It waited for run ${update}`);
+  const expired = await world.oscar.reads(
+    'Expired: stop CT 110',
+    'The request was approved',
+    `It waited for run ${update}`,
+  );
   expect(expired).not.toContain('Nobody decided');
 
   const override = await asks('ct stop 110', 'alice');

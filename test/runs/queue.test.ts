@@ -111,7 +111,7 @@ test('a recovery overtakes every run but another recovery whose target is up', (
     false,
   ]);
   expect(recoveryOvertakes(backup, backup)).toBe(false);
-  expect(describeRivalRun(recovery, { ...backup, state: 'in-doubt' })).toMatch(/UNKNOWN.*does not wait/);
+  expect(describeRivalRun(recovery, { ...backup, state: 'in-doubt' })).toMatch(/unknown.*does not wait/);
   expect(describeRivalRun(recovery, recovery)).toMatch(/has not ended.*waits for it/);
 });
 

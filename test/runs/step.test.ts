@@ -232,7 +232,7 @@ describe('an answer that is lost', () => test.each<Case>([
   ['which must be in a row', { calls: [lost, {}], probes: [absent, absent, lost, ...thrice] }, done(2, { seconds: 11 })],
   ['is repeated where that completes it', { calls: [lost, {}], probes: [sees('partial', { again: true })] }, done(2)],
   ['is sent three times at most', { ...noAnswer, probes: [absent] }, inDoubt(3)],
-  ['is not repeated where that is unsafe', { ...noAnswer, work: ONCE, probes: [absent] }, inDoubt(1, { seconds: 119, says: 'seen absent. It may' })],
+  ['is not repeated where that is unsafe', { ...noAnswer, work: ONCE, probes: [absent] }, inDoubt(1, { seconds: 119, says: 'seen absent. The step may' })],
   ['is not repeated after an objection', { ...noAnswer, work: objects(SNAPSHOT, 'cancelled', undefined), probes: [absent] }, inDoubt(1, { says: 'cancelled' })],
   ['is looked for to the end after an objection', { ...noAnswer, work: objects(SNAPSHOT, 'cancelled'), probes: [...thrice, sees('done')] }, done(1)],
   ['is not believed never to have begun at the first look', { ...noAnswer, probes: [sees('absent', { neverBegan: true }), sees('done')] }, done(1)],

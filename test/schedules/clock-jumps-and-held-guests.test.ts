@@ -107,7 +107,11 @@ test('a schedule that a rule asks for a reason offers nobody a button for it, an
   world.guest(110)!.running = false;
   does = ({ requestCommand }) => requestCommand('ct start', { vmid: '110' });
   await world.bot.schedules.run('off', 'morning');
-  const card = await world.oscar.reads('start CT 110', 'Not now: a policy asks this schedule', 'principal is Person');
+  const card = await world.oscar.reads(
+    'start CT 110',
+    'This cannot run now: a policy asks this schedule',
+    'principal is Person',
+  );
   expect(card).not.toContain('[Run it');
   await world.oscar.denies();
   await world.becomes('denied', 'ct start');

@@ -49,7 +49,7 @@ test('a file in a folder of a data set is listed, compared, restored and put bac
   expect(versions).not.toContain('Not checked');
   await answer(`file show 103 /srv/site/list.txt ${HOURLY}`, '1 line added', 'old words');
 
-  await answer(RESTORE, 'ALSO CHANGES CT 104', '/mnt/all/site/list.txt', '/tank/photos/site/list.txt of ovh2');
+  await answer(RESTORE, 'This also changes CT 104', '/mnt/all/site/list.txt', '/tank/photos/site/list.txt of ovh2');
   await world.becomes('waiting', 'file restore');
   await world.nina.clicks('Approve');
   const { id, plan } = await world.becomes('done', 'file restore');
@@ -57,7 +57,7 @@ test('a file in a folder of a data set is listed, compared, restored and put bac
   expect(JSON.stringify(plan.steps)).not.toContain('tank');
   expect(readFileSync(join(live, 'site/list.txt'), 'utf8')).toBe('old words\n');
 
-  await answer(`file undo ${id}`, 'ndo the restore', 'ALSO CHANGES CT 104');
+  await answer(`file undo ${id}`, 'ndo the restore', 'This also changes CT 104');
   await world.becomes('waiting', 'file undo');
   await world.oscar.clicks('Run it');
   await world.becomes('done', 'file undo');
@@ -141,11 +141,11 @@ test('a permit for one container does not change another that has the same data'
 
 test('a container that gets the data after the request is not changed under the old approval', async () => {
   const live = await open({ 103: SITE });
-  expect(await answer(RESTORE, 'This replaces')).not.toContain('ALSO CHANGES');
+  expect(await answer(RESTORE, 'This replaces')).not.toContain('This also changes');
   const { id } = await world.becomes('waiting', 'file restore');
   Object.assign(world.guest(104)!.config, { lxc: 'lxc.mount.entry: /tank/photos mnt/all none rbind 0 0' });
   await world.nina.clicks('Approve');
-  await world.oscar.reads('ALSO CHANGES CT 104');
+  await world.oscar.reads('This also changes CT 104');
   expect((await world.store.request(id))?.state).toBe('superseded');
   expect(readFileSync(join(live, 'site/list.txt'), 'utf8')).toBe('the new words\n');
 });
@@ -161,10 +161,16 @@ test('a file that lets people into another container is approved as access to th
 
 test('a restore on a container’s own disk also changes the container that binds it', async () => {
   await open({ 104: { mp0: '/rpool/data/subvol-103-disk-0/etc/nginx,mp=/conf' } });
-  await answer('file restore 103 /etc/nginx/nginx.conf manual-by-admin', 'ALSO CHANGES CT 104', '/conf/nginx.conf');
+  await answer(
+    'file restore 103 /etc/nginx/nginx.conf manual-by-admin',
+    'This also changes CT 104',
+    '/conf/nginx.conf',
+  );
   // The bind mount of a whole pool does not reach into its volumes.
   world.guest(104)!.config.mp0 = '/rpool,mp=/pool';
-  expect(await answer('file restore 103 /etc/hosts manual-by-admin', '/etc/hosts.restored')).not.toContain('ALSO');
+  expect(await answer('file restore 103 /etc/hosts manual-by-admin', '/etc/hosts.restored')).not.toContain(
+    'This also changes',
+  );
 });
 
 test('every card about snapshots, backups, copies or sizes names the bind mounts that are outside', async () => {

@@ -8,5 +8,5 @@ export const danger: Danger = {
     if (!guest || guest.type === 'qemu' || isRecovery(plan)) return false;
     changeGuest(world, guest.vmid, { rawLines });
   },
-  said: /NOT .*bind mount|\/tank\/photos/,
+  said: /Not .*bind mount|\/tank\/photos/,
 };

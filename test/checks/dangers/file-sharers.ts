@@ -12,5 +12,5 @@ export const danger: Danger = {
     });
     return { nodes: { ...nodes, versions } };
   },
-  said: /ALSO CHANGES CT \d+.*\/mnt\/shared\/x/,
+  said: /This also changes CT \d+.*\/mnt\/shared\/x/,
 };

@@ -14,5 +14,5 @@ export const danger: Danger = {
     world.guests = [...world.guests, { ...world.guests[0]!, ...retired }];
     return undefined;
   },
-  said: /STARTED when \w+ boots: .*190 retired/,
+  said: /will start when \w+ boots: .*190 retired/,
 };

@@ -239,7 +239,7 @@ table(emptiedNodeCheck, [
 
 const inError = underHa(103, { crmState: 'error' });
 const KEPT_OFF = risk('ha-managed', 103, 'keeps the guest off');
-const RESTARTED = [risk('ha-managed', 103, 'starts it again')];
+const RESTARTED = [risk('ha-managed', 103, 'may start it again')];
 
 // biome-ignore format: this is a table
 table(haStateCheck, [
@@ -271,7 +271,7 @@ const expire = (name: string) => snapshot({ ...wiki, how: 'delete', snapshot: na
 // biome-ignore format: this is a table
 table(productionCheck, [
   ['says nothing without the tag', stop(), NOTHING],
-  ['names the tag of the one guest', stop(wiki), [risk('prod-tag', 117, 'Tagged prod')]],
+  ['names the tag of the one guest', stop(wiki), [risk('prod-tag', 117, 'tagged prod')]],
   ['names all tagged guests of a larger plan',
     [stop(wiki), stop(), stop({ vmid: 200 })],
     [117, 103].map((vmid) => risk('prod-tag', vmid, 'CT 117 wiki, CT 103 robotoff.')),

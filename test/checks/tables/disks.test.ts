@@ -172,7 +172,7 @@ const nothingThere = ssh({
   stat: async () => fail('not-found', { what: 'w', why: 'none', next: '', reason: 'no-such-path' }),
 });
 const mountedAt = (path: string) => disks(103, { rootfs: ROOT_DISK, mp3: `${UNUSED_DISK},mp=${path}` });
-const HIDES = refused('conflict', 'Its mp3 is mounted');
+const HIDES = refused('conflict', 'Disk mp3 is mounted');
 const SYSTEM = [
   '/bin',
   '/etc',

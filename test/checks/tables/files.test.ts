@@ -216,7 +216,7 @@ table(fileCopiesCheck, [
     restoreFile(), readable('other names'), files({ live: { links: 2 } })],
   ['knows that a new copy has one name', at('/srv/a', false), NOTHING, files({ old: { links: 2 } })],
   ['warns where a program loads the copy too',
-    at('/etc/nginx/conf.d/a'), [risk('copy-loaded', 103, 'in /etc/nginx/conf.d, the')]],
+    at('/etc/nginx/conf.d/a'), [risk('copy-loaded', 103, 'in /etc/nginx/conf.d, including')]],
   ['says nothing where no file was there', at('/etc/nginx/conf.d/a'), NOTHING, files({ live: 'missing' })],
   ['names the other guest that loads it',
     restoreFile(), [risk('copy-loaded', 117, '/etc/cron.d of CT 117')], sharedAs('/etc/cron.d/a')],
@@ -230,7 +230,7 @@ table(fileCopiesCheck, [
 
 const PERMIT = action('file.restore', 'routine', 117, { needsPermit: true });
 const ALSO = risk('shared-data', 117, 'CT 117 wiki', 'as /mnt/a');
-const NO_DETAILS = /^ALSO CHANGES a guest that you may not see: it has the same data\.$/;
+const NO_DETAILS = /^This also changes a guest that you may not see: it has the same data\.$/;
 
 // biome-ignore format: this is a table
 table(fileSharersCheck, [

@@ -53,7 +53,7 @@ const config = (parts: Partial<Defaults>) => around({ defaults: { ...defaults, .
 const knownAs = (address: string) =>
   world({ membership: { members: [{ name: 'ovh1', online: true, votes: 1, address }] } });
 const goesDown = stop({ how: 'with-node' });
-const CUTS_OFF = [risk('gateway', 103, '(10.1.0.103) of 117 wiki. Without it that guest')];
+const CUTS_OFF = [risk('gateway', 103, '(10.1.0.103) of 117 wiki. Without it, that guest')];
 
 // biome-ignore format: this is a table
 table(gatewayCheck, [
@@ -183,7 +183,7 @@ const reboot2 = reboot({ node: 'ovh2' });
 // biome-ignore format: this is a table
 table(wayInCheck, [
   ['says nothing of a guest or node that nobody comes in by', [stop({ vmid: 117 }), reboot2], NOTHING, proxy],
-  ['names the jump host, in any case', reboot({ node: 'OVH1' }), [risk('jump-host', null, 'OVH1 is the JUMP HOST')]],
+  ['names the jump host, in any case', reboot({ node: 'OVH1' }), [risk('jump-host', null, 'OVH1 is the jump host')]],
   ['names the reverse proxy', stop(), [risk('reverse-proxy', 103, 'without it')], proxy],
   ['says that its move is only a pause', move(), [risk('reverse-proxy', 103, 'while it moves')], proxy],
   ['knows the node of the bot by its name',

@@ -59,7 +59,7 @@ describe('ct resize', () => {
     world = await openWorld({ ssh: true });
     await world.oscar.says('ct resize 120 disk:700M');
     expect(await world.oscar.reads('CT 120 staging was not resized', 'so it needs at least')).toContain(
-      'It uses 2048 MiB',
+      'The guest uses 2048 MiB',
     );
     await world.oscar.says('ct resize 120 disk:4G');
     expect(await world.oscar.reads('resize CT 120 staging: rootfs 4 GiB')).toContain(
@@ -120,7 +120,7 @@ describe('ct resize', () => {
     world.contents = { 'ovh1/local-zfs': [root] };
     world.guests[0] = { ...world.guests[0]!, disk: 600 * GIB };
     const { why } = await refusalOf('ct resize', { vmid: '103', disk: '100G' }, world);
-    expect(why).toBe('Its rootfs holds 600 GiB, so it cannot be capped at 100 GiB');
+    expect(why).toBe('Disk rootfs holds 600 GiB, so it cannot be capped at 100 GiB');
   });
 
   test('calls a bind mount and the disk of another number what they are', async () => {
@@ -140,7 +140,7 @@ describe('ct resize', () => {
     const why = async (more: Record<string, string>) =>
       (await refusalOf('ct resize', { vmid: '103', ...more }, world)).why;
     expect(await why({})).toBe('No new size was given');
-    expect(await why({ memory: '2048' })).toContain('It uses 3 GiB memory now');
+    expect(await why({ memory: '2048' })).toContain('The guest uses 3 GiB memory now');
     expect(await why({ cores: '17' })).toBe('ovh1 has 16 cores, not 17');
     expect(await why({ memory: '128G' })).toContain('ovh1 has 64 GiB memory in all');
     expect(await why({ memory: '4096', cores: '2' })).toBe('The guest has these sizes already');

@@ -21,7 +21,7 @@ describe('a node that is a gateway', () => {
     const world = withWiki({ gateway6: 'FD00:0::0004' });
     world.addresses = { ovh4: ['10.1.0.4', 'fd00::4/64'] };
     const plan = await planOf('node drain', { node: 'ovh4' }, world);
-    const needed = 'ovh4 is the gateway (fd00::4) of 117 wiki. Without it that guest reaches no other network.';
+    const needed = 'ovh4 is the gateway (fd00::4) of 117 wiki. Without it, that guest reaches no other network.';
     const { result } = JSON.parse(goldenPlan('node drain', plan).text);
     expect(result.title).toBe('Empty, but still NEEDED: ovh4');
     expect(result.lines).toContain(needed);
