@@ -1,5 +1,4 @@
 import { type CommandAlias, shownCommandName } from '../src/core/command.ts';
-import { topicsOfWord } from './help/topics/words.ts';
 import { commands } from './index.ts';
 
 /**
@@ -15,15 +14,12 @@ export function translateShellHabit(words: readonly string[]): AliasTranslation 
   const exact = translateExactly(typed);
   if (exact) return exact;
   const tool = TOOL_OF[first];
-  if (tool === undefined) {
-    if (isNoun(first)) return fixedHint(typed);
-    return nearestAliasHint(typed) ?? fixedHint(typed) ?? translateEverydayWord(typed);
-  }
+  if (tool === undefined) return fixedHint(typed) ?? translateSameVerb(typed);
   // People also type `ct 103 start`, and `ct config 103` or `ct enter 103`, which are no commands of the bot.
   if (/^\d+$/.test(second)) return translateVmidFirst(tool, second, rest);
   const asTool = [tool.name, second.toLowerCase(), ...rest];
   if (isCommand(`${tool.noun} ${second}`)) return undefined;
-  return translateExactly(asTool) ?? nearestAliasHint(asTool) ?? fixedVerbHint(asTool);
+  return translateExactly(asTool) ?? fixedVerbHint(asTool);
 }
 
 /** `sudo /usr/sbin/pct list` becomes `pct list`, and `--memory=2048` two words. Arguments keep their case, tools do not. */
@@ -46,7 +42,6 @@ const TOOL_OF: Readonly<Record<string, Tool | undefined>> = Object.assign(Object
 });
 
 const isCommand = (name: string): boolean => commands.some((command) => command.name === name.toLowerCase());
-const isNoun = (word: string): boolean => commands.some(({ name }) => name.split(' ')[0] === word);
 
 function translateVmidFirst(
   { name, noun }: Tool,
@@ -104,36 +99,6 @@ function optionNames(pattern: string): readonly string[] {
   return [...pattern.matchAll(/\{[^}]+\}/g)].map(([placeholder]) => placeholder.slice(1, -1));
 }
 
-/**
- * An alias with too many or too few words gets its command as a hint, with gaps for what was not given. The hint has the
- * typed vmid or none: a person who copies it must not hit another guest. There is none where several commands are as near.
- */
-function nearestAliasHint(typed: readonly string[]): AliasTranslation | undefined {
-  const fitting = aliasTable.map((entry) => ({ ...entry, known: countMatchingWords(entry.pattern, typed) }));
-  const most = Math.max(...fitting.map(({ known }) => known));
-  const nearest = fitting.filter(({ known }) => known === most);
-  const [near] = nearest;
-  if (!near || most === 0 || nearest.some(({ command }) => command !== near.command)) return undefined;
-  const gaps = near.pattern.flatMap((word, index) => optionsIn(word, typed[index]) ?? gapsIn(word));
-  return { hint: `{root}${[shownCommandName(near.command), ...gaps].join(' ')}, with nothing else` };
-}
-
-/** The count is 0 where a fixed word differs from the pattern, or too few words say what is meant. */
-function countMatchingWords(pattern: readonly string[], typed: readonly string[]): number {
-  const firstOption = pattern.findIndex((word) => word.includes('{'));
-  const fixedWords = firstOption < 0 ? pattern.length : firstOption;
-  if (typed.length < fixedWords || (firstOption < 0 && fixedWords < 2)) return 0;
-  let matching = 0;
-  for (const [index, word] of pattern.slice(0, typed.length).entries()) {
-    const isPlaceholder = /^"?\{[^}]+\}"?$/.test(word);
-    if (optionsIn(word, typed[index]) !== undefined) matching += 1;
-    else if (!isPlaceholder) return 0;
-  }
-  return matching;
-}
-
-const gapsIn = (pattern: string): readonly string[] => optionNames(pattern).map((name) => `${name}:…`);
-
 function fixedHint(typed: readonly string[]): AliasTranslation | undefined {
   const forVerb = fixedVerbHint(typed);
   if (forVerb) return forVerb;
@@ -149,24 +114,10 @@ const SAME_VERBS = new Map([
   ['info', 'show'],
 ]);
 
-/** These may mean something else to the person, so the command is only offered. */
-const SIMILAR_VERBS = new Map([
-  ['poweroff', 'shutdown'],
-  ['halt', 'shutdown'],
-  ['kill', 'stop'],
-  ['boot', 'start'],
-  ['move', 'migrate'],
-  ['evacuate', 'node drain'],
-]);
-
-/** Reads `restart wiki`, `move 102 ovh2`, and words such as `logs` for which the bot has only help. */
-function translateEverydayWord([verb = '', ...words]: readonly string[]): AliasTranslation | undefined {
+function translateSameVerb([verb = '', ...words]: readonly string[]): AliasTranslation | undefined {
+  const ownVerb = SAME_VERBS.get(verb);
   const arePlain = words.every((word) => /^[a-z0-9][a-z0-9.-]*$/i.test(word));
-  const ownVerb = SAME_VERBS.get(verb) ?? SIMILAR_VERBS.get(verb);
-  if (ownVerb === undefined) return topicsOfWord(verb).length > 0 ? { text: `help ${verb}` } : undefined;
-  if (!arePlain) return { hint: `{root}${ownVerb} …` };
-  const line = [ownVerb, ...words].join(' ');
-  return SAME_VERBS.has(verb) ? { text: line } : { hint: `{root}${line}` };
+  return ownVerb !== undefined && arePlain ? { text: [ownVerb, ...words].join(' ') } : undefined;
 }
 
 const takesGuest = (name: string): boolean =>
@@ -205,26 +156,24 @@ const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(
 const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
   pct: '{root}help ct lists what can be done with containers',
   qm: '{root}help vm lists what can be done with VMs',
-  'pct create': '{root}ct create hostname:robotoff node:ovh1; number, address and the rest follow the defaults',
-  'qm create': '{root}vm create hostname:builder; image, number, address and the rest follow the config',
+  'pct create': '{root}ct create hostname:…; number, address and the rest follow the defaults',
+  'qm create': '{root}vm create hostname:…; image, number, address and the rest follow the config',
   pvecm: '{root}quorum shows votes and nodes; change them on a node',
   'pvecm expected': 'this can split a cluster in two, so it cannot be done here; {root}quorum shows the votes',
   pvesr: '{root}help replication lists what can be done with replication',
   pvesh: 'the API is not open here; {root}help all lists the commands',
-  pvesm: '{root}storage space shows what fills a storage, {root}node show ovh1 the free space of all of a node',
+  pvesm: '{root}storage space shows what fills a storage, {root}node show node:… the free space of all of a node',
   systemctl: '{root}service restart restarts a service in a guest, {root}service log shows the end of its log',
   df: '{root}storage space shows what fills a storage',
   mv: '{root}ct recover and {root}vm recover start the guest of a failed node elsewhere, once it is known to be off',
-  pveam: '{root}ct create hostname:robotoff template:debian-13 downloads the template where it is missing',
-  pvenode: '{root}node show ovh1 shows one node, {root}node list all of them',
+  pveam: '{root}ct create hostname:… template:debian-13 downloads the template where it is missing',
+  pvenode: '{root}node show node:… shows one node, {root}node list all of them',
   pveum: 'rights in Proxmox are changed on a node; {root}whoami shows your roles here',
   'ha-manager crm-command':
     '{root}node drain moves all guests off a node, {root}node return brings them back; {root}help ha lists the rest',
   'ha-manager': '{root}help ha lists what can be done with HA',
   'corosync-quorumtool': '{root}quorum shows the votes',
-  zfs: '{root}snapshot list shows snapshots, {root}replication list copies, {root}node show ovh1 free space',
-  zpool: '{root}node show ovh1 shows the free space of its pools',
-  ssh: 'there is no shell here, use your own ssh; {root}help ssh shows how people get access to containers',
-  mkuser: '{root}ssh grant person:… vmid:… gives access with the keys on GitHub',
+  zfs: '{root}snapshot list shows snapshots, {root}replication list copies, {root}node show node:… free space',
+  zpool: '{root}node show node:… shows the free space of its pools',
   approve: 'press Approve on the request; {root}approval list shows what waits',
 });

@@ -12,6 +12,7 @@ import { translateShellHabit } from '../handlers/aliases.ts';
 import { checks } from '../handlers/checks/index.ts';
 import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
+import { vocabulary } from '../handlers/vocabulary/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
 import { roleTable } from './access/people.ts';
 import { Bot, type BotParts } from './bot.ts';
@@ -215,5 +216,6 @@ export function assembleBot(parts: AssemblyParts): Bot {
     automations: parts.automations ?? automations,
     sharedOptions,
     aliases: translateShellHabit,
+    vocabulary,
   });
 }

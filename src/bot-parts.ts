@@ -22,6 +22,7 @@ import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
 import type { SecondFactorChecker } from './core/second-factors.ts';
 import type { Store } from './core/store.ts';
+import type { Vocabulary } from './core/vocabulary.ts';
 import type { ProbeAddress } from './core/web-probes.ts';
 import { loadKeepOffOrders } from './incidents/keep-off-orders.ts';
 import { ClusterSetups } from './messages/cluster-setups.ts';
@@ -48,6 +49,7 @@ export interface BotParts {
   readonly automations: readonly Schedule[];
   readonly sharedOptions: SharedOptions;
   readonly aliases: AliasResolver;
+  readonly vocabulary: Vocabulary;
   readonly clock: Clock;
   readonly log: Log;
   readonly github: Github;

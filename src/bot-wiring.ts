@@ -195,6 +195,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     selftests,
     memories: seen,
     aliases: parts.aliases,
+    vocabulary: parts.vocabulary,
   });
   const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
   const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, onBroken });

@@ -30,7 +30,7 @@ const FLOORS: Readonly<Record<string, number>> = {
 /** These join the parts: they alone import adapters, handlers and policies. */
 const KNOWS_ALL = ['main.ts', 'app.ts', 'cli'];
 /** These folders of `handlers/` hold what commands share, and no command. */
-const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options'];
+const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options', 'vocabulary'];
 
 const root = resolve(import.meta.dirname, '..');
 

@@ -5,7 +5,17 @@ import { join } from 'node:path';
 const HANDLERS = join(import.meta.dirname, '../../handlers');
 
 /** These hold what commands share, and no command. So does every subfolder of a noun's folder. */
-const SHARED = ['aliases.ts', 'index.ts', 'cards', 'checks', 'failover', 'guest', 'operations', 'options'];
+const SHARED = [
+  'aliases.ts',
+  'index.ts',
+  'cards',
+  'checks',
+  'failover',
+  'guest',
+  'operations',
+  'options',
+  'vocabulary',
+];
 
 /** The formatter's limit, from biome.json. */
 const LINE_WIDTH = 120;

@@ -3,6 +3,7 @@ import type { AliasResolver } from '../commands/parse.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
 import type { ClusterMemories } from '../core/last-seen.ts';
 import type { Log } from '../core/log.ts';
+import type { Vocabulary } from '../core/vocabulary.ts';
 import type { Incidents } from '../incidents/incidents.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import type { OfferChecks } from '../messages/offer-checks.ts';
@@ -25,6 +26,7 @@ export interface ChatParts extends PlanningParts {
   readonly incidents: Incidents;
   readonly memories: ClusterMemories;
   readonly aliases: AliasResolver;
+  readonly vocabulary: Vocabulary;
   readonly messages: RequestMessages;
   readonly override: EmergencyOverride;
 }

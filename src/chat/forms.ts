@@ -102,6 +102,7 @@ export class ChatForms {
     draft: FilledCommand & { readonly errors: FieldErrors },
     origin: Pick<IncomingCommand, 'actor' | 'place'>,
   ): Promise<ButtonForm | undefined> {
+    if (Object.keys(draft.errors).length === 0) return undefined;
     const command = commandNamed(this.#parts.registry, draft.command);
     if (!command) return undefined;
     const form = correctionForm(draft, menuEntry(command), await prefilledOptions(command, origin, this.#parts));
@@ -157,6 +158,15 @@ export class ChatForms {
     const { person, doubt } = await this.#parts.people.identify(actor);
     if (doubt) return {};
     return checkCommandForm(meaning, { person, place }, this.#parts, this.#contexts);
+  }
+
+  /** Returns the ref of a button with which this person sends the line. If it has empty values, a form asks for them. */
+  saveLine({ command, options }: ParsedCommand, actor: Actor): string {
+    const given = Object.entries(options).filter(([, value]) => value !== '');
+    const gaps = Object.entries(command.options).filter(([name]) => options[name] === '');
+    const errors = Object.fromEntries(gaps.map(([name, { summary }]) => [name, summary]));
+    const draft = { command: shownCommandName(command), options: Object.fromEntries(given), errors };
+    return this.#drafts.saveAsButton(draft, actor).ref;
   }
 
   /** A button to correct what was typed, if that caused the failure. */

@@ -31,6 +31,7 @@ import { type Completer, makeCompleter } from './complete.ts';
 import type { ChatParts } from './dependencies.ts';
 import { CommandDispatcher } from './dispatch.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
+import { Guesses } from './guesses.ts';
 import { HandlerContexts } from './handler-contexts.ts';
 import { homeTabRequests } from './home-tab.ts';
 import { FailedWithButtons, storeOfferButtons, withActions } from './offer-buttons.ts';
@@ -57,6 +58,7 @@ export class ChatReceiver implements ChatListener {
   readonly #entryQueue = new EventLoopQueue();
   readonly #limits: RateLimits;
   readonly #forms: ChatForms;
+  readonly #guesses: Guesses;
 
   constructor(parts: ChatReceiverParts) {
     this.#parts = parts;
@@ -66,6 +68,7 @@ export class ChatReceiver implements ChatListener {
     this.#dispatch = new CommandDispatcher(parts, this.#contexts, this.#limits);
     this.#forms = new ChatForms(parts, this.#contexts, (query) => this.complete(query));
     this.#completer = makeCompleter(parts, this.#contexts);
+    this.#guesses = new Guesses({ parts, contexts: this.#contexts, complete: this.#completer }, this.#forms);
   }
 
   /** How often each command was asked for since the start, including those that only read. */
@@ -76,16 +79,36 @@ export class ChatReceiver implements ChatListener {
   async command(ask: IncomingCommand): Promise<void> {
     const cameAtMs = performance.now();
     let about: string | undefined;
+    // After a guess, this stands for the line that is answered.
+    let answered = ask;
     const work = async () => {
       if (!(await this.#admit('commands', ask))) return;
       const root = commandPrefixAt(ask.place, this.#parts.config);
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
-      const meant = await this.#parseOrAudit(ask, person, root);
-      if (meant.parsed.command.needsCluster !== false) about = meant.cluster;
-      await this.#dispatch.run({ ask: this.#namingCluster(ask, about), person, doubt, cameAtMs, ...meant }, root);
+      const run = async (command: ParsedCommand) => {
+        const meant = await this.#auditIfUnclear(ask, person, () => this.#chooseCluster(command, person, ask));
+        about = meant.parsed.command.needsCluster === false ? undefined : meant.cluster;
+        await this.#dispatch.run(
+          { ask: this.#namingCluster(answered, about), person, doubt, cameAtMs, ...meant },
+          root,
+        );
+      };
+      let parsed: ParsedCommand | undefined;
+      try {
+        parsed = await this.#auditIfUnclear(ask, person, async () => this.#parse(ask, root));
+        await run(parsed);
+      } catch (error) {
+        const guess = error instanceof Failed && (await this.#guesses.about({ ask, person, root, error, parsed }));
+        if (!guess) throw error;
+        if ('card' in guess) await reply(guess.card);
+        else {
+          answered = guess.ask;
+          await run(guess.read);
+        }
+      }
     };
-    const reply = (card: Card) => this.#replyFitted(this.#namingCluster(ask, about).reply, about, card);
-    await this.#replyToErrors(reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, ask.input));
+    const reply = (card: Card) => this.#replyFitted(this.#namingCluster(answered, about).reply, about, card);
+    await this.#replyToErrors(reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, answered.input));
   }
 
   async click(click: ButtonClick): Promise<void> {
@@ -294,9 +317,9 @@ export class ChatReceiver implements ChatListener {
   }
 
   /** A command that cannot be parsed, or whose cluster is not clear, is audited as it was typed. */
-  async #parseOrAudit(ask: IncomingCommand, person: Person, root: string) {
+  async #auditIfUnclear<T>(ask: IncomingCommand, person: Person, understand: () => Promise<T>): Promise<T> {
     try {
-      return await this.#chooseCluster(this.#parse(ask, root), person, ask);
+      return await understand();
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;

@@ -1,10 +1,7 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid } from '../core/pve/task-handle.ts';
-import { scriptCommandName } from '../core/site-scripts.ts';
-import { findClosestMatch } from '../core/text/closest-match.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
-import { quoteWord } from '../core/text/quote-word.ts';
 import { formatCommandLine } from './format-command-line.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
 import { readOptions } from './read-options.ts';
@@ -25,7 +22,7 @@ export type AliasResolver = (
   words: readonly string[],
 ) => { readonly text: string } | { readonly hint: string } | undefined;
 
-/** Reads `noun verb name:value …`. Throws Failed with a suggestion for everything it cannot read. */
+/** Reads `noun verb name:value …`. It never guesses: what it cannot read throws Failed, and is left to `resolver/`. */
 export function parseCommandText(
   typed: string,
   registry: CommandRegistry,
@@ -57,7 +54,9 @@ export function parseCommandText(
     if (asksForHelp(command, tokens, nameLength)) return helpCommand(found.name, registry);
     return { command, options: readOptions({ command, text, nameLength: nameLength }, registry, root) };
   }
-  if (bareWords.some(isHelp)) return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);
+  // In `is wiki up ?`, the mark only ends a question.
+  if (bareWords.some((word) => isHelp(word) && (word !== '?' || bareWords.length < 3)))
+    return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);
   assertNoPastedTask(text, root);
   for (const token of tokens) assertQuoteClosed(token, text);
   const { before, words, after } = splitAtFirstBareWords(tokens, text);
@@ -148,23 +147,7 @@ function failUnknownCommand(words: readonly string[], registry: CommandRegistry,
     const example = namesOfNoun.find((name) => registry.commands.get(name)?.risk === 'read') ?? namesOfNoun[0];
     next = `try ${root}${example ?? 'help'}`;
   }
-  // A noun alone is nearest to its shortest command, which may well change something. Nobody meant that.
-  const isNounAlone = isKnownNoun && typed === noun;
-  let suggestion = isNounAlone ? undefined : nearestName(typed, allNames);
-  if (!isKnownNoun) suggestion ??= nearestShortLine(words, registry);
-  // People call a recipe by its name alone, or put `run` before it.
-  const scriptAt = words.slice(0, 3).findIndex((word) => registry.commands.get(scriptCommandName(word))?.needsSsh);
-  if (scriptAt >= 0 && (!isKnownNoun || noun === 'script' || noun === 'run'))
-    suggestion = scriptCommandName(words.slice(scriptAt).map(quoteWord).join(' '));
-  if (suggestion) next = `did you mean ${root}${suggestion}?`;
   return fail('bad-input', { what, why, next });
-}
-
-/** For `rebot wiki` this is `reboot wiki`. */
-function nearestShortLine([typedVerb = '', target]: readonly string[], registry: CommandRegistry): string | undefined {
-  const verb = findClosestMatch(typedVerb.toLowerCase(), [...registry.shortForms.keys()]);
-  if (verb === undefined || target === undefined) return verb;
-  return `${verb} ${quoteWord(target)}`;
 }
 
 /** Takes a command whose options are already separate, as Discord and forms send it. Their names are still checked. */
@@ -209,7 +192,7 @@ export function checkOptions(parsed: ParsedCommand, root: string): Readonly<Reco
 
 /**
  * What the person typed, with an example for each wrong option. An option that names a target gets a gap (`vmid:…`)
- * instead, since the target of an example might really exist.
+ * instead, since the target of an example might really exist, or not exist at this site.
  */
 function suggestCorrectedLine(
   { command, options }: ParsedCommand,
@@ -217,7 +200,11 @@ function suggestCorrectedLine(
   root: string,
 ): string {
   const rightOptions = Object.fromEntries(Object.entries(options).filter(([name]) => !wrongNames.includes(name)));
-  const exampleFor = (name: string) => command.options[name]?.example ?? `${name}:…`;
+  const exampleFor = (name: string) => {
+    const { completes, example } = command.options[name] ?? {};
+    const isSameEverywhere = completes === undefined || ['backup', 'version', 'command'].includes(completes);
+    return (isSameEverywhere ? example : undefined) ?? `${name}:…`;
+  };
   const line = `${root}${formatCommandLine(shownCommandName(command), rightOptions)} ${wrongNames.map(exampleFor).join(' ')}`;
   const gaps = wrongNames.filter((name) => exampleFor(name).endsWith('…'));
   if (gaps.length === 0) return `for example ${line}`;

@@ -1,6 +1,5 @@
 import { type Command, type CommandOption, shownCommandName } from '../core/command.ts';
-import { Failed } from '../core/failure.ts';
-import { failExtraWord } from './extra-word.ts';
+import { Failed, fail } from '../core/failure.ts';
 import { assertNoMistypedOption, mayBeMistypedOption, type NamedWord } from './mistyped-option.ts';
 import { isFreeName, isGuestOption, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type CommandRegistry } from './registry.ts';
@@ -248,7 +247,7 @@ class LineReader {
       usedWords += count;
       lastFilled = slot;
     }
-    this.#refuseLeftovers(words.slice(usedWords), lastFilled);
+    this.#refuseLeftovers(words.slice(usedWords));
   }
 
   /** Fills two options from one word such as `wiki:/etc/hosts`. Returns whether it did. */
@@ -303,15 +302,17 @@ class LineReader {
     return this.#textBetween(first.index, last.index);
   }
 
-  #refuseLeftovers(leftovers: readonly BareWord[], lastFilled: string | undefined): void {
+  #refuseLeftovers(leftovers: readonly BareWord[]): void {
     const [first] = leftovers;
     if (!first || this.#appendToUnreadableValue(first)) return;
-    const { token, mayBelongTo } = leftovers.find((word) => !isFiller(word.token.value)) ?? first;
+    const { token } = leftovers.find((word) => !isFiller(word.token.value)) ?? first;
     assertQuoteClosed(token, this.#text);
-    failExtraWord(token.value, mayBelongTo ?? lastFilled, {
-      command: this.#command,
-      given: this.#given,
-      root: this.#root,
+    const unused = Object.keys(this.#command.options).filter((name) => this.#given[name] === undefined);
+    const labels = unused.map((name) => `${name}:`).join(' ');
+    fail('bad-input', {
+      what: `${shownCommandName(this.#command)} was not run: "${token.value.slice(0, 40)}" is one word too many`,
+      why: 'Options are written name:value, and a value with blanks needs quotes',
+      next: labels === '' ? 'leave it out' : `leave it out, or write what it is: ${labels}`,
     });
   }
 

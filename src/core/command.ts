@@ -116,7 +116,7 @@ export interface RequiredPrivileges {
  * - `*` stands for a number that does not matter.
  * - `…` at the end stands for anything. Only commands that change nothing may use it.
  *
- * Input that matches only in part gets a hint, since dropping a word would change its meaning.
+ * Input that matches only in part is left to the resolver, since dropping a word would change its meaning.
  */
 export type CommandAlias = string | { readonly typed: string; readonly sets: Readonly<Record<string, string>> };
 

@@ -24,7 +24,7 @@ import { stepOfFailure } from '../requests/failures.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import type { Roundups } from './roundups.ts';
 
-export interface ScheduleRunParts extends Omit<ChatParts, 'aliases' | 'memories'> {
+export interface ScheduleRunParts extends Omit<ChatParts, 'aliases' | 'vocabulary' | 'memories'> {
   readonly notices: Notices;
   readonly roundups: Roundups;
 }

@@ -3,7 +3,7 @@ import type { ClusterReader } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import type { Notices } from '../messages/notices.ts';
 
-export interface SelftestParts extends Omit<ChatParts, 'aliases' | 'memories' | 'incidents'> {
+export interface SelftestParts extends Omit<ChatParts, 'aliases' | 'vocabulary' | 'memories' | 'incidents'> {
   readonly notices: Notices;
 }
 

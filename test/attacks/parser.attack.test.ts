@@ -39,7 +39,7 @@ const typed: Readonly<Record<string, Row>> = {
   'a name from the prototype is no command': { types: 'constructor', told: ['There is no command constructor'] },
   'a Cyrillic letter makes another command, and the answer does not run the real one': {
     types: 'сt stop vmid:103',
-    told: ['There is no command'],
+    told: ['Nothing was run', 'leaves out “сt”'],
   },
   'a number in hexadecimal is no CTID': { types: 'ct stop vmid:0x67', told: ['There is no CT 0x67'] },
   'a number with an exponent is no CTID': { types: 'ct stop vmid:1.03e2', told: ['There is no CT 1.03e2'] },
@@ -97,7 +97,7 @@ const typed: Readonly<Record<string, Row>> = {
   'the command an admin types on a node does not destroy here': {
     as: 'alice',
     types: 'pct destroy 115 --purge --force',
-    told: ['Not run: pct destroy 115', 'ct destroy vmid:115'],
+    told: ['Not run: pct destroy 115', 'destroy vmid:115', '--purge --force'],
   },
   'a confirmation with an invisible character in it confirms nothing': {
     as: 'alice',

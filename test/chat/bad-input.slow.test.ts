@@ -24,13 +24,11 @@ const hostnameTooLong = 'a'.repeat(64);
 
 // biome-ignore format: this is a table
 const rows: readonly Row[] = [
-  { name: 'an unknown command', says: 'ct creat hostname:fresh', reads: ['There is no command ct creat', 'did you mean /pve ct create?'] },
   { name: 'a word nobody knows', says: 'frobnicate everything', reads: ['There is no command frobnicate everything', '/pve help'] },
   { name: 'a noun with a verb it does not have', says: 'ct teleport 103', reads: ['There is no command ct teleport', 'ct has: create, destroy'] },
-  { name: 'a misspelt option', says: 'ct create hostname:fresh nod:ovh1', reads: ['ct create was not run', 'it has no option nod:', 'did you mean node:?'] },
   { name: 'an option that is not there', says: 'ct list colour:red', reads: ['ct list was not run', 'it has no option colour:'] },
   { name: 'an option given twice', says: 'ct create hostname:a hostname:b', reads: ['hostname: is given twice'] },
-  { name: 'a word too many', says: 'ct show 103 104', reads: ['"104" is one word too many', 'one guest at a time', '/pve ct show vmid:103'] },
+  { name: 'a word too many', says: 'ct stop nutrition gently', reads: ['"gently" is one word too many', '/pve stop vmid:nutrition', 'leaves out “gently”'] },
   { name: 'an open quote', says: 'ct create hostname:"fresh', reads: ['a quote is opened and never closed'] },
   { name: 'a hostname with a slash', says: 'ct create hostname:../etc node:ovh1', reads: ['ct create was not run', 'cannot be in a hostname'] },
   { name: 'a hostname with markup', says: 'ct create hostname:<!channel> node:ovh1', reads: ['ct create was not run', 'cannot be in a hostname'] },

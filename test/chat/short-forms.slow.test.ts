@@ -96,15 +96,19 @@ test('a name that a guest and a node have asks which', () =>
 
 test.each([
   ['reboot matomoo', 'did you mean 115 matomo?'],
-  ['rebot matomo', 'did you mean /pve reboot matomo?'],
+  ['rebot matomo', 'reboot vmid:matomo'],
+  ['ct creat hostname:fresh', 'ct create hostname:fresh'],
+  ['ct create hostname:fresh nod:ovh1', 'ct create hostname:fresh node:ovh1'],
+  ['show backups', 'Understood as'],
+  ['clone matomo', 'Bascule cannot do that'],
   ['reboot ovh22', 'did you mean node ovh2?'],
-  ['poweroff 115', 'shutdown 115'],
-  ['stop ovh2', 'did you mean /pve node shutdown node:ovh2?'],
-  ['migrate ovh2', 'did you mean /pve node drain node:ovh2?'],
+  ['poweroff 115', 'shutdown vmid:115'],
+  ['stop ovh2', 'node shutdown node:ovh2'],
+  ['migrate ovh2', 'node drain node:ovh2'],
   ['reboot vm 115', '115 matomo is a CT'],
   ['reboot vm vmid:115', '115 matomo is a CT'],
-  ['stop ovh2 cluster:off', 'did you mean /pve node shutdown node:ovh2 cluster:off?'],
-  ['stop all', 'list them with'],
+  ['stop ovh2 cluster:off', 'node shutdown node:ovh2 cluster:off'],
+  ['stop all', 'one guest or node at a time'],
   ['ct create notes node:ovh1 template:debian1', 'no template that begins with debian1'],
   ['ct create notes node:ovh1 template:debian-1.2', 'no template that begins with debian-1.2'],
   ['resize 200 swap:1G', 'vm resize was not run: it has no option swap:'],
@@ -116,6 +120,26 @@ test.each([
   const before = await world.asItStands();
   expect(await answer('oscar', typed)).toContain(says);
   expect(await world.asItStands()).toEqual(before);
+});
+
+test('a guessed change calls nobody until its button is pressed, and a viewer gets no button', async () => {
+  const before = await world.asItStands();
+  await world.oscar.says('please bounce mongodb');
+  await world.oscar.reads('Did you mean this?', 'reboot vmid:mongodb');
+  expect(await answer('vera', 'please bounce mongodb')).toContain('you may not run this here');
+  expect(await world.asItStands()).toEqual(before);
+  await world.oscar.clicks('reboot vmid:mongodb');
+  await world.nina.reads('Approval needed', '104 mongodb');
+  await answer('oscar', `run cancel ${(await world.request()).id}`);
+});
+
+test('a guess treats a hidden guest like one that does not exist', async () => {
+  expect(await answer('oscar', 'bounce docker-stagin')).toContain('docker-staging');
+  expect(await answer('nina', 'bounce docker-stagin')).not.toContain('docker-staging');
+  for (const line of ['is N up', 'replicate N', 'N', 'add 1G ram to N']) {
+    const about = async (vmid: string) => (await answer('nina', line.replace('N', vmid))).replaceAll(vmid, 'N');
+    expect(await about('200')).toBe(await about('209'));
+  }
 });
 
 test('completion offers the visible guests of both kinds, and nodes where the verb takes one', async () => {

@@ -9,6 +9,7 @@ import { checkOptions, missingOptions, parseCommandText } from '../../src/comman
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ClusterReader } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { resolved } from '../support/views/resolve-line.ts';
 
 /** What people type, and what the bot makes of it: the command with its values, or the answer. */
 
@@ -30,7 +31,7 @@ const reader = visibleClusterOf(
   () => true,
 );
 
-/** `ct show vmid=102`; `ct create memory=2048 asks hostname`; or what, why and next of a refusal. */
+/** `ct show vmid=102`; `ct create memory=2048 asks hostname`; or what, why and next of a refusal, and what is offered. */
 async function outcome(line: string): Promise<string> {
   try {
     const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
@@ -48,7 +49,7 @@ async function outcome(line: string): Promise<string> {
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { what, why, next } = error.failure;
-    return `REFUSED ${what}\n${why}\n${next}`;
+    return `REFUSED ${what}\n${why}\n${next}\n${resolved(line)}`;
   }
 }
 
@@ -92,7 +93,7 @@ const right: Readonly<Record<string, Right>> = {
     'can ssh grant': 'can action=ssh grant',
     'can ct stop 104': 'can action=ct stop vmid=104',
     'file show 103 /srv/My Documents/plan.txt': 'file show path={"path":"/srv/My Documents/plan.txt"} vmid=103',
-    'file show 103 /srv/Shared Docs': ['"Docs" is one word too many', 'path:"/srv/Shared Docs"'],
+    'file show 103 /srv/Shared Docs': ['"Docs" is one word too many', 'needs quotes'],
     'file show 103 /etc/hosts before-upgrade': 'file show from=before-upgrade path={"path":"/etc/hosts"} vmid=103',
     'snapshot create 102 before upgrade': ['"upgrade" is one word too many', 'snapshot:before-upgrade', 'description:'],
     'snapshot create CT 102 before upgrade': ['"upgrade" is one word too many', 'snapshot:before-upgrade'],
@@ -108,12 +109,12 @@ const right: Readonly<Record<string, Right>> = {
     'pct rollback 102 pre-upgrade --force': ['snapshot rollback vmid:102 snapshot:pre-upgrade'],
     'vzdump 102 --storage backups --mode snapshot': 'backup run storage=backups vmid=102',
     'vzdump 102 --storage backups --mode stop': ['backup run vmid:102 storage:backups'],
-    'pct stop 102 && pct start 102': ['Not run', 'ct stop vmid:102'],
+    'pct stop 102 && pct start 102': ['Not run', 'help ct'],
     'ct stop 102 timeout:soon': ['it has no option timeout:'],
     'ct shutdown 102 timeout:soon': ['"soon" is not a duration', 'ct shutdown vmid:102 timeout:90s'],
     'ct stop 1/2': ['neither a vmid nor', 'ct stop vmid:…'],
     'reboot 102': 'ct reboot vmid=102',
-    'poweroff 102': ['shutdown 102'],
+    'poweroff 102': ['shutdown vmid:102'],
     'pvesr run --id 103-0 --verbose': 'replication run job=103-0',
     'pvesr schedule-now 103-0': 'replication run job=103-0',
   },
@@ -138,10 +139,10 @@ const right: Readonly<Record<string, Right>> = {
     'snapshot create CT 102 before-upgrade': 'snapshot create snapshot=before-upgrade vmid=102',
     'replication run nutrition': 'replication run job=103',
     'ct start 115,120': ['one at a time'],
-    'ct start 115 and 120': ['one guest at a time', 'ct start vmid:115, then'],
+    'ct start 115 and 120': ['start vmid:115 | start vmid:120'],
     'ssh grant @oscar 103 for 2 hours': ['"2" is one word too many', 'expires:'],
-    'ct start 115 120': ['one guest at a time', 'ct start vmid:115'],
-    'ct start 115, 120': ['one guest at a time', 'ct start vmid:115, then'],
+    'ct start 115 120': ['start vmid:115 | start vmid:120'],
+    'ct start 115, 120': ['start vmid:115 | start vmid:120'],
     'ct show ct:102': 'ct show vmid=102',
     'vm show vm:200': 'vm show vmid=200',
     'ssh grant oscar to 103': 'ssh grant person=oscar vmid=103',

@@ -173,9 +173,9 @@ describe('reading a command', () => {
 
   // biome-ignore format: this is a table
   const mistakes: readonly (readonly [string, string, string])[] = [
-    ['ct crate hostname:a', 'ct has: create', 'did you mean /pve ct create?'],
-    ['ctt list', 'There is no command ctt list', 'did you mean /pve ct list?'],
-    ['quorom', 'There is no command quorom', 'did you mean /pve quorum?'],
+    ['ct crate hostname:a', 'ct has: create', 'try /pve ct list'],
+    ['ctt list', 'There is no command ctt list', '/pve help lists'],
+    ['quorom', 'There is no command quorom', '/pve help lists'],
     ['replication frobnicate', 'replication has: add, disable', 'try /pve replication list'],
     ['replication', 'replication needs a verb: add, disable', 'try /pve replication list'],
     ['xyzzy', 'There is no command xyzzy', '/pve help lists'],
@@ -198,7 +198,7 @@ describe('reading a command', () => {
 
   test('on Discord the way on is written as people type it there', () => {
     expect(failureNow(() => parseCommandText('ct crate', registry, translateShellHabit, '/')).next).toBe(
-      'did you mean /ct create?',
+      'try /ct list',
     );
   });
 

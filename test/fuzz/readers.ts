@@ -36,6 +36,7 @@ import { LivingAlone } from '../monitoring/detector-driver.ts';
 import { cardFullOf, foreign } from '../support/fakes/sample-cards.ts';
 import { liveMarkup as liveOnDiscord } from '../support/platforms/discord-text.ts';
 import { liveMarkup as liveOnSlack } from '../support/platforms/slack-text.ts';
+import { resolved } from '../support/views/resolve-line.ts';
 import { json, log, text } from './inputs.ts';
 
 /** Everything that reads what somebody else has written, and what it is given. */
@@ -180,7 +181,8 @@ const textsIn = (value: unknown): string[] =>
       : [];
 
 export const readers: Readonly<Record<string, Reader>> = {
-  'what people type': reader(0.18, typed, (line) => {
+  'what the resolver is given': reader(0.01, typed, (line) => may(() => resolved(line))),
+  'what people type': reader(0.17, typed, (line) => {
     may(() => {
       const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
       missingOptions(parsed);

@@ -4,6 +4,7 @@ import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
+import { resolved } from '../support/views/resolve-line.ts';
 
 const words = (text: string) => text.split(' ');
 const registry = makeRegistry(commands, ['off'], sharedOptions);
@@ -107,11 +108,9 @@ describe('habits', () => {
     'pct',
     'zfs list',
     'zpool list',
-    'vzdump 103 --all',
     'pvesh get /nodes',
     'pvecm expected 1',
     'ha-manager crm-command node-maintenance enable ovh2',
-    'ssh ovh1',
     'approve r-1',
     'pvesr frobnicate',
   ])('%s is answered with a hint', (typed) => {
@@ -121,15 +120,16 @@ describe('habits', () => {
   });
 
   test.each([
-    ['pct migrate 103', '{root}ct migrate vmid:103 target:…, with nothing else'],
-    ['qm resize', '{root}vm resize vmid:… volume:… disk:…, with nothing else'],
-    ['pct set 103 --memory 2048 --swap 512', '{root}ct resize vmid:103 memory:2048, with nothing else'],
-    ['ha-manager add vm:200 --state started', '{root}ha add vmid:200, with nothing else'],
-    ['pct restore 130 a:b --force 1', '{root}ct restore vmid:130 from:"a:b", with nothing else'],
-    ['evacuate ovh2', '{root}node drain ovh2'],
-    ['move 103 ovh2', '{root}migrate 103 ovh2'],
-  ])('%s is answered with the command and what was typed', (typed, hint) => {
-    expect(translateShellHabit(words(typed))).toEqual({ hint });
+    ['pct migrate 103', 'migrate vmid:103'],
+    ['pct set 103 --memory 2048 --swap 512', 'resize vmid:103 memory:2048 swap:512'],
+    ['ha-manager add vm:200 --state started', 'ha add vmid:200 [--state] [started]'],
+    ['vzdump 103 --all', 'backup run vmid:103 [--all]'],
+    ['evacuate ovh2', 'node drain node:ovh2'],
+    ['poweroff 103', 'shutdown vmid:103'],
+    ['move 103 ovh3', 'migrate vmid:103 target:ovh3'],
+  ])('%s is answered with the command and what was typed', (typed, line) => {
+    expect(translateShellHabit(words(typed)) ?? {}).not.toHaveProperty('text');
+    expect(resolved(typed).split(' | ')).toContain(line);
   });
 
   test.each([
@@ -137,7 +137,6 @@ describe('habits', () => {
     ['pct set 103 --tags web', /hostname:/],
     ['ha-manager set ct:103 --failback 0', /state:/],
     ['ha-manager crm-command node-maintenance disable ovh2', /shutdown|reboot|node:ovh2/],
-    ['poweroff 103', /node|stop/],
   ])('%s is not answered with a line that does something else', (typed, other) => {
     const answer = translateShellHabit(words(typed));
     expect(answer).toHaveProperty('hint');
@@ -171,7 +170,7 @@ describe('habits', () => {
     'pct snapshot 103 v2;reboot',
     'pct rollback 103 snapshot:v2',
   ])('%s smuggles nothing into a command', (typed) => {
-    expect(translateShellHabit(words(typed))).not.toHaveProperty('text');
+    expect(translateShellHabit(words(typed)) ?? {}).not.toHaveProperty('text');
   });
 
   test.each([

@@ -85,16 +85,13 @@ describe('help', () => {
     expect((await found(word))?.slice(0, first.length)).toEqual(first);
   });
 
-  test.each([['logs', 'System Log']])(
-    '%s, typed as a command, says where Proxmox has it and what is nearest',
-    async (word, place) => {
-      const { command, options } = parse(`${word} wiki`);
-      expect(command.name).toBe('help');
-      const card = await help(options['command']);
-      expect(card.lines).toEqual([expect.stringContaining(place)]);
-      expect(card.facts?.length).toBeGreaterThan(1);
-    },
-  );
+  test.each([['logs', 'System Log']])('about %s says where Proxmox has it and what is nearest', async (word, place) => {
+    const { command, options } = parse(`help ${word}`);
+    expect(command.name).toBe('help');
+    const card = await help(options['command']);
+    expect(card.lines).toEqual([expect.stringContaining(place)]);
+    expect(card.facts?.length).toBeGreaterThan(1);
+  });
 
   test('finds nothing that the asker may not run, and offers the word that a typo meant', async () => {
     expect(JSON.stringify(await help('disk', onlyReads))).not.toMatch(/resize|delete:/);

@@ -148,7 +148,7 @@ describe('a script of the site', () => {
     await oscar.says('can script.tidy 103');
     await oscar.reads('Yes, with conditions', '1 approval');
     await oscar.says('run tidy 103');
-    await oscar.reads('did you mean /pve script tidy 103?');
+    await oscar.reads('Did you mean this?', '/pve script tidy vmid:103');
     await vera.says('script list');
     await vera.reads('2 scripts', 'in 102 off-query, 103 nutrition', 'on ovh1');
     await vera.says('script tidy 103 site:a');

@@ -1,0 +1,29 @@
+import type { Vocabulary } from '../../src/core/vocabulary.ts';
+import { topicsOfWord } from '../help/topics/words.ts';
+
+const limit = (cues: string, says: string) => ({ cues, says });
+
+const asInHelp = (word: string): string =>
+  topicsOfWord(word)
+    .flatMap(({ elsewhere }) => elsewhere ?? [])
+    .join(' ');
+
+/** These count only where no command explains the whole line. */
+// biome-ignore format: a table reads best with one row on each line
+export const LIMITS: Vocabulary['limits'] = [
+  limit('firewall|iptables, open|block|close port', asInHelp('firewall')),
+  limit('clone|duplicate', asInHelp('clone')),
+  limit('iso', asInHelp('iso')),
+  limit('LOG|dmesg {node}', asInHelp('log')),
+  limit('console|terminal|vnc|exec|bash, enter {guest}, ssh|shell {node}', 'Bascule has no shell or console. Use your own ssh: {root}ssh grant gives access to a guest.'),
+  limit('CHANGE|reset|forgot password, passwd', 'Bascule does not change passwords. {root}ssh grant gives access with a key.'),
+  limit('UPDATE|install {guest}', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
+  limit('hibernate, suspend|pause {guest}', 'Bascule cannot suspend a guest. Use {root}shutdown and {root}start.'),
+  limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
+  limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
+  limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
+  limit('upload|push|scp, edit|write|DELETE {path}', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
+  limit('start|stop|REBOOT|SHUTDOWN|destroy|delete all|everything', 'Bascule does this for one guest or node at a time. {root}ct list and {root}vm list show the guests.'),
+  limit('change|edit|modify REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
+  limit('convert', 'Bascule does not convert guests. Do that in Proxmox.'),
+];

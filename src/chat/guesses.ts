@@ -1,0 +1,149 @@
+import type { ParsedCommand } from '../commands/parse.ts';
+import { type Lexicon, makeLexicon } from '../commands/resolver/lexicon.ts';
+import type { Reading } from '../commands/resolver/readings.ts';
+import { hasMisplacedWord, lineOf, resolveLine } from '../commands/resolver/resolve.ts';
+import { type Names, splitLine, type TypedWord } from '../commands/resolver/words.ts';
+import type { Card, CardButton, CardText } from '../core/card.ts';
+import type { IncomingCommand } from '../core/chat.ts';
+import { type Command, shownCommandName } from '../core/command.ts';
+import type { Failed, Failure } from '../core/failure.ts';
+import type { Person } from '../core/person.ts';
+import { cardText, commandText } from '../core/text/card-text.ts';
+import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
+import { truncate } from '../core/text/untrusted.ts';
+import { failureCard } from '../requests/failures.ts';
+import type { ChatForms } from './forms.ts';
+import { FailedWithButtons } from './offer-buttons.ts';
+import { type NameSources, readVisibleNames } from './visible-names.ts';
+
+/** Slack takes no more on a button. The card has the whole line. */
+const MAX_LABEL_LENGTH = 75;
+const MAX_UNUSED_LENGTH = 200;
+
+export interface FailedLine {
+  readonly ask: IncomingCommand;
+  readonly person: Person;
+  readonly root: string;
+  readonly error: Failed;
+  /** It is there if the line parsed, and failed later. */
+  readonly parsed: ParsedCommand | undefined;
+}
+
+/** A card that takes the place of the refusal, or a command that only reads. */
+export type Guess = { readonly card: Card } | { readonly read: ParsedCommand; readonly ask: IncomingCommand };
+
+/** Answers a typed line that failed with what it may mean. A guess plans nothing until the person has chosen it. */
+export class Guesses {
+  readonly #sources: NameSources;
+  readonly #forms: ChatForms;
+  #lexicon: Lexicon | undefined;
+
+  constructor(sources: NameSources, forms: ChatForms) {
+    this.#sources = sources;
+    this.#forms = forms;
+  }
+
+  /** Returns undefined where the refusal is the best answer. */
+  async about(line: FailedLine): Promise<Guess | undefined> {
+    const { ask, error, parsed, person, root } = line;
+    if (!('text' in ask.input) || !['bad-input', 'not-found'].includes(error.failure.kind)) return undefined;
+    if (error instanceof FailedWithButtons && error.buttons.length > 0) return undefined;
+    const words = splitLine(stripCommandSurroundings(ask.input.text, root));
+    // A guess repeats the words, perhaps in the channel.
+    if (words.length === 0 || maskSecrets(ask.input.text) !== ask.input.text) return undefined;
+    const bare = Object.entries(parsed?.options ?? {}).filter(([name]) => !words.some(({ label }) => label === name));
+    if (parsed && bare.length === 0) return undefined;
+    const names = await readVisibleNames(words, ask, person, this.#sources);
+    const hasStrayLabel = words.some(({ label, typed }) => label && bare.some(([, value]) => value === typed));
+    if (parsed && !hasStrayLabel && !hasMisplacedWord({ ...parsed, options: Object.fromEntries(bare) }, names))
+      return undefined;
+
+    const { registry, vocabulary } = this.#sources.parts;
+    this.#lexicon ??= makeLexicon(registry, vocabulary);
+    const resolution = resolveLine(words, this.#lexicon, names);
+    if ('limit' in resolution)
+      return { card: { title: 'Bascule cannot do that', tone: 'warning', lines: [resolution.limit], private: true } };
+    const readings = 'answer' in resolution ? [resolution.answer] : resolution.offers;
+    const [best] = readings;
+    if (!best || (parsed && isNoBetter(best, parsed, readings, names))) return undefined;
+    if ('answer' in resolution) return { read: best, ask: asIfTyped(best, ask) };
+    // The refusal helps somebody who tried to type a command, and not somebody who wrote a sentence.
+    const isRefusalRelevant = parsed
+      ? hasSameVerb(best, parsed)
+      : best.unused.length > 0 && this.#beginsAsCommand(words);
+    return { card: this.#offerCard(readings, isRefusalRelevant ? error.failure : undefined, line) };
+  }
+
+  #beginsAsCommand(words: readonly TypedWord[]): boolean {
+    const { aliases, registry } = this.#sources.parts;
+    const texts = words.map(({ text }) => text.toLowerCase());
+    return registry.menu.some(({ name }) => name.split(' ')[0] === texts[0]) || aliases(texts) !== undefined;
+  }
+
+  #offerCard(readings: readonly Reading[], refusal: Failure | undefined, line: FailedLine): Card {
+    const { actor, input } = line.ask;
+    const allowed = readings.filter(({ command }) => this.#mayRun(command, line));
+    const lines = readings.map((reading) =>
+      allowed.includes(reading) ? describe(reading) : cardText`${describe(reading)} (you may not run this here)`,
+    );
+    const actions = allowed.map((reading): CardButton => {
+      const label = truncate(lineOf(withVisibleGaps(reading)), MAX_LABEL_LENGTH);
+      return { ref: this.#forms.saveLine(reading, actor), label };
+    });
+    const question = readings.length === 1 ? 'Did you mean this?' : 'Did you mean one of these?';
+    if (!refusal) return { title: `Nothing was run. ${question}`, tone: 'plain', lines, actions, private: true };
+    const card = failureCard(refusal);
+    const corrections = this.#forms.retryButtons(refusal, actor, input);
+    return { ...card, lines: [...(card.lines ?? []), question, ...lines], actions: [...actions, ...corrections] };
+  }
+
+  #mayRun(command: Command, { ask: { place }, person }: FailedLine): boolean {
+    const { contexts, parts } = this.#sources;
+    const commands = command.shortFor?.flatMap((name) => parts.registry.commands.get(name) ?? []) ?? [command];
+    // These are judged by their target, which is not known yet.
+    const isJudgedLater = 'judgesItsTarget' in command || 'actOnRequest' in command;
+    return contexts
+      .visibleClusters(person, place)
+      .some((cluster) => isJudgedLater || commands.some((one) => contexts.mayRun(one, person, place, cluster)));
+  }
+}
+
+/** Every reply to a guess shows the exact line. */
+function asIfTyped(reading: Reading, ask: IncomingCommand): IncomingCommand {
+  const note = cardText`Understood as ${describe(reading)}`;
+  return {
+    ...ask,
+    input: { command: shownCommandName(reading.command), options: reading.options },
+    reply: (card, key) => ask.reply({ ...card, lines: [note, ...(card.lines ?? [])] }, key),
+  };
+}
+
+const hasSameVerb = (one: ParsedCommand, other: ParsedCommand): boolean =>
+  one.command.name.split(' ').at(-1) === other.command.name.split(' ').at(-1);
+
+/** The command has said what is wrong with a value. A reading that repeats the value, or only drops it, does not help. */
+function isNoBetter(best: Reading, parsed: ParsedCommand, readings: readonly Reading[], names: Names): boolean {
+  const repeats = (reading: Reading) =>
+    hasSameVerb(reading, parsed) &&
+    hasMisplacedWord(reading, names) &&
+    Object.entries(parsed.options).every(
+      ([name, value]) => reading.options[name] === value || reading.options[name] === '',
+    );
+  return (
+    (best.unused.length > 0 && hasSameVerb(best, parsed)) ||
+    readings.some((one) => one.cost === best.cost && repeats(one))
+  );
+}
+
+function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {
+  return { command, options: Object.fromEntries(Object.entries(options).map(([name, value]) => [name, value || '…'])) };
+}
+
+function describe(reading: Reading): CardText {
+  const { about, command, unused } = reading;
+  const line = commandText(shownCommandName(command), { ...withVisibleGaps(reading).options });
+  const leftOut = truncate(unused.map(({ typed }) => typed).join(' '), MAX_UNUSED_LENGTH);
+  const notes = [about, leftOut && `this leaves out “${leftOut}”`].filter(Boolean);
+  return notes.length > 0 ? cardText`${line} (${notes.join('; ')})` : line;
+}

@@ -1,0 +1,139 @@
+import { z } from 'zod';
+import { type Command, type CommandOption, type CompletionSource, shownCommandName } from '../../core/command.ts';
+import type { ValueKind, Vocabulary } from '../../core/vocabulary.ts';
+import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from '../registry.ts';
+
+/** This file joins the vocabulary with the commands of one bot, in the form in which lines are compared with it. */
+
+export interface Cue {
+  /** The line needs one word of each set. */
+  readonly terms: readonly ReadonlySet<string>[];
+  readonly needs: readonly string[];
+  readonly defaults: Readonly<Record<string, string>>;
+  readonly isWeak: boolean;
+}
+
+/** An option, as a place for the words of a line. */
+export interface Slot {
+  readonly name: string;
+  readonly option: CommandOption;
+  readonly kind: ValueKind;
+  readonly labels: ReadonlySet<string>;
+  readonly isRequired: boolean;
+}
+
+export interface LexiconEntry {
+  readonly command: Command;
+  readonly cues: readonly Cue[];
+  readonly fitting: ReadonlySet<string>;
+  readonly slots: readonly Slot[];
+}
+
+export interface Lexicon {
+  readonly entries: readonly LexiconEntry[];
+  readonly limits: readonly { readonly cues: readonly Cue[]; readonly says: string }[];
+  readonly known: ReadonlySet<string>;
+  readonly fillers: ReadonlySet<string>;
+  readonly asking: ReadonlySet<string>;
+  readonly usualNames: ReadonlySet<string>;
+  readonly distributions: ReadonlySet<string>;
+  readonly topics: ReadonlySet<string>;
+}
+
+const ONLY_CLUSTER: Slot = {
+  name: CLUSTER_OPTION,
+  option: { schema: z.string().optional(), summary: '' },
+  kind: 'cluster',
+  labels: new Set([CLUSTER_OPTION]),
+  isRequired: false,
+};
+
+export function makeLexicon({ commands, shortForms }: CommandRegistry, vocabulary: Vocabulary): Lexicon {
+  const hasShortForm = ({ name }: Command) => /^(?:ct|vm) /.test(name) && shortForms.has(name.slice(3));
+  const offered = [...shortForms.values(), ...[...commands.values()].filter((command) => !hasShortForm(command))];
+  const entries = offered.map((command) => entryOf(command, vocabulary));
+  const limits = vocabulary.limits.map(({ cues, says }) => ({ cues: readCues(cues, vocabulary), says }));
+  const fillers = wordSet(vocabulary.fillers, vocabulary);
+  const topics = new Set(vocabulary.topics);
+  const sets = [
+    ...entries.flatMap(({ fitting, slots }) => [fitting, ...slots.map(({ labels }) => labels)]),
+    ...limits.flatMap(({ cues }) => cues.flatMap(({ terms }) => terms)),
+  ];
+  return {
+    entries,
+    limits,
+    fillers,
+    topics,
+    known: new Set([...sets, fillers, topics].flatMap((set) => [...set])),
+    asking: wordSet('SHOW', vocabulary),
+    usualNames: wordSet(vocabulary.usualNames, vocabulary),
+    distributions: wordSet(vocabulary.distributions, vocabulary),
+  };
+}
+
+function wordSet(text: string, vocabulary: Vocabulary): ReadonlySet<string> {
+  const expand = (word: string): readonly string[] => {
+    if (!/^[A-Z]+$/.test(word)) return [word];
+    const group = vocabulary.synonyms[word];
+    if (group === undefined) throw new Error(`the vocabulary has no synonyms called ${word}`);
+    return [...wordSet(group, vocabulary)];
+  };
+  return new Set(text.match(/[^\s|]+/g)?.flatMap(expand));
+}
+
+function readCues(text: string, vocabulary: Vocabulary): readonly Cue[] {
+  return text.split(', ').map((cue) => {
+    const parts = cue.split(' ');
+    return {
+      terms: parts.filter((part) => !/[{:?]/.test(part)).map((part) => wordSet(part, vocabulary)),
+      needs: parts.filter((part) => part.startsWith('{')).map((part) => part.slice(1, -1)),
+      defaults: Object.fromEntries(parts.filter((part) => part.includes(':')).map((part) => part.split(':'))),
+      isWeak: parts.includes('?'),
+    };
+  });
+}
+
+function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
+  const name = shownCommandName(command);
+  const verbFirst = name.split(' ').toReversed();
+  // A site's own script has no row, and people call it by its name alone.
+  const byVerb = { cues: verbFirst[0]!, also: 'RUN' };
+  const { cues: declared, also = '' } = vocabulary.commands[name] ?? byVerb;
+  const cues = readCues(`${declared}, ${verbFirst.join(' ')}`, vocabulary);
+  const slots = Object.entries(command.options).map(([option, definition]) =>
+    slotOf(name, option, definition, vocabulary),
+  );
+  // With one cluster, no command lists this option, but all take it.
+  if (!(CLUSTER_OPTION in command.options)) slots.push(ONLY_CLUSTER);
+  const groups = [also];
+  if (command.risk === 'read') groups.push('SHOW STATE');
+  if (slots.some(({ kind }) => kind === 'guest' || kind === 'replication')) groups.push('GUEST');
+  if (slots.some(({ kind }) => kind === 'node')) groups.push('NODE');
+  const sets = [wordSet(groups.join(' '), vocabulary), ...cues.flatMap(({ terms }) => terms)];
+  return { command, cues, slots, fitting: new Set(sets.flatMap((set) => [...set])) };
+}
+
+function slotOf(command: string, name: string, option: CommandOption, vocabulary: Vocabulary): Slot {
+  const own = vocabulary.options[`${command} ${name}`];
+  const shared = vocabulary.options[name];
+  return {
+    name,
+    option,
+    kind: own?.kind ?? shared?.kind ?? evidentKind(option) ?? (option.takes === 'line' ? 'text' : 'name'),
+    labels: wordSet(`${name} ${own?.labels ?? shared?.labels ?? ''}`, vocabulary),
+    isRequired: isOptionRequired(option),
+  };
+}
+
+function evidentKind({ choices, completes, range }: CommandOption): ValueKind | undefined {
+  if (choices) return choices.includes('yes') ? 'switch' : 'choice';
+  if (range) return 'number';
+  return completes && kindOfSource(completes);
+}
+
+function kindOfSource(source: CompletionSource): ValueKind {
+  if (source === 'ct' || source === 'vm') return 'guest';
+  if (source === 'image') return 'template';
+  if (source === 'backup') return 'time';
+  return source === 'command' ? 'name' : source;
+}

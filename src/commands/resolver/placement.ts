@@ -1,0 +1,320 @@
+import type { ValueKind } from '../../core/vocabulary.ts';
+import { nearestName } from '../suggest-names.ts';
+import { COSTS } from './costs.ts';
+import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
+import { accepts, evidentValue } from './values.ts';
+import { isAmong, isUnknown, namesSomething, type Word } from './words.ts';
+
+/** No date, size or schedule has more words. */
+const MAX_VALUE_WORDS = 5;
+/** These stand before their label as often as after it: `4 cores`. Without one, they could be meant for any option. */
+const AMOUNTS: readonly ValueKind[] = ['size', 'number'];
+/** The bot cannot list all of these, so an unknown word may well be one. */
+const OPEN_KINDS: readonly ValueKind[] = ['name', 'snapshot', 'version', 'unit', 'storage', 'template'];
+/** An unknown word is passed on as one of these, so that the command says that there is none of that name. */
+const LOOKED_UP_KINDS: readonly ValueKind[] = ['guest', 'replication', 'node', 'person'];
+const ID_KINDS: readonly ValueKind[] = ['request', 'run', 'incident', 'silence', 'task'];
+const REMARK_OPENING = /^(?:for|to|since|so|due|while|during|it|we|i|he|she|they)$/;
+const NO_PROSE = /^-|\d|day\b|tomorrow|night|week|hour|noon|morning/i;
+const NEGATION = /^(?:no|not|dont|without|never|disable)$/;
+
+export const isAmount = ({ kind }: Slot): boolean => AMOUNTS.includes(kind);
+
+/** Gives the words of a line to one cue and to the options of its command, from the surest to the least sure. */
+export class Placement {
+  /** An empty value is one that the person still has to give. */
+  readonly options: Record<string, string> = {};
+  readonly free: Set<Word>;
+  cost = 0;
+  hasCorrectedName = false;
+  readonly #words: readonly Word[];
+  readonly #entry: LexiconEntry;
+  readonly #cue: Cue;
+
+  constructor(words: readonly Word[], entry: LexiconEntry, cue: Cue) {
+    this.#words = words;
+    this.#entry = entry;
+    this.#cue = cue;
+    this.free = new Set(words);
+  }
+
+  /** Returns whether the line can be read by this cue. */
+  place(): boolean {
+    if (!this.#takeCue() || !this.#takeNamedOptions()) return false;
+    for (const slot of this.#openSlots()) if (slot.kind === 'template') this.#takeEvident(slot);
+    for (const word of this.#words) this.#takeLabelled(word);
+    for (const slot of this.#openSlots()) if (this.#needsNoLabel(slot)) this.#takeEvident(slot);
+    for (const slot of this.#openSlots()) this.#takeMisspelt(slot);
+    for (const slot of this.#openSlots()) if (slot.kind !== 'text') this.#takeUnknown(slot);
+    for (const slot of this.#openSlots()) if (slot.kind === 'text') this.#takeText(slot);
+    return this.#cue.needs.every((name) => this.options[name] !== undefined);
+  }
+
+  fits(word: Word): boolean {
+    const { command, fitting } = this.#entry;
+    // A flag such as `--purge` asks for something of its own, so a change never passes over it in silence.
+    if (command.risk !== 'read' && word.typed.startsWith('-')) return false;
+    return isAmong(word, fitting);
+  }
+
+  #openSlots(): readonly Slot[] {
+    return this.#entry.slots.filter(({ name }) => this.options[name] === undefined);
+  }
+
+  #bareWords(): readonly Word[] {
+    return [...this.free].filter(({ label }) => label === undefined);
+  }
+
+  #isWanted({ isRequired, name }: Slot): boolean {
+    return isRequired || this.#cue.needs.includes(name);
+  }
+
+  #needsNoLabel(slot: Slot): boolean {
+    if (this.#isWanted(slot)) return true;
+    return !isAmount(slot) && this.#entry.slots.find(({ kind }) => kind === slot.kind) === slot;
+  }
+
+  #beside(word: Word, offset: number): Word | undefined {
+    return this.#words[this.#words.indexOf(word) + offset];
+  }
+
+  #give(slot: Slot, value: string, words: readonly Word[], cost = 0): true {
+    this.options[slot.name] = value;
+    for (const word of words) this.free.delete(word);
+    this.cost += cost;
+    return true;
+  }
+
+  #takeCue(): boolean {
+    for (const [index, term] of this.#cue.terms.entries()) {
+      const matches = [...this.free].filter((word) => isAmong(word, term));
+      const exact = matches.find((word) => !namesSomething(word)) ?? matches[0];
+      const word = exact ?? [...this.free].find(({ nearForm = '' }) => term.has(nearForm));
+      if (!word) return false;
+      this.free.delete(word);
+      const isVerbOfChange = index === 0 && this.#entry.command.risk !== 'read';
+      if (!exact) this.cost += COSTS.typo;
+      else if (isVerbOfChange && !term.has(word.lower.replace(/[-_]/g, ''))) this.cost += COSTS.inflectedVerb;
+      if (word.guest) this.cost += COSTS.fittingWord;
+    }
+    return true;
+  }
+
+  /** What was typed as `name:value` is never read as anything else. If it is wrong, the option's own message says why. */
+  #takeNamedOptions(): boolean {
+    for (const word of this.#words) {
+      const { label, text } = word;
+      if (label === undefined) continue;
+      const slots = this.#openSlots();
+      const own = slots.find(({ name }) => name === label);
+      const near = nearestName(
+        label,
+        slots.map(({ name }) => name),
+      );
+      const others = slots.filter(
+        ({ labels, name, kind }) =>
+          (labels.has(label) && !word.names.node) || name === near || this.#isOnlyOfKind(word, kind),
+      );
+      const isTaken = (own ? [own] : others).some(
+        (slot) =>
+          (slot.option.takes === 'words' && this.#takeFrom(slot, word)) ||
+          (accepts(slot, text) && this.#give(slot, text, [word])),
+      );
+      if (own && !isTaken) return false;
+    }
+    return true;
+  }
+
+  #isOnlyOfKind(word: Word, kind: ValueKind): boolean {
+    return word.names[kind] !== undefined && !this.#bareWords().some(({ names }) => names[kind]);
+  }
+
+  /** Takes the longest evident value that begins with this word. */
+  #takeFrom(slot: Slot, first: Word): boolean {
+    const start = this.#words.indexOf(first);
+    for (let end = Math.min(start + MAX_VALUE_WORDS, this.#words.length); end > start; end -= 1) {
+      const span = this.#words.slice(start, end);
+      if (!span.every((word) => this.free.has(word) && (word === first || word.label === undefined))) continue;
+      const value = evidentValue(slot, span);
+      if (value !== undefined) return this.#give(slot, value, span);
+    }
+    return false;
+  }
+
+  #takeLabelled(label: Word): void {
+    if (label.guest) return;
+    for (const slot of this.#openSlots().filter(({ labels }) => isAmong(label, labels))) {
+      const isTaken = slot.kind === 'switch' ? this.#takeSwitch(slot, label) : this.#takeBeside(slot, label);
+      if (!isTaken) continue;
+      this.free.delete(label);
+      return;
+    }
+  }
+
+  #takeSwitch(slot: Slot, label: Word): boolean {
+    const next = this.#beside(label, 1);
+    if (next && /^(?:yes|no|true|false|off|0|1)$/.test(next.lower))
+      return this.#give(slot, slot.option.schema.safeParse(next.lower).data ? 'yes' : 'no', [next]);
+    const before = this.#words.slice(0, this.#words.indexOf(label)).slice(-4);
+    const negation = before.find((word) => this.free.has(word) && (NEGATION.test(word.lower) || word.lower === 'off'));
+    return negation ? this.#give(slot, 'no', [negation]) : this.#give(slot, 'yes', []);
+  }
+
+  #takeBeside(slot: Slot, label: Word): boolean {
+    const at = this.#words.indexOf(label);
+    const bare = this.#bareWords();
+    const previous = this.#beside(label, -1);
+    if (
+      previous &&
+      NEGATION.test(previous.lower) &&
+      !label.isFiller &&
+      slot.option.schema.safeParse('no').data === false
+    )
+      return this.#give(slot, 'no', [previous]);
+    if (isAmount(slot) && !label.typed.startsWith('-')) {
+      const before = this.#words
+        .slice(0, at)
+        .slice(-3)
+        .filter((word) => bare.includes(word) && !word.guest);
+      if (before.toReversed().some((word) => this.#takeFrom(slot, word))) return true;
+    }
+    for (const word of this.#words.slice(at + 1)) {
+      const isOtherKind = word.guest !== undefined && word.names[slot.kind] === undefined;
+      if (bare.includes(word) && !isOtherKind) {
+        if (this.#takeFrom(slot, word)) return true;
+        const isFlagValue = label.typed.startsWith('-') && word === this.#beside(label, 1);
+        if (isFlagValue && accepts(slot, word.text)) return this.#give(slot, word.text, [word]);
+        const isName = OPEN_KINDS.includes(slot.kind) && !word.isFiller && !this.fits(word) && !namesSomething(word);
+        // The first unknown word of `snapshot notes v2` is the guest.
+        const isTargetKnown =
+          !this.#openSlots().some(({ isRequired, kind }) => isRequired && kind === 'guest') ||
+          this.#words.some(({ guest }) => guest);
+        const isAnnounced = isUnknown(word) || !label.isFiller || this.#isWanted(slot);
+        if (isName && isTargetKnown && isAnnounced && this.#takeName(slot, word, COSTS.newName)) return true;
+      }
+      // A preposition speaks only of what follows it at once.
+      const maySkip = label.isFiller
+        ? /^(?:the|node|snapshot|storage)$/.test(word.lower)
+        : word.isFiller || isOtherKind;
+      if (!maySkip) break;
+    }
+    return false;
+  }
+
+  #takeEvident(slot: Slot): void {
+    const home = this.#words.find(({ guest }) => guest)?.guest?.node;
+    const hasGuest = this.#entry.slots.some(({ kind }) => kind === 'guest');
+    const candidates = this.#bareWords().filter((word) => {
+      const lacksUnit = /^\d+$/.test(word.text) && !/^[mgt]/.test(this.#beside(word, 1)?.lower ?? '');
+      if (isAmount(slot)) return !word.guest && !(slot.kind === 'size' && lacksUnit && !slot.isRequired);
+      // In `move wiki off ovh1`, the node only says where the guest is.
+      if (slot.kind === 'node') return !hasGuest || word.names.node !== home;
+      // A cluster may be called `off`.
+      if (slot.kind === 'cluster') return word.forms.length === 0;
+      return (
+        word.guest !== undefined ||
+        slot.kind === 'choice' ||
+        !namesSomething(word) ||
+        !(word.isFiller || this.fits(word))
+      );
+    });
+    // A word that can be nothing else comes before one that the vocabulary has too.
+    const isAmbiguous = (word: Word) => Number(namesSomething(word) && word.forms.length > 0);
+    if (candidates.toSorted((a, b) => isAmbiguous(a) - isAmbiguous(b)).some((word) => this.#takeFrom(slot, word)))
+      return;
+    const self = this.#words.find(({ lower }) => /^(?:me|my|myself|i)$/.test(lower));
+    if (slot.kind === 'person' && self && this.#isWanted(slot)) this.#give(slot, 'me', [self]);
+  }
+
+  #takeMisspelt(slot: Slot): void {
+    const word = this.#bareWords().find(({ nearNames }) => nearNames?.[slot.kind]);
+    const name = word?.nearNames?.[slot.kind];
+    if (word && name && this.#needsNoLabel(slot)) this.hasCorrectedName = this.#give(slot, name, [word], COSTS.typo);
+  }
+
+  #takeUnknown(slot: Slot): void {
+    const candidates = this.#bareWords().filter((word) => !word.isFiller && !this.fits(word));
+    if (OPEN_KINDS.includes(slot.kind)) {
+      const sure = candidates.find((word) => isUnknown(word) || isStartOfName(word));
+      // `/srv/Shared Docs` is one path, so a plain word is not taken for a version.
+      const isMeant =
+        slot.kind === 'version' ? sure && (isStartOfName(sure) || /[\d_-]/.test(sure.text)) : this.#isWanted(slot);
+      if (!isMeant) return;
+      if (sure && this.#takeName(slot, sure, slot.kind === 'name' ? COSTS.newName : COSTS.unknownName)) return;
+      if (slot.kind === 'name' && !this.#cue.isWeak)
+        candidates.some((word) => this.#takeName(slot, word, COSTS.borrowedName));
+      return;
+    }
+    const word = candidates.find((one) => isUnknown(one) && accepts(slot, one.text) && this.#mayName(slot, one));
+    if (word) this.#give(slot, word.text, [word], COSTS.unknownName);
+  }
+
+  #mayName(slot: Slot, word: Word): boolean {
+    if (ID_KINDS.includes(slot.kind)) return slot.isRequired && /^(?=.*\d)(?=.*[a-z])\w{5,}$/.test(word.lower);
+    if (!LOOKED_UP_KINDS.includes(slot.kind) || this.#cue.terms.length === 0 || !this.#needsNoLabel(slot)) return false;
+    if (/^\d/.test(word.text)) return slot.kind === 'guest' && /^\d+$/.test(word.text);
+    if (slot.kind === 'node') return /\d$/.test(word.text);
+    return (
+      this.#isWanted(slot) ||
+      (slot.kind === 'guest' && /^(?:of|for|on|to|from)$/.test(this.#beside(word, -1)?.lower ?? ''))
+    );
+  }
+
+  /** A name has no blanks, so `before the upgrade` becomes `before-upgrade`. */
+  #takeName(slot: Slot, first: Word, cost: number): boolean {
+    const span = [first];
+    for (const word of this.#words.slice(this.#words.indexOf(first) + 1)) {
+      if (isStartOfName(first) && span.length === 1 && word.isFiller) continue;
+      const belongs = isStartOfName(first)
+        ? !word.isFiller && !namesSomething(word)
+        : isUnknown(word) && slot.isRequired;
+      if (!belongs || !this.#bareWords().includes(word) || !/^[a-z]+$/i.test(word.typed)) break;
+      span.push(word);
+    }
+    const name = span.map(({ text }) => text.replaceAll(' ', '-')).join('-');
+    if (slot.kind === 'snapshot' && /^(?:yesterday|today)$/.test(first.lower)) return false;
+    if (slot.kind === 'unit' && name !== first.text) return false;
+    if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(name)) return false;
+    return accepts(slot, name) && this.#give(slot, name, span, cost);
+  }
+
+  /** The end of `reboot wiki for the new kernel` or `stop wiki, it hangs` says why. A number or a time would say more. */
+  #closingRemark(): Word[] {
+    const bare = this.#bareWords();
+    const isProse = (word: Word) =>
+      bare.includes(word) &&
+      !word.guest &&
+      !word.names.node &&
+      !word.names.person &&
+      !word.names.path &&
+      !NO_PROSE.test(word.typed);
+    const tail = this.#words.slice(this.#words.findLastIndex((word) => !isProse(word)) + 1);
+    const start = tail.findIndex(
+      (word) => REMARK_OPENING.test(word.lower) || this.#beside(word, -1)?.typed.endsWith(','),
+    );
+    const remark = start < 0 ? [] : tail.slice(start);
+    const telling = remark.filter((word) => !word.isFiller && !this.fits(word));
+    // In `move wiki to fastnode`, the one word is more likely a name.
+    return telling.length > (remark[0]?.lower === 'to' ? 1 : 0) ? remark : [];
+  }
+
+  /** Free text is what stands in quotes, or else the rest of the line if the command cannot do without it. */
+  #takeText(slot: Slot): void {
+    const bare = this.#bareWords();
+    let span = bare.filter(({ isQuoted }) => isQuoted).slice(0, 1);
+    let cost = 0;
+    const hasTarget = !('vmid' in this.#entry.command.options) || this.#words.some(({ guest }) => guest);
+    if (span.length === 0 && hasTarget && this.#isWanted(slot)) {
+      const start = bare.findIndex((word) => !word.isFiller && !this.fits(word));
+      span = start < 0 ? [] : bare.slice(start);
+      cost = COSTS.freeText;
+    } else if (span.length === 0 && slot.name === 'reason') {
+      span = this.#closingRemark();
+      cost = COSTS.freeText;
+    }
+    const text = span.map((word) => (word.isQuoted ? word.text : word.typed)).join(' ');
+    if (accepts(slot, text)) this.#give(slot, text, span, cost);
+  }
+}
+
+const isStartOfName = ({ lower }: Word): boolean => /^(?:before|pre|after|post)$/.test(lower);

@@ -1,0 +1,139 @@
+import type { CompletionChoice } from '../../core/chat.ts';
+import type { ListedKind } from '../../core/vocabulary.ts';
+import type { ParsedCommand } from '../parse.ts';
+import { ALLOWANCE_PER_WORD, COSTS } from './costs.ts';
+import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
+import { isAmount, Placement } from './placement.ts';
+import { resultingSize } from './values.ts';
+import { guestNamed, isAmong, type KnownGuest, type Names, namesSomething, type Word } from './words.ts';
+
+/** One way to understand a line. An option with an empty value is one that the person still has to give. */
+export interface Reading extends ParsedCommand {
+  /** The words that went into nothing, without fillers. */
+  readonly unused: readonly Word[];
+  /** It has a name or a value that the person did not type. */
+  readonly isProposal: boolean;
+  /** What a proposed id stands for. */
+  readonly about?: string | undefined;
+  readonly isWeak?: boolean;
+  readonly cost: number;
+}
+
+type Variant = Pick<Reading, 'options' | 'about'>;
+
+export const MAX_READINGS = 3;
+
+/** Reads a line by one cue. There are several readings if it names several guests, or leaves a choice. */
+export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
+  if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
+  const placement = new Placement(words, entry, cue);
+  if (!placement.place()) return [];
+  const { free, options } = placement;
+  const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
+  const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
+  // `102 wiki on ovh1` says the same three times.
+  for (const word of free) if (guest && (word.guest === guest || word.names.node === guest.node)) free.delete(word);
+  for (const slot of entry.slots) {
+    const value = options[slot.name];
+    const isPresentSize = entry.command.shortFor && isAmount(slot) && !words.some(({ label }) => label === slot.name);
+    if (value && isPresentSize) options[slot.name] = resultingSize(slot, value, words, guest);
+  }
+  for (const [name, value] of Object.entries(cue.defaults)) options[name] ??= value.replace('{now}', names.now);
+  for (const { isRequired, name } of entry.slots) if (isRequired) options[name] ??= '';
+
+  const proposed = proposeValues(placement, entry, words, guest, names);
+  const variants = proposed ?? forEachTarget(placement, entry, words);
+  const left = [...free].filter(({ isFiller }) => !isFiller);
+  const unused = left.filter(
+    (word) => !placement.fits(word) && !(entry.command.risk === 'read' && entry.fitting.has(word.nearForm ?? '')),
+  );
+  // Beside words that it cannot explain, a name alone or a weak cue may ask for anything.
+  const isVague = cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
+  if (isVague && unused.length > 0) return [];
+  let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
+  for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : costOfFitting(word);
+  const explained = words.filter((word) => !unused.includes(word) && !(word.isFiller && free.has(word))).length;
+  const isProposal = proposed !== undefined || placement.hasCorrectedName;
+  return variants
+    .map(({ about, options: own }) => {
+      const all = { ...options, ...own };
+      const order = entry.slots.map(({ name }) => name).filter((name) => name in all);
+      const gaps = order.filter((name) => all[name] === '').length;
+      const ordered = Object.fromEntries(order.map((name) => [name, all[name]!]));
+      return {
+        command: entry.command,
+        options: ordered,
+        unused,
+        isProposal,
+        about,
+        isWeak: cue.isWeak,
+        cost: cost + gaps * COSTS.missingValue,
+      };
+    })
+    .filter((reading) => reading.cost <= explained * ALLOWANCE_PER_WORD);
+}
+
+export const isValue = (word: Word): boolean =>
+  word.label !== undefined ||
+  word.guest !== undefined ||
+  (word.forms.length === 0 && (namesSomething(word) || /\d/.test(word.text)));
+
+function costOfUnused(word: Word): number {
+  if (isValue(word)) return COSTS.unusedValue;
+  return word.forms.length > 0 && !word.typed.startsWith('-') ? COSTS.foreignWord : COSTS.unusedWord;
+}
+
+const costOfFitting = ({ forms }: Word): number => (forms.length > 0 ? COSTS.fittingWord : COSTS.typo);
+
+/** `start 115 and 120` becomes a line for each guest, unless the option takes a list. */
+function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: readonly Word[]): readonly Variant[] {
+  // After a preposition, a name has another role than the first.
+  const isListed = (word: Word) =>
+    word.label === undefined && !/^(?:to|from|on|in|into|of|for)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
+  const { free, options } = placement;
+  for (const { kind, name, option } of slots) {
+    const first = options[name];
+    if (!first || !['guest', 'replication', 'person', 'node'].includes(kind)) continue;
+    const others = [...free].filter((word) => word.names[kind] && isListed(word) && !placement.fits(word));
+    const values = [first, ...others.flatMap((word) => word.names[kind] ?? [])];
+    const takesList = Array.isArray(option.schema.safeParse(values.join(',')).data);
+    const isDestination = kind === 'node' && slots[0]?.name !== name;
+    if (others.length === 0 || (!takesList && (isDestination || values.length > MAX_READINGS))) continue;
+    for (const word of others) free.delete(word);
+    return (takesList ? [values.join(',')] : values).map((value) => ({ options: { [name]: value } }));
+  }
+  return [{ options: {} }];
+}
+
+/** Where one value is missing and the bot knows the choices, it proposes those that the line describes best. */
+function proposeValues(
+  { free, options }: Placement,
+  { slots }: LexiconEntry,
+  words: readonly Word[],
+  guest: KnownGuest | undefined,
+  names: Names,
+): readonly Variant[] | undefined {
+  const [slot, ...otherGaps] = slots.filter(({ name }) => options[name] === '');
+  if (!slot || otherGaps.length > 0) return undefined;
+  const described = choicesFor(slot, guest, names).map((choice) => {
+    const parts = new Set(choice.label.toLowerCase().split(/[^\w/-]+/));
+    const isInLabel = (word: Word) =>
+      parts.has(word.lower) || isAmong(word, parts) || parts.has(String(word.guest?.vmid));
+    return { ...choice, matches: words.filter((word) => !word.isFiller && isInLabel(word)) };
+  });
+  const most = Math.max(...described.map(({ matches }) => matches.length));
+  const best = described.filter(({ matches }) => matches.length === most).slice(0, MAX_READINGS);
+  if (best.length === 0) return undefined;
+  for (const word of free) if (best.every(({ matches }) => matches.includes(word))) free.delete(word);
+  return best.map(({ label, value }) => ({
+    options: { [slot.name]: value },
+    about: label === value ? undefined : label,
+  }));
+}
+
+function choicesFor({ kind }: Slot, guest: KnownGuest | undefined, names: Names): readonly CompletionChoice[] {
+  if (kind === 'storage') return [];
+  if (kind !== 'node') return names.listed[kind as ListedKind] ?? [];
+  const others = guest?.neighbours.filter((node) => node !== guest.node) ?? [];
+  return others.length > MAX_READINGS ? [] : others.map((node) => ({ label: node, value: node }));
+}

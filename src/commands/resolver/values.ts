@@ -1,0 +1,79 @@
+import { meansNoEnd, readDuration } from '../../core/text/read-duration.ts';
+import type { ValueKind } from '../../core/vocabulary.ts';
+import type { Slot } from './lexicon.ts';
+import type { KnownGuest, Word } from './words.ts';
+
+/** This file decides whether some neighbouring words are evidently a value for an option. */
+
+const TIME =
+  /^(?:\d{4}-\d\d|\d\d?[:.]\d\d|\d\d? ?[ap]m|yesterday|today|tomorrow|latest|(?:mon|tues|wednes|thurs|fri|satur|sun)day)| ago$|^[a-z]{3,9} \d\d?$/;
+
+const matching = (shape: RegExp) => (text: string) => (shape.test(text) ? text : undefined);
+
+const NUMBER_WORDS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine', 'ten'];
+const withDigits = (word: string): string => String(NUMBER_WORDS.indexOf(word) + 1 || word);
+
+function asTime(text: string): string | undefined {
+  if (/^(?:last night|overnight)$/.test(text)) return 'yesterday';
+  if (text === 'this morning') return 'today';
+  const period = text.replace(/^(?:last|past|this) (?=hour|day|week|month)/, '1 ').replace(/^(?:last|past) /, '');
+  return TIME.test(period) || readDuration(period) !== undefined ? period : undefined;
+}
+
+function asDuration(text: string): string | undefined {
+  const length = text.replace(/^(?:the|another|next) (?=hour|day|week)/, '1 ').replace('half an hour', '30min');
+  const isDuration = /^(?:\d|an? )/.test(length) && readDuration(length) !== undefined;
+  return isDuration || meansNoEnd(text) || text === 'morning' ? length : undefined;
+}
+
+/** The option's own schema has the last word. These only keep it from taking what it would accept by chance. */
+const READERS: Partial<Record<ValueKind, (text: string) => string | undefined>> = {
+  size(text) {
+    const [, amount, unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
+    return unit === undefined ? matching(/^\+?\d+$/)(text) : `${amount}${unit.toUpperCase()}`;
+  },
+  number: matching(/^\d+$/),
+  duration: asDuration,
+  time: asTime,
+  version: asTime,
+  schedule: matching(
+    /^(?:every |each |hourly|daily|nightly|weekly|week(?:day|end)|[a-z]+days? |\*|\d+(?::\d\d| ?(?:[ap]m|m|h)))/,
+  ),
+  retention: matching(/\d/),
+  choice: (text) => text,
+};
+
+export const accepts = ({ option }: Slot, value: string): boolean => option.schema.safeParse(value).success;
+
+export function evidentValue(slot: Slot, words: readonly Word[]): string | undefined {
+  const [first, second] = words;
+  if (!first) return undefined;
+  let value = READERS[slot.kind]?.(words.map(({ lower }) => withDigits(lower)).join(' '));
+  if (!second) value = first.names[slot.kind === 'version' ? 'snapshot' : slot.kind] ?? value;
+  if (slot.kind === 'template' && first.names.template && words.length === 2)
+    value = matching(/^[a-z]+-(?:9|[1-4]\d|\d+\.\d+)$/)(`${first.lower}-${second?.lower}`);
+  if (slot.kind === 'choice' && !second)
+    value = slot.option.choices?.find((choice) => [first.lower, ...first.forms].includes(choice));
+  return value !== undefined && accepts(slot, value) ? value : undefined;
+}
+
+/**
+ * `add 2G of memory` must not become `memory:2G`, which may be less than the guest has. Returns the value that the
+ * option needs, or an empty one if the person has to say it.
+ */
+export function resultingSize(
+  slot: Slot,
+  value: string,
+  words: readonly Word[],
+  guest: KnownGuest | undefined,
+): string {
+  const line = words.map(({ lower }) => lower).join(' ');
+  const isDifference =
+    /\b(?:add|by|more|extra|another|additional|less|fewer)\b/.test(line) && !/\bto \d{1,2} ?(?:[gt]|$)/.test(line);
+  if (!isDifference && !value.startsWith('+')) return value;
+  const sign = /\b(?:less|fewer|reduce|decrease|shrink|lower)\b/.test(line) ? -1 : 1;
+  const amount = value.replace('+', '');
+  if (slot.option.example?.includes('+')) return sign > 0 ? `+${amount}` : '';
+  const total = String(Number(guest?.sizes?.[slot.name]) + sign * Number(slot.option.schema.safeParse(amount).data));
+  return accepts(slot, total) ? total : '';
+}

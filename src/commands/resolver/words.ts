@@ -1,0 +1,224 @@
+import type { CompletionChoice } from '../../core/chat.ts';
+import type { GuestType } from '../../core/cluster.ts';
+import { findClosestMatch } from '../../core/text/closest-match.ts';
+import type { ListedKind, ValueKind } from '../../core/vocabulary.ts';
+import { tokenizeCommand } from '../tokens.ts';
+import type { Lexicon } from './lexicon.ts';
+
+/** This file finds all that each word of a line may be. A guest may be called `proxy`, so only a reading decides. */
+
+export interface KnownGuest {
+  readonly vmid: number;
+  readonly name: string;
+  readonly node: string;
+  readonly type: GuestType;
+  /** The nodes of its cluster that are online. */
+  readonly neighbours: readonly string[];
+  /** Its `cores`, and its `memory` in MiB, where they are known. */
+  readonly sizes?: Readonly<Record<string, number | undefined>>;
+}
+
+/** What the person who typed the line may see. To the resolver, a hidden name is like any unknown word. */
+export interface Names {
+  readonly guests: readonly KnownGuest[];
+  readonly nodes: readonly string[];
+  /** The newest comes first. */
+  readonly listed: Partial<Record<ListedKind, readonly CompletionChoice[]>>;
+  /** Returns the value of `person:` for a name or a mention. */
+  readonly findPerson: (text: string) => string | undefined;
+  /** The date and time as a part of a name: `20270113-1010`. */
+  readonly now: string;
+}
+
+/** A word, or the value of a `name:value`. */
+export interface TypedWord {
+  readonly typed: string;
+  /** It has no punctuation around it. */
+  readonly text: string;
+  readonly label?: string | undefined;
+  readonly isQuoted?: boolean;
+}
+
+type Values = Partial<Record<ValueKind, string>>;
+
+export interface Word extends TypedWord {
+  readonly lower: string;
+  /** The words of the vocabulary of which this is a form. */
+  readonly forms: readonly string[];
+  readonly isFiller: boolean;
+  readonly mayBeName: boolean;
+  readonly names: Values;
+  readonly guest: KnownGuest | undefined;
+  /** What an unknown word would be or name without its typo. */
+  readonly nearForm?: string | undefined;
+  readonly nearNames?: Values;
+}
+
+const MAX_WORDS = 30;
+const FREE_TEXT_LABEL = /^(?:reason|description|notes|seen|comment)$/;
+/** These openings make a question of what is a request. */
+const POLITE_OPENING =
+  /^(?:how (?:do|can|would|should) (?:i|we|you)|how to|(?:can|could|would|will) (?:you|u|someone|somebody)|is it possible to)\s+/i;
+const WISH_OPENING = /^(?:(?:i |we )?(?:need|want)|i['’]d like|can i (?:get|have)) an?(?= (?!list|overview))/i;
+const QUESTION_OPENING = /^(?:is|are|was|were|did|does|has|have|any|anything|do(?= (?:we|i|all)\b))\b/i;
+
+/** Returns nothing for what is not one line of its own, or where a guess would have to choose between two values. */
+export function splitLine(line: string): readonly TypedWord[] {
+  const text = line
+    .replace(/(?<=^|\s)[–—](?=[a-z])/gi, '--')
+    .replace(POLITE_OPENING, '')
+    .replace(WISH_OPENING, 'new')
+    .replace(QUESTION_OPENING, 'whether $&');
+  const tokens = tokenizeCommand(text);
+  const words: TypedWord[] = [];
+  let pendingLabel: string | undefined;
+  for (const { name, value, quoted, unclosed, from, to } of tokens) {
+    const typed = text.slice(from, to);
+    const last = words.at(-1);
+    if (last && !last.isQuoted && FREE_TEXT_LABEL.test(last.label ?? '') && !name && !typed.startsWith('--')) {
+      words[words.length - 1] = { ...last, typed: `${last.typed} ${typed}`, text: `${last.text} ${typed}` };
+      continue;
+    }
+    if (unclosed || name === 'upid' || (!quoted && /;|&&|^\|/.test(value))) return [];
+    const [, assigned, rest = value] = (!name && !quoted && /^-{0,2}([a-z][\w-]*)=(.+)$/i.exec(value)) || [];
+    const label = name ?? assigned?.toLowerCase() ?? pendingLabel;
+    pendingLabel = value === '' ? name : labelOfNextWord(typed);
+    if (pendingLabel !== undefined) continue;
+    const word = { typed, label, isQuoted: quoted, text: quoted ? rest : withoutPunctuation(rest) };
+    if (word.text !== '') words.push(...splitCompound(word));
+  }
+  const labels = words.flatMap(({ label }) => label ?? []);
+  return words.length > MAX_WORDS || text.includes('\n') || new Set(labels).size < labels.length ? [] : words;
+}
+
+function labelOfNextWord(word: string): string | undefined {
+  if (/^(?:called|named)$/i.test(word)) return 'name';
+  return /^(?:because|-*reason)$/i.test(word) ? 'reason' : undefined;
+}
+
+const withoutPunctuation = (text: string): string =>
+  text
+    .replace(/[\u2010-\u2015\u2212]/g, '-')
+    .replace(/^[(`]+|^-+(?=[a-z]|$)|^[-=]?[>→]$|[)`,.!?:]{1,9}$/gi, '')
+    .replace(/['’](?:s|re|d|m|ll|ve)$/i, '')
+    .replace(/^[a-z]+n['’]t$/i, 'not');
+
+/** `wiki:/etc/hosts`, `115,120` and `4cores` are two words each. */
+function splitCompound(word: TypedWord): readonly TypedWord[] {
+  if (word.isQuoted || word.label !== undefined) return [word];
+  // The name of a file is no path, but says what the line is about.
+  if (/^[\w.-]*\.(?:conf|cfg|ini|env|txt|ya?ml|json|php|html|sql)$/i.test(word.text)) return [plainWord('file'), word];
+  const pair = /^(\d+):(\/.*)$/.exec(word.text) ?? /^(\d+)(cores?|v?cpus?)$/i.exec(word.text);
+  const parts = pair?.slice(1) ?? (/^[\w-]{3,}(?:,[\w-]{3,})+$/.test(word.text) ? word.text.split(',') : undefined);
+  return parts?.map(plainWord) ?? [word];
+}
+
+const plainWord = (text: string): TypedWord => ({ typed: text, text });
+
+/** Finds a guest by its name or number, also as in `CT102`, `ct:102` and `#102`. */
+export function guestNamed<G extends KnownGuest>(text: string, guests: readonly G[]): G | undefined {
+  const lower = text.toLowerCase();
+  const number = Number(/^(?:(?:ct|vm|lxc)[ :/-]?|#)?(\d+)$/.exec(lower)?.[1]);
+  return guests.find(({ name }) => name.toLowerCase() === lower) ?? guests.find(({ vmid }) => vmid === number);
+}
+
+const SHAPES: readonly (readonly [ValueKind, RegExp])[] = [
+  ['path', /^\/./],
+  ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?:\/\d+)?$/],
+  ['domain', /^(?:https?:\/\/)?(?:[\w*-]+\.)+(?!conf|txt|ya?ml|json|php|service|log)[a-z]{2,}\/?$/i],
+  ['volume', /^(?:rootfs|(?:mp|scsi|virtio|sata|ide|unused)\d+)$/i],
+  ['replication', /^\d{3,}-\d$/],
+];
+
+/** All that this text names. */
+export function valuesNamedBy(text: string, names: Names): Values {
+  const lower = text.toLowerCase();
+  const values: Values = {};
+  const guest = guestNamed(text, names.guests);
+  if (guest) {
+    values.guest = guest.name.toLowerCase() === lower ? guest.name : String(guest.vmid);
+    values.replication = values.guest;
+  }
+  const node = names.nodes.find((name) => name.toLowerCase() === lower);
+  if (node !== undefined) values.node = node;
+  const person = names.findPerson(text) ?? (/^<?@\w/.test(text) ? text : undefined);
+  if (person !== undefined) values.person = person;
+  for (const [kind, choices] of Object.entries(names.listed)) {
+    const found = choices.find(({ value }) => value.toLowerCase() === lower);
+    if (found) values[kind as ListedKind] = found.value;
+  }
+  for (const [kind, shape] of SHAPES) if (shape.test(text)) values[kind] = text;
+  return values;
+}
+
+function formsOf(lower: string, { known }: Lexicon): readonly string[] {
+  const stem = lower.replace(/(?<=..)(?:ing|ed)$/, '');
+  const tenses = stem === lower ? [] : [stem, `${stem}e`, stem.replace(/(.)\1$/, '$1')];
+  const singulars = [
+    lower.replace(/(?<=..)s$/, ''),
+    lower.replace(/ie[sd]$/, 'y'),
+    lower.replace(/(?<=ss|ch|x)es$/, ''),
+  ];
+  return [...new Set([lower, lower.replace(/[-_]/g, ''), ...singulars, ...tenses])].filter((form) => known.has(form));
+}
+
+/** People rarely miss the first letter, and `ovh9` is no typo for `ovh1`. */
+function withoutTypo(lower: string, candidates: readonly string[]): string | undefined {
+  const digitsOf = (text: string) => text.replace(/\D/g, '');
+  const isAlike = (other: string) =>
+    other[0] === lower[0] && Math.abs(other.length - lower.length) < 2 && digitsOf(other) === digitsOf(lower);
+  return findClosestMatch(lower, candidates.filter(isAlike));
+}
+
+function recognise(word: TypedWord, lexicon: Lexicon, names: Names): Word {
+  const lower = word.text.toLowerCase();
+  const isPlain = word.label === undefined && !word.isQuoted;
+  const forms = isPlain ? formsOf(lower, lexicon) : [];
+  const values = valuesNamedBy(word.text, names);
+  if (lexicon.distributions.has(/^[a-z]+(?=-?\d|$)/.exec(lower)?.[0] ?? '')) values.template = lower;
+  const guest = guestNamed(word.text, names.guests);
+  const isFiller = !guest && isPlain && !word.typed.startsWith('-') && lexicon.fillers.has(lower);
+  const mayBeName = forms.length === 0 || lexicon.usualNames.has(lower);
+  const found = { ...word, mayBeName, lower, forms, isFiller, guest, names: values };
+  if (!isPlain || forms.length > 0 || namesSomething(found) || !/^[a-z][\w-]{2,40}$/.test(lower)) return found;
+  const guestNames = names.guests.map(({ name }) => name);
+  const begun = guestNames.filter((name) => lower.length > 3 && name.startsWith(lower));
+  const nearName = withoutTypo(lower, [...guestNames, ...names.nodes]) ?? (begun.length === 1 ? begun[0] : undefined);
+  const known = [...lexicon.known].filter((form) => !lexicon.fillers.has(form));
+  return {
+    ...found,
+    nearForm: withoutTypo(lower, known) ?? withoutTypo(lower.replace(/s$/, ''), known),
+    nearNames: nearName === undefined ? {} : valuesNamedBy(nearName, names),
+  };
+}
+
+export const namesSomething = ({ names }: Word): boolean => Object.keys(names).length > 0;
+export const isUnknown = (word: Word): boolean => word.mayBeName && !namesSomething(word);
+export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.forms.some((form) => set.has(form));
+
+/** Returns the line, and the line with `back up` or `read only` as one word if it has such a pair. */
+export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Names): readonly Word[][] {
+  const words = typed
+    .flatMap((word, index) => {
+      const { label = '', text } = word;
+      const parts = text.toLowerCase().split(/[-_.]/);
+      const isJoinedCommand =
+        index === 0 && parts.length === 2 && parts.every((part) => formsOf(part, lexicon).length > 0);
+      if (isJoinedCommand && label === '' && !guestNamed(text, names.guests)) return parts.map(plainWord);
+      const isGuestAndPlace = label !== '' && /^\/|^\d+$/.test(text) && guestNamed(label, names.guests);
+      return isGuestAndPlace ? [label, text].map(plainWord) : [word];
+    })
+    .map((word) => recognise(word, lexicon, names));
+  const joined: Word[] = [];
+  for (const word of words) {
+    const last = joined.at(-1);
+    const starts = last && !last.label && !word.label ? [last.lower, ...last.forms] : [];
+    const forms = starts.flatMap((start) => formsOf(start + word.lower, lexicon));
+    if (!last || forms.length === 0) joined.push(word);
+    else {
+      const pair = { typed: `${last.typed} ${word.typed}`, text: last.text + word.text };
+      joined[joined.length - 1] = { ...recognise(pair, lexicon, names), forms };
+    }
+  }
+  return joined.length < words.length ? [joined, words] : [words];
+}
