@@ -10,7 +10,7 @@ import { lexicon, registry, resolutionOf, resolved } from '../support/views/reso
 const rows = readFileSync(new URL('../cases/input/natural-lines.txt', import.meta.url), 'utf8')
   .trim()
   .split('\n');
-const lines = rows.map((row) => row.split(' → ')[0]!);
+const lines = rows.map((row) => row.slice(0, row.lastIndexOf(' → ')));
 
 test('natural lines are answered, offered or declined as the table says', () => {
   expect(lines.map((line) => `${line} → ${resolved(line)}`)).toEqual(rows);

@@ -2,7 +2,7 @@ import { shownCommandName } from '../../core/command.ts';
 import { formatCommandLine } from '../format-command-line.ts';
 import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
-import { CLEAR_LEAD, OFFER_MARGIN } from './costs.ts';
+import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
 import { guestNamed, isAmong, type Names, recogniseWords, type TypedWord, valuesNamedBy, type Word } from './words.ts';
@@ -33,6 +33,16 @@ export function resolveLine(typed: readonly TypedWord[], lexicon: Lexicon, names
   if (permission) return { offers: permission };
   if (!best) return helpOnTopic(words, lexicon);
   const isQuestion = words.some((word) => isAmong(word, lexicon.asking));
+  // `run backup` lacks its guest, but is no question about backups.
+  const unfinished = ranked.find(
+    (one) =>
+      one.command.risk !== 'read' &&
+      hasGaps(one) &&
+      one.unused.length === 0 &&
+      one.cost - COSTS.missingValue < best.cost,
+  );
+  if (unfinished && !isQuestion && best.command.risk === 'read' && !hasGaps(best))
+    return { offers: [unfinished, best] };
   // A word beside a path may be a part of it.
   const mayOmit = isQuestion && !words.some((word) => word.names.path);
   const isWhole = best.unused.every((word) => mayOmit && !isValue(word) && word.forms.length === 0);
