@@ -66,7 +66,7 @@ export class Guesses {
       return { card: { title: 'Bascule cannot do that', tone: 'warning', lines: [resolution.limit], private: true } };
     const readings = 'answer' in resolution ? [resolution.answer] : resolution.offers;
     const [best] = readings;
-    if (!best || (parsed && isNoBetter(best, parsed, readings, names))) return undefined;
+    if (!best || (parsed && !explainsMore(best, parsed, names))) return undefined;
     if ('answer' in resolution) return { read: best, ask: asIfTyped(best, ask) };
     // The refusal helps somebody who tried to type a command, and not somebody who wrote a sentence.
     const isRefusalRelevant = parsed
@@ -122,18 +122,11 @@ function asIfTyped(reading: Reading, ask: IncomingCommand): IncomingCommand {
 const hasSameVerb = (one: ParsedCommand, other: ParsedCommand): boolean =>
   one.command.name.split(' ').at(-1) === other.command.name.split(' ').at(-1);
 
-/** The command has said what is wrong with a value. A reading that repeats the value, or only drops it, does not help. */
-function isNoBetter(best: Reading, parsed: ParsedCommand, readings: readonly Reading[], names: Names): boolean {
-  const repeats = (reading: Reading) =>
-    hasSameVerb(reading, parsed) &&
-    hasMisplacedWord(reading, names) &&
-    Object.entries(parsed.options).every(
-      ([name, value]) => reading.options[name] === value || reading.options[name] === '',
-    );
-  return (
-    (best.unused.length > 0 && hasSameVerb(best, parsed)) ||
-    readings.some((one) => one.cost === best.cost && repeats(one))
-  );
+/** The command has said what is wrong with a word. A reading helps only if it knows what that word is. */
+function explainsMore(reading: Reading, parsed: ParsedCommand, names: Names): boolean {
+  if (reading.unused.length > 0 || reading.hasUnknownName) return false;
+  const hasSameValues = Object.entries(parsed.options).every(([name, value]) => reading.options[name] === value);
+  return !(hasSameVerb(reading, parsed) && hasSameValues && hasMisplacedWord(reading, names));
 }
 
 function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {

@@ -99,6 +99,8 @@ test.each([
   ['rebot matomo', 'reboot vmid:matomo'],
   ['ct creat hostname:fresh', 'ct create hostname:fresh'],
   ['ct create hostname:fresh nod:ovh1', 'ct create hostname:fresh node:ovh1'],
+  ['approval show zzzzzzzz', 'There is no request zzzzzzzz'],
+  ['migrate matomo nope', 'no node nope'],
   ['show backups', 'Understood as'],
   ['clone matomo', 'Bascule cannot do that'],
   ['reboot ovh22', 'did you mean node ovh2?'],

@@ -27,6 +27,7 @@ export class Placement {
   readonly free: Set<Word>;
   cost = 0;
   hasCorrectedName = false;
+  hasUnknownName = false;
   readonly #words: readonly Word[];
   readonly #entry: LexiconEntry;
   readonly #cue: Cue;
@@ -246,7 +247,7 @@ export class Placement {
       return;
     }
     const word = candidates.find((one) => isUnknown(one) && accepts(slot, one.text) && this.#mayName(slot, one));
-    if (word) this.#give(slot, word.text, [word], COSTS.unknownName);
+    if (word) this.hasUnknownName = this.#give(slot, word.text, [word], COSTS.unknownName);
   }
 
   #mayName(slot: Slot, word: Word): boolean {
@@ -275,7 +276,9 @@ export class Placement {
     if (slot.kind === 'snapshot' && /^(?:yesterday|today)$/.test(first.lower)) return false;
     if (slot.kind === 'unit' && name !== first.text) return false;
     if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(name)) return false;
-    return accepts(slot, name) && this.#give(slot, name, span, cost);
+    if (!accepts(slot, name)) return false;
+    this.hasUnknownName ||= slot.kind !== 'name';
+    return this.#give(slot, name, span, cost);
   }
 
   /** The end of `reboot wiki for the new kernel` or `stop wiki, it hangs` says why. A number or a time would say more. */

@@ -15,6 +15,8 @@ export interface Reading extends ParsedCommand {
   readonly isProposal: boolean;
   /** What a proposed id stands for. */
   readonly about?: string | undefined;
+  /** It takes a word for the name of something that is not known to exist. */
+  readonly hasUnknownName?: boolean;
   readonly isWeak?: boolean;
   readonly cost: number;
 }
@@ -67,6 +69,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
         isProposal,
         about,
         isWeak: cue.isWeak,
+        hasUnknownName: placement.hasUnknownName,
         cost: cost + gaps * COSTS.missingValue,
       };
     })
