@@ -46,14 +46,12 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   const proposed = proposeValues(placement, entry, words, guest, names);
   const variants = proposed ?? forEachTarget(placement, entry, words);
   const left = [...free].filter(({ isFiller }) => !isFiller);
-  const unused = left.filter(
-    (word) => !placement.fits(word) && !(entry.command.risk === 'read' && entry.fitting.has(word.nearForm ?? '')),
-  );
+  const unused = left.filter((word) => !placement.fits(word));
   // Beside words that it cannot explain, a name alone or a weak cue may ask for anything.
   const isVague = cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
   if (isVague && unused.length > 0) return [];
   let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
-  for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : costOfFitting(word);
+  for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
   const explained = words.filter((word) => !unused.includes(word) && !(word.isFiller && free.has(word))).length;
   const isProposal = proposed !== undefined || placement.hasCorrectedName;
   return variants
@@ -85,8 +83,6 @@ function costOfUnused(word: Word): number {
   if (isValue(word)) return COSTS.unusedValue;
   return word.forms.length > 0 && !word.typed.startsWith('-') ? COSTS.foreignWord : COSTS.unusedWord;
 }
-
-const costOfFitting = ({ forms }: Word): number => (forms.length > 0 ? COSTS.fittingWord : COSTS.typo);
 
 /** `start 115 and 120` becomes a line for each guest, unless the option takes a list. */
 function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: readonly Word[]): readonly Variant[] {
