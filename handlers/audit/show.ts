@@ -123,7 +123,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
   const { page = 1, reads = wanted.action !== undefined } = wanted;
   const filter = { ...(await searchFilter(wanted, context)), withoutKinds: reads ? [] : LOOKING_KINDS };
   const withReads = asTyped({ ...wanted, page: undefined, reads: true });
-  const lines = reads ? [] : [`Without commands that only looked. With them: ${root}audit show ${withReads}`];
+  const lines = reads ? [] : [`To include commands that only read: ${root}audit show ${withReads}`];
   // The record beyond the page shows whether there are older ones.
   const found = await records.search({ ...filter, onePerId: true, limit: PAGE_SIZE + 1, skip: (page - 1) * PAGE_SIZE });
   const shown = found.slice(0, PAGE_SIZE);

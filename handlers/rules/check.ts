@@ -62,7 +62,9 @@ function cardOf(
   const lines: CardText[] = [...gaps, ...nodes.gaps];
   const code: string[] = [];
   if (fixable)
-    lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable.guest.vmid })}, or a button for all guests`);
+    lines.push(
+      cardText`Next: ${commandText('rules fix', { vmid: fixable.guest.vmid })}, or press a button to fix all guests`,
+    );
   lines.push(...describeSnapshotFix(guestReport, context));
   lines.push(...addresses.slice(0, MOST_ADDRESS_LINES));
   if (logins) {

@@ -13,6 +13,7 @@ const BUTTONS = '.slack_blocks_to_jsx__actions button, discord-button';
 /** Slack's font is Lato. It also stands in for that of Discord, which is not free. Both apps break overlong words. */
 const STYLE = `
   body { margin: 0; overflow-wrap: anywhere; }
+  body:has(.discord) { background: #36393e; }
   main.slack { padding: 12px; background: white; }
   ${['gg sans', 'Segoe UI']
     .map(
@@ -49,6 +50,9 @@ export async function openScreen(width: number) {
     async draw(capture: Capture): Promise<Drawing> {
       await page.evaluate(`drawMessage(${JSON.stringify(capture)}, '${logo}')`);
       await page.locator('img').evaluateAll((images) => Promise.all(images.map((image) => image.decode())));
+      // The renderer gives an image 300 px even where its embed has less room.
+      for (const image of await page.locator('.discord-embed-image').all())
+        await image.evaluate((drawn) => drawn.style.setProperty('width', '100%'));
       const message = page.locator('main');
       const png = await message.screenshot();
       const [target = message] = await page.locator(BUTTONS).all();

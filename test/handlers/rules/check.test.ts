@@ -96,7 +96,7 @@ test('no line for an address that another guest has, and no buttons for who may 
     it.settings = { 103: { net0: { now: 'name=eth0,ip=10.1.0.117/24' } } };
   });
   const answer: CardWithOffers = await answerOf('rules check', {}, world, { menu: [] });
-  expect(answer.table?.rows).toHaveLength(3);
+  expect(answer.table?.rows.flatMap(([, breaches = '']) => breaches.split('; '))).toHaveLength(3);
   expect(JSON.stringify(answer)).not.toContain('To correct the address');
   expect(answer.offers).toEqual([]);
 });
