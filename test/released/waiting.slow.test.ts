@@ -7,7 +7,17 @@ import { WAITING_LINES } from './scene.ts';
 let released: Released;
 beforeAll(async () => {
   released = await openReleased('waiting-0.4.0', { tookEffect: false });
-  await released.world.settled();
+  const { github, guest, settled, store } = released.world;
+  // Each simulator draws new MAC addresses, by which the bot would rightly take these for other guests.
+  for (const { plan } of await store.requests({ states: ['waiting'] }))
+    for (const { vmid, identity } of plan.guests ?? []) {
+      const config = guest(vmid)?.config;
+      if (config) config['net0'] = String(config['net0']).replace(/(?<=hwaddr=)[^,]+/, identity!);
+    }
+  // GitHub's stand-in has another port each time.
+  for (const key of ['github/alice-hub', 'github/nina-hub'])
+    await store.saveSetting(key, JSON.stringify({ ...JSON.parse((await store.setting(key))!), from: github.apiUrl }));
+  await settled();
 });
 afterAll(() => released?.world.close());
 
@@ -17,6 +27,8 @@ test.each(WAITING_LINES)('"%s", which waited under 0.4.0, runs after one click o
   const card = released.rest.posted.find((message) => JSON.stringify(message).includes(`${id}.withdraw`))!;
   if (JSON.stringify(card).includes(`${id}.approve`)) await alice.clicks('Approve', card);
   else await oscar.clicks('Run it', card);
-  await expect.poll(() => store.request(id), { timeout: 20_000 }).toMatchObject({ state: 'done' });
+  await expect.poll(async () => (await store.request(id))?.state).not.toMatch(/waiting|approved|running|undoing/);
   await settled();
+  const { note, state } = (await store.request(id))!;
+  expect(state, note).toBe('done');
 });

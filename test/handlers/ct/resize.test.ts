@@ -59,7 +59,7 @@ describe('ct resize', () => {
     world = await openWorld({ ssh: true });
     await world.oscar.says('ct resize 120 disk:700M');
     expect(await world.oscar.reads('CT 120 staging was not resized', 'so it needs at least')).toContain(
-      'The guest uses 2048 MiB',
+      'It uses 2048 MiB',
     );
     await world.oscar.says('ct resize 120 disk:4G');
     expect(await world.oscar.reads('resize CT 120 staging: rootfs 4 GiB')).toContain(
