@@ -48,6 +48,9 @@ describe('file versions', () => {
           "Size",
           "From",
         ],
+        "detailColumns": [
+          "From",
+        ],
         "rows": [
           [
             "current",
