@@ -1,3 +1,4 @@
+import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -85,7 +86,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
   assertNotReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
   if (!canSnapshot) refuseImpossibleSnapshot(detail, what);
   const storage = await readSnapshotStorages(detail, context);
-  const observations = [
+  const observations: Fact[] = [
     { label: 'State', value: found.status },
     { label: 'Existing snapshots', value: summarizeSnapshots(list, context) },
     { label: 'Free', value: storage.free },

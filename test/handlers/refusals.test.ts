@@ -107,7 +107,7 @@ const table: readonly Row[] = [
   ['replicating nothing', 'replication add', { vmid: '110', target: 'ovh3' }, guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: false }] }), 'conflict', /None of its disks needs a copy/],
   ['replicating without the right on 9', 'replication add', { vmid: '110', target: 'ovh3' }, (world) => (world.permissions = { '/': ['VM.Replicate'], '/vms/110': ['VM.Audit'] }), 'no-privilege', /VM\.Replicate on \/vms\/110/],
   ['replicating without the right on 8', 'replication add', { vmid: '110', target: 'ovh3' }, (world) => { world.version = { major: 8, minor: 4, text: '8.4.21' }; world.permissions = { '/': ['VM.Replicate'], '/storage/local-zfs': ['Datastore.Allocate'] }; }, 'no-privilege', /Datastore\.Allocate on \/storage \(PVE 8\)/],
-  ['an unknown job', 'replication remove', { job: '104-0' }, nothing, 'not-found', /There is no such job/],
+  ['an unknown job', 'replication remove', { job: '104-0' }, nothing, 'not-found', /No such replication job was found/],
   ['a guest with two jobs', 'replication disable', { job: '103' }, (world) => world.jobs.push(job('103-1', 'ovh1', 'ovh4')), 'bad-input', /103 has 2 jobs/],
   ['removing twice', 'replication remove', { job: '103-0' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { removing: true })]), 'conflict', /already being removed/],
   ['a backup of a hidden guest', 'backup run', { vmid: '103' }, nothing, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],

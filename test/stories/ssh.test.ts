@@ -98,7 +98,7 @@ describe('a grant', () => {
     await open();
     await approved('ssh grant person:@oscar vmid:103', 'give SSH access: oscar');
     await world.alice.says('ssh revoke person:@oscar');
-    await world.alice.reads('alice is removing the access of oscar', 'approval');
+    await world.alice.reads('alice is removing the access of oscar', 'Approval needed');
     await world.alice.clicks('Approve', 'remove SSH access: oscar');
     await world.alice.reads('You asked for this yourself');
     expect(await book()).toHaveLength(1);
