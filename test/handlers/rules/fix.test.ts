@@ -70,7 +70,7 @@ describe('rules fix', () => {
   test('refuses without a name, where nothing is wrong, and where people have decided', async () => {
     const four = spoilt();
     const refusal = (given: Record<string, string>) => refusalOf('rules fix', given, four);
-    expect((await refusal({})).next).toContain('rules fix vmid:103');
+    expect((await refusal({})).next).toContain('rules fix vmid:…');
     four.guests[0] = { ...four.guests[0]!, protection: true, lock: 'backup' };
     expect((await refusal({ vmid: '103' })).why).toBe('Everything that could be checked follows the house rules');
     four.guests[0] = { ...four.guests[0]!, swap: 0, tags: ['except-swap'], description: 'except-swap: no swap on SSD' };
