@@ -38,7 +38,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'person remove': by('offboard|unlink, DELETE PERSON, DELETE|left|leave|quit {person}', 'company everywhere'),
   'person prove': by('prove', 'github'),
   '2fa reset': by('reset|DELETE|lost 2fa|mfa|totp|factor|twofactor|authenticator|phone', 'second'),
-  whoami: by('who am, role|permission|rights|privilege, allowed ?', 'admin'),
+  'whoami': by('who am, role|permission|rights|privilege, allowed ?', 'admin'),
   can: by('can {action} ?'),
   help: by('command|usage|manual|docs|man|menu, what can do'),
 
