@@ -39,7 +39,7 @@ test.each([
   ['file restore', /^This replaces the current/],
   ['vm create', /^alice-hub gets permanent root access/],
   ['node update', /^Offline twice for about 20 s: 103 robotoff$/],
-  ['node update', /STARTED.*110 metabase|110 metabase.*START/],
+  ['node update', /will start.*110 metabase/],
   ['node update', /cannot be undone/],
   ['node drain', /^Offline for about 20 s: 103 robotoff$/],
   ['node reboot', /stopped by force/],
@@ -56,7 +56,7 @@ test.each([
   ['disk remove', /cannot be undone/],
   ['backup delete', /cannot be brought back/],
   ['replication remove', /The copy on ovh3 will be deleted/],
-  ['person add', /call Bob/],
+  ['person add', /Call Bob/],
 ])('%s has this among its dangers: %s', (name, danger) => {
   expect(dangersOf(goldenPlanOf(name))).toContainEqual(expect.stringMatching(danger));
 });

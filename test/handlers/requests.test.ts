@@ -121,7 +121,7 @@ describe('requests', () => {
       title: 'Failed: stop CT 117 wiki on ovh2',
       tone: 'bad',
       lines: ['Still there: CT 112 is locked'],
-      table: { rows: [['Forcing CT 117 wiki off', 'FAILED', '3 s', 'timeout']] },
+      table: { rows: [['Forcing CT 117 wiki off', 'failed', '3 s', 'timeout']] },
       code: ['ssh root@ovh1 pct unlock 112', 'UPID:ovh2:1:'],
     });
   });

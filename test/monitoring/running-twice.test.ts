@@ -134,7 +134,7 @@ describe('the whole bot', () => {
     await world.oscar.says('replication run 104-0');
     await world.oscar.reads(
       '104-0 was not run',
-      'A second copy of CT 104 mongodb RUNS on ovh2',
+      'A second copy of CT 104 mongodb runs on ovh2',
       'lxc-stop -n 104 --kill',
     );
     const { strays } = world.simulator.world.node('ovh2');
@@ -144,7 +144,7 @@ describe('the whole bot', () => {
     strays.add(104);
     await world.oscar.clicks('Approve');
     await world.becomes('failed', 'replication renew');
-    await world.alice.reads('A second copy of CT 104 mongodb RUNS on ovh2', 'Nothing was changed');
+    await world.alice.reads('A second copy of CT 104 mongodb runs on ovh2', 'Nothing was changed');
   });
 
   test('says at the return of a node that a guest runs twice, and its button keeps replication from deleting data', async () => {

@@ -26,7 +26,8 @@ function cardOf(more: Partial<RequestRecord>) {
     observations: [],
     intent: {},
   };
-  const request = { id: 'k3f2bqsj', cluster: 'off', requester: 'alice', fingerprint: 'f1', plan, expiresAt: 1 };
+  const actor = { platform: 'web', id: 'alice' };
+  const request = { id: 'k3f2bqsj', cluster: 'off', requester: 'alice', actor, fingerprint: 'f1', plan, expiresAt: 1 };
   const states: Record<number, string> = { 7: 'failed', 489: 'intent' };
   const steps = moves.slice(0, 490).map((step, n) => ({ ...step, note: '', state: states[n] ?? 'done' }));
   const command = {
