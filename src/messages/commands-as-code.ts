@@ -46,7 +46,8 @@ function asSearched(part: CardTextPart): CardTextPart {
 }
 
 const PROGRAMS =
-  'bascule|pct|qm|pvecm|pvenode|pvesh|pvesm|pvesr|pveum|ha-manager|zfs|zpool|ceph|systemctl|journalctl|smartctl';
+  `bascule pct qm pveam pvecm pvenode pvesh pvesm pvesr pveum ha-manager proxmox-boot-tool lxc-stop zfs zpool
+  ceph apt ssh-keygen systemctl journalctl smartctl timedatectl`.replace(/\s+/g, '|');
 /** A program counts only where a sentence introduces a line to type. */
 const START = new RegExp(
   String.raw`\{root\}|(?<![^\s(])/|(?<=(?::|\b(?:[Rr]un|[Tt]ype|with|then|check|see)) )(${PROGRAMS})(?= [a-z-])`,

@@ -31,6 +31,7 @@ test.each([
   '`{root}readonly off cluster:all` ends it',
   'An admin allows changes with `bascule init --changes`',
   'The copy is in /restore on the guest, beside /etc/hosts and /quorum/old.',
+  'Stop it as root: `lxc-stop -n 104 --kill`. Then compare the copies',
   'Problem: ceph is slow',
 ])('commands are set as code, and end where the sentence goes on: %s', (expected) => {
   const written = expected.replaceAll('`', '');
