@@ -14,7 +14,7 @@ import { optional, reasonOption } from '../options/index.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
 import { cephLock, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
-const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
+const AT_ITS_END = 'Bascule unsets noout when the time is up. If disks are still down then, it asks first.';
 
 type NooutIntent = { readonly seconds: number; readonly reason: string; readonly through: string | null };
 
@@ -41,7 +41,10 @@ export const cephNoout = defineCommand({
   preview: (plan) =>
     previewCard(plan, [AT_ITS_END], {
       dangers: [
-        { code: 'caution', says: 'While it is set, Ceph makes no new copies of the data on disks that stop or fail.' },
+        {
+          code: 'caution',
+          says: 'While noout is set, Ceph makes no new copies of the data on disks that stop or fail.',
+        },
       ],
     }),
   result: (plan, run) =>

@@ -178,10 +178,7 @@ function result({ intent, target }: Plan<DiskAttachIntent>, run: RunRecord): Car
   const label = guestLabel({ type, vmid: Number(target.id), name: target.name });
   const title = `Disk attached: ${key} of ${label} is ${volid}`;
   if (replaces !== undefined) {
-    const lines = [
-      `What was written since it was last in use is on ${replaces}, which is unused now.`,
-      'Next: check that the guest works.',
-    ];
+    const lines = [`The newer data is on ${replaces}, which is unused now.`, 'Next: check that the guest works.'];
     const back = { vmid: target.id, volume: replaces, instead: key };
     return {
       ...resultCard(title, run, lines),

@@ -21,6 +21,6 @@ export const rulesEnforce = defineCommand({
     previewCard(plan, ['The guest itself is not changed. Only the tag and the reason in its notes are removed.']),
   result: (plan, run) =>
     resultCard(`Exception ended: house rule ${plan.intent.rule} holds for ${plan.target.id} ${plan.target.name}`, run, [
-      cardText`Next, to follow it: ${commandText('rules fix', { vmid: plan.target.id })}`,
+      cardText`Next, to follow the rule: ${commandText('rules fix', { vmid: plan.target.id })}`,
     ]),
 });

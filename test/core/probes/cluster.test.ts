@@ -48,7 +48,7 @@ table([
   ['counts no OSDs where the plan saw no Ceph', { ...withOsds, hasCeph: undefined }, is('done')],
   ['is done with all OSDs of before', withOsds, is('done'), ceph({ up: { osd: 6 } })],
   ['is absent with one fewer', withOsds, is('absent', '5 of its 6'), ceph({ up: { osd: 5 } })],
-  ['does not take Ceph that was not found for none', withOsds, is('absent', 'UNKNOWN')],
+  ['does not take Ceph that was not found for none', withOsds, is('absent', 'unknown')],
 ]);
 
 const back = { kind: 'node-back', node: 'ovh1' } as const;
@@ -70,7 +70,7 @@ table([
   ['does not take an interface without a state for an active one',
     withBridge, is('absent', 'network vmbr0'), interfaces(undefined)],
   ['names a storage that is away',
-    { ...back, storages: ['local', 'backups'] }, is('absent', /WITHOUT storage backups$/),
+    { ...back, storages: ['local', 'backups'] }, is('absent', /without storage backups$/),
     storage('backups', { active: false }, 'ovh1')],
   ['asks for no network and no storage where the plan names none',
     back, is('done'), reads({ nodeInterfaces: async () => failure(), storages: async () => failure() })],
@@ -181,7 +181,7 @@ table([
     powered('rebooted'), is('absent'), upFor(undefined), FIVE_MINUTES],
   ['calls the order lost after five minutes',
     powered('rebooted'), is('absent', 'not rebooted', neverBegan), FIVE_MINUTES],
-  ['calls a shutdown lost so too', powered('off'), is('absent', 'NOT shut down', neverBegan), FIVE_MINUTES],
+  ['calls a shutdown lost so too', powered('off'), is('absent', 'not shut down', neverBegan), FIVE_MINUTES],
   ['does not a moment before', powered('rebooted'), is('absent'), waited(299_999)],
   ['does not where the node has begun to go down',
     powered('rebooted'), is('absent'), FIVE_MINUTES, scheduler('stopped')],
