@@ -40,7 +40,7 @@ test('a node that is up again before its guests run elsewhere is not told to be 
     'Only ovh2 may still have the lost changes of 103, 110. The node has rejoined, so replication can delete them at any moment.',
     ['Next: if you need the lost changes, ', bold('keep them now'), ': {root}replication keep node:ovh2'],
   ]);
-  expect(`${title}${lines.join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
+  expect(`${title}${lines.map(cardTextAsString).join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
 });
 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {

@@ -330,7 +330,7 @@ table([
   ['is done by it', replaced, byTask('done'), restoring(OK)],
   ['is partial after a kill', replaced, byTask('partial'), restoring(KILLED)],
   ['is partial under the lock', replaced, byTask('partial'), restoring(FAILED), halfMade()],
-  ['says that a failure has deleted the guest', replaced, byTask('absent', 'GONE'), restoring(FAILED), gone(103)],
+  ['says that a failure has deleted the guest', replaced, byTask('absent', 'is gone'), restoring(FAILED), gone(103)],
   ['says that it has deleted the disks',
     replaced, byTask('absent', 'no disks'), restoring(FAILED), config(103, { mp0: '/tank,mp=/a' })],
   ['says that it has deleted nothing',

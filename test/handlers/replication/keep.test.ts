@@ -7,6 +7,7 @@ import type { ProbedCluster } from '../../../src/core/operations/operation.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plan.ts';
 import type { ProbeOfKind } from '../../../src/core/probe.ts';
 import type { RequestRecord } from '../../../src/core/request.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { isUrgent, passesWorkInPlace } from '../../../src/runs/queue.ts';
 import {
   all,
@@ -66,7 +67,7 @@ async function resultIn({ world, context }: Scene, plan: Plan) {
     steps,
     left: [],
   });
-  return { tone: card.tone, text: JSON.stringify(card) };
+  return { tone: card.tone, text: JSON.stringify({ ...card, lines: card.lines?.map(cardTextAsString) }) };
 }
 
 describe('the plan to keep lost changes', () => {

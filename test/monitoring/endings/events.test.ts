@@ -230,7 +230,7 @@ test.each<[object, Course]>([
   const news = endHangingBackupAlert({ node: 'ovh1', start: NOW - DAY, ...task } as never, NOW);
   expect(courseAfter(news)).toBe(course);
   for (const { at } of news) expect(at).toBe('end' in task ? NOW - 5 : NOW);
-  const text = expect.stringMatching(course === 'resolved' ? /ran for (23|24|1 d)/ : /did not end well/);
+  const text = expect.stringMatching(course === 'resolved' ? /ran for (23|24|1 d)/ : /did not succeed/);
   for (const end of news) expect(end).toMatchObject({ kind: 'backup-recent', severity: 'info', text });
 });
 
