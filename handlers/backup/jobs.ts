@@ -34,7 +34,7 @@ export const backupJobs = defineCommand({
     const table = jobsTable(jobs, guests, context);
     if (jobless.length > 0) {
       const verb = jobless.length === 1 ? 'has' : 'have';
-      const title = `${jobless.length} of ${countOf(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
+      const title = `${jobless.length} of ${countOf(guests.length, 'guest')} ${verb} no backup job: cluster ${reader.name}`;
       const lines: CardText[] = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
       if (jobs.some(({ enabled }) => enabled)) lines.push(cardText`Next: ${commandText('backup cover')}`);
       if (jobs.some(({ enabled }) => enabled)) return { title, tone: 'warning', lines, table, details };

@@ -179,7 +179,7 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   return {
     title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
     tone: isBad ? 'warning' : 'good',
-    lines: overviewLines(rows, details, inventory),
+    lines: overviewLines(rows, details, inventory, context),
     facts: sourceFacts(inventory),
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
@@ -194,6 +194,7 @@ function overviewLines(
   rows: readonly GuestBackupState[],
   details: readonly GuestDetail[],
   inventory: BackupInventory,
+  context: ReadContext,
 ): CardText[] {
   if (inventory.tokenCannotSee) return [CANNOT_READ_BACKUPS];
   const overdue = rows.filter((row) => row.overdue);
@@ -208,7 +209,7 @@ function overviewLines(
   if (unknown.length > 0) lines.push(`Unknown if there is a recent backup: ${nameGuests(unknown)}`);
   lines.push(...sharedNumberLines(rows, inventory), ...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
-  if (worst) lines.push(cardText`Next: ${backupRunCommand(worst.guest, inventory)}`);
+  if (worst) lines.push(backupAdvice(worst.guest, inventory, context));
   else if (unknown.length > 0) lines.push(LOOK_IN_PROXMOX);
   return lines;
 }
@@ -251,7 +252,7 @@ function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unre
   const uncovered = rows.filter((row) => row.uncovered).length;
   const overdue = rows.filter((row) => row.overdue).length;
   const ofAll = `of ${countOf(rows.length, 'guest')}`;
-  if (uncovered > 0) return `${uncovered} ${ofAll} ${uncovered === 1 ? 'has' : 'have'} NO backup job`;
+  if (uncovered > 0) return `${uncovered} ${ofAll} ${uncovered === 1 ? 'has' : 'have'} no backup job`;
   if (tokenCannotSee) return 'Backups cannot be read';
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
   const unknown = rows.filter((row) => row.isUnknown).length;
@@ -298,8 +299,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   lines.push(...sharedNumberLines([row], inventory));
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
-  else if (overdue || uncovered || row.hasNewerDamaged)
-    lines.push(cardText`Next: ${backupRunCommand(guest, inventory)}`);
+  else if (overdue || uncovered || row.hasNewerDamaged) lines.push(backupAdvice(guest, inventory, context));
   else if (isUnknown) lines.push(LOOK_IN_PROXMOX);
 
   const facts: Fact[] = [];
@@ -353,6 +353,9 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
     claims: backupClaims(backups.filter(isUsableBackup)),
   };
 }
+
+const backupAdvice = (guest: Guest, inventory: BackupInventory, { mayRun }: ReadContext): CardText =>
+  cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator to run '}${backupRunCommand(guest, inventory)}`;
 
 /** The command has to name a storage where no job does and the guest's node has several. */
 function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory): CardText {

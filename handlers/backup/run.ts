@@ -1,5 +1,5 @@
 import type { BackupMode } from '../../src/core/backups.ts';
-import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/cluster.ts';
+import type { Backup, BackupJob, Guest, GuestDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { BACK_UP, backupStep } from '../../src/core/operations/backups.ts';
@@ -14,6 +14,7 @@ import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard }
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
 import { productionTagRisks, readHaService } from '../guest/ha-and-tags.ts';
+import { guestName } from '../guest/name.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { backupModeOption } from '../options/backups.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
@@ -154,7 +155,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     risks:
       mode === 'snapshot'
         ? suspensionRisks(detail, canSnapshot, storages)
-        : [{ code: 'suspends', says: INTERRUPTIONS[mode] }, ...productionTagRisks(found)],
+        : [{ code: 'suspends', says: describeInterruption(found, mode) }, ...productionTagRisks(found)],
     steps: [
       backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster, mode),
     ],
@@ -163,10 +164,12 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   };
 }
 
-const INTERRUPTIONS = {
-  stop: 'Stop mode shuts the guest down. A VM starts again at once, a container only after the backup.',
-  suspend: 'In suspend mode, the guest does not respond during part of the backup.',
-};
+function describeInterruption(guest: Guest, mode: 'stop' | 'suspend'): string {
+  const name = guestName(guest);
+  if (mode === 'suspend') return `In suspend mode, ${name} does not respond during part of the backup.`;
+  if (guest.type === 'lxc') return `In stop mode, ${name} will be offline until the backup ends.`;
+  return `In stop mode, ${name} is shut down, and starts again as soon as the backup has begun.`;
+}
 
 function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string {
   if (!canReadJobs) return 'unknown: the bot may not read them';

@@ -81,7 +81,7 @@ function assertMemoryFits(
   if (status === 'stopped' || bytes > memoryUsed) return;
   fail('conflict', {
     what,
-    why: `The guest uses ${formatBytes(memoryUsed)} memory now, not less than ${formatMiB(mib)}: its processes could be killed`,
+    why: `The guest uses ${formatBytes(memoryUsed)} of memory. With ${formatMiB(mib)}, its processes could be killed`,
     next: cardText`choose more, or shut it down first: ${commandText(`${GUEST_NOUN[type]} shutdown`, { vmid })}`,
   });
 }

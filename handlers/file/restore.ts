@@ -15,7 +15,7 @@ import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { backupClaims, isUsableBackup } from '../../src/core/usable-backups.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
@@ -28,7 +28,7 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
-import { fullDateMoment } from '../options/time-limits.ts';
+import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
 import { guessedOwnerLines } from './restore/owner.ts';
@@ -209,7 +209,12 @@ async function plan(
     risks: [
       ...(found.ownerRisks ?? []),
       ...(found.backup ? damagedBackupRisks(found.backup) : []),
-      ...restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
+      ...restoreRisks(
+        mayHoldSecrets(wanted.path, found),
+        replaces ? live.type : undefined,
+        shown,
+        productionTagRisks(guest),
+      ),
     ],
     steps: [
       nodeProgramStep(call, {
@@ -278,12 +283,16 @@ function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): stri
 
 function restoreRisks(
   isSecret: boolean,
-  replaces: boolean,
+  replacedType: string | undefined,
   shown: string,
   prod: readonly PlanRisk[],
 ): readonly PlanRisk[] {
   const risks: PlanRisk[] = [];
-  if (replaces) risks.push({ code: 'overwrites', says: `This replaces the current ${shown}.` }, ...prod);
+  const says =
+    replacedType === 'directory'
+      ? `This replaces the current ${shown} as a whole folder. Newer files and changes are moved aside with it.`
+      : `This replaces the current ${shown}.`;
+  if (replacedType) risks.push({ code: 'overwrites', says }, ...prod);
   if (isSecret)
     risks.push({
       code: 'protected-data',
@@ -297,7 +306,7 @@ function restoreObservations(
   { status, type }: Guest,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
-  const current = live ? `${describeType(live)}, changed ${formatIsoDateTime(toMs(live.mtime), zone)}` : 'none';
+  const current = live ? `${describeType(live)}, changed ${fullDateOfStamp(live.mtime, zone)}` : 'none';
   const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
   const facts: Fact[] = [
     { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
@@ -321,9 +330,9 @@ function uncheckedFacts(sources: readonly string[]): readonly Fact[] {
 function describeAge(version: FileVersion, now: number, zone: string): string {
   if (version.class === 'live') {
     const [node = version.from] = version.from.split(':');
-    return `as it is on ${node}, changed ${formatIsoDateTime(toMs(version.mtime), zone)}`;
+    return `as it is on ${node}, changed ${fullDateOfStamp(version.mtime, zone)}`;
   }
-  return `${formatIsoDateTime(toMs(version.taken), zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
+  return `${fullDateOfStamp(version.taken, zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
 }
 
 const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
@@ -346,7 +355,7 @@ function describeType(
 function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly CardText[] {
   const names = restoredFileNames(plan, run);
   if (!names) return [];
-  const until = fullDateMoment(toMs(names.undoUntil), 'UTC');
+  const until = fullDateMoment(toMs(names.undoUntil), run.zone ?? 'UTC');
   const lines = [`The restored version is at ${names.restored}`];
   if (names.kept) lines.push(`The previous version is at ${names.kept}`);
   return [

@@ -263,7 +263,10 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
   fail('conflict', {
     what,
     why: 'The guest is already stopped',
-    next: verb === 'reboot' ? 'start it instead' : 'nothing to do',
+    next:
+      verb === 'reboot'
+        ? cardText`start it instead: ${commandText(`${GUEST_NOUN[guest.type]} start`, { vmid: guest.vmid }, 'bare')}`
+        : 'nothing to do',
   });
 }
 

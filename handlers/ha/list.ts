@@ -99,7 +99,7 @@ function managerFacts({ master, nodes }: HaManager): readonly Fact[] {
   if (master === undefined) return [{ label: 'HA', value: 'has not begun yet' }];
   const states = Map.groupBy(nodes, ({ state }) => nodeStateLabel(state));
   return [
-    { label: 'Decides', value: master.node },
+    { label: 'HA master', value: master.node },
     ...[...states].map(([label, group]) => ({ label, value: group.map(({ node }) => node).join(', ') })),
   ];
 }

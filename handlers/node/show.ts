@@ -32,7 +32,7 @@ export const nodeShow = defineCommand({
       attempt(() => reader.storages(found.name)),
     ]);
     let title = `Node ${found.name} is up`;
-    if (found.uptime !== undefined) title += ` for ${formatAge(found.uptime)}`;
+    if (found.uptime !== undefined) title += ` (uptime ${formatAge(found.uptime)})`;
     if (found.isUnreported) title += ', but its pvestatd is NOT REPORTING';
     return {
       title,

@@ -106,8 +106,10 @@ function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefin
 }
 
 function titleOf(label: string, { all }: Snapshots, hidden: readonly HiddenSnapshot[], unusable: number): string {
+  if (all.length === 0 && hidden.length > 0)
+    return `${countOf(hidden.length, 'snapshot')} that Proxmox does not show: ${label}`;
   const counts = [countOf(all.length, 'snapshot')];
-  if (hidden.length > 0) counts.push(`${hidden.length} hidden`);
+  if (hidden.length > 0) counts.push(`${hidden.length} more that Proxmox does not show`);
   if (unusable > 0) counts.push(`${unusable} UNUSABLE`);
   return `${counts.join(', ')}: ${label}`;
 }

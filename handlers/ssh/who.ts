@@ -84,7 +84,8 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     lines.push(
       `${grant.user} (${grant.person}) gets access once it runs, ${describeTimeLimit(grant, clock.now(), zone)}`,
     );
-  if (warnings > 0) lines.push('Check the lines that begin with !');
+  if (warnings > 0)
+    lines.push('Lines marked with ! differ from what Bascule granted, or need attention. Each says why.');
 
   const code = shown.map(({ text }) => text);
   if (homes.length > 0) code.push(['homes of former accounts', ...homes].join('\n'));

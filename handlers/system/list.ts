@@ -3,7 +3,7 @@ import { isMonitoringGap, withoutAges } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus } from './status/grades.ts';
+import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus, statusLine } from './status/grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
 
 const MAX_BUTTONS = 5;
@@ -28,10 +28,7 @@ export const systemList = defineCommand({
       monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found',
     );
     const { keepOff } = await alerts.orders(reader.name);
-    const lines = [
-      ...all.map(({ report, says }) => `${report.title}: ${says}`),
-      ...keepOff.map((order) => keepOffText(order)),
-    ];
+    const lines = [...all.map(statusLine), ...keepOff.map((order) => keepOffText(order))];
     const gaps = (await alerts.list({ cluster: reader.name, states: ['open'] })).filter(isMonitoringGap);
     for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
     const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');

@@ -66,11 +66,8 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
       why: `Proxmox does not report the name of ${listFirstNames(nameless, MAX_NAMELESS)} at the moment`,
       next: suggestions.length > 0 ? next : 'use the number of the guest instead of its name',
     });
-  return fail('not-found', {
-    what: `There is no ${label} ${wanted}`,
-    why: describeNotFound(type ? GUEST_WORD[type] : 'guest', wanted),
-    next,
-  });
+  const what = describeNotFound(type ? GUEST_WORD[type] : 'guest', wanted);
+  return fail('not-found', { what, why: what, next });
 }
 
 function similarGuests(guests: readonly Guest[], typed: string): readonly string[] {

@@ -125,6 +125,8 @@ export interface RunRecord {
   readonly endedAt?: number;
   /** The command that ends this run's result has run since. */
   readonly over?: true;
+  /** The time zone of its cluster, in which its result states times. */
+  readonly zone?: string;
 }
 
 /**

@@ -202,7 +202,7 @@ function unmanagedGuestLines(incident: Incident, news: News): readonly string[] 
   const guests = unmanagedGuests(incident);
   const named = new Set([news.title, ...news.lines].flatMap(vmidsIn));
   if (guests.every(({ vmid }) => named.has(vmid))) return [];
-  return [`Not managed by HA, not started elsewhere: ${listVmidsAndNames(guests)}`];
+  return [`HA does not manage these guests, so they are not started elsewhere: ${listVmidsAndNames(guests)}`];
 }
 
 const GAP_LABELS: Partial<Record<News['kind'], string>> = {

@@ -117,7 +117,10 @@ export function failoverCard(incident: Incident, zone: string, orders?: NodeOrde
   const details: CardText[] = [];
   if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
-  if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
+  if (!wasShutDown)
+    details.push(
+      ...unmanaged.map((names) => `HA does not manage these guests, so they are not started elsewhere: ${names}`),
+    );
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
   details.push(...nodeTimeLines(moves, node, zone, wasShutDown), ...replicaLines(moves, zone), ...memoryLines(moves));
   if (isOpen) details.push(...failbackLines(incident, node));

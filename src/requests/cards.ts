@@ -151,7 +151,17 @@ function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOf
   if (scene.lapse && !scene.hasResultEnded) return { ...scene.lapse.card, footer: requestFooter(request, scene) };
   const { id, state, left, approvedAt, startedAt, endedAt, plan } = request;
   const over = scene.hasResultEnded ? true : undefined;
-  const run: RunRecord = { id, state, steps: scene.steps, left, approvedAt, startedAt, endedAt, over };
+  const run: RunRecord = {
+    id,
+    state,
+    steps: scene.steps,
+    left,
+    approvedAt,
+    startedAt,
+    endedAt,
+    over,
+    zone: scene.zone,
+  };
   let card: CardWithOffers = scene.command?.result(withEarlierFactsPlaced(plan), run) ?? {
     title: `Done: ${titleInSentence(plan)}`,
     tone: 'good',

@@ -10,7 +10,7 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
   const isSerious = failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt';
   const lines: CardText[] = failure.why
     .split('\n')
-    .filter((line) => line !== '')
+    .filter((line) => line !== '' && line !== failure.what)
     .map(capitalizeUnlessName);
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
   const { kind, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;

@@ -41,8 +41,11 @@ const typed: Readonly<Record<string, Row>> = {
     types: 'сt stop vmid:103',
     told: ['Nothing was run', 'leaves out “сt”'],
   },
-  'a number in hexadecimal is no CTID': { types: 'ct stop vmid:0x67', told: ['There is no CT 0x67'] },
-  'a number with an exponent is no CTID': { types: 'ct stop vmid:1.03e2', told: ['There is no CT 1.03e2'] },
+  'a number in hexadecimal is no CTID': { types: 'ct stop vmid:0x67', told: ['No container named 0x67 was found'] },
+  'a number with an exponent is no CTID': {
+    types: 'ct stop vmid:1.03e2',
+    told: ['No container named 1.03e2 was found'],
+  },
   'digits of another script are no CTID': { types: 'ct stop vmid:１０３', told: ['ct stop was not run', 'vmid'] },
   'a number far beyond what a computer counts is no CTID': {
     types: `ct stop vmid:${'9'.repeat(400)}`,

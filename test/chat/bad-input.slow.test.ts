@@ -51,7 +51,7 @@ const rows: readonly Row[] = [
   { name: 'a token that is wrong', says: 'ct list', options: { cluster: { token: 'bascule@pve!operate=00000000-0000-0000-0000-000000000000' } }, reads: ['token'] },
   { name: 'a certificate that is not the pinned one', says: 'ct list', options: { cluster: { fingerprints: [Array(32).fill('AB').join(':')] } }, reads: ['certificate', 'AB:AB'] },
   { name: 'a cluster that does not answer', says: 'ct list', arrange: async ({ simulator }) => { for (const node of simulator.nodes) await simulator.unplug(node); }, reads: ['off'] },
-  { name: 'a guest that does not exist', says: 'ct stop matomoo', reads: ['There is no CT matomoo', 'did you mean 115 matomo?'] },
+  { name: 'a guest that does not exist', says: 'ct stop matomoo', reads: ['No container named matomoo was found', 'did you mean 115 matomo?'] },
   { name: 'a VM taken for a container', says: 'ct stop 200', reads: ['There is no CT 200', '200 docker-staging is a VM', '/pve vm show 200'] },
   { name: 'a container taken for a VM', says: 'vm start staging', reads: ['There is no VM staging', '120 staging is a CT', '/pve ct show 120'] },
   { name: 'a list of an unknown node', says: 'ct list node:ovh9', reads: ['There is no node ovh9 here', 'node:ovh1'] },

@@ -77,7 +77,7 @@ test('the audit finds by a verb alone the commands that it stood for', async () 
 
 test('a hidden guest is answered like one that does not exist, and a stranger learns no kind', async () => {
   const hidden = await answer('nina', 'reboot docker-staging');
-  expect(hidden).toContain('There is no guest docker-staging');
+  expect(hidden).toContain('No guest named docker-staging was found');
   expect(hidden).not.toMatch(/200|VM/);
   expect(await answer('mallory', 'start 200')).toBe((await answer('mallory', 'start 999')).replace('999', '200'));
 });

@@ -55,7 +55,8 @@ const bob = { person: '@bob', github: 'bob-hub' };
 // biome-ignore format: this is a table
 const table: readonly Row[] = [
   ['nobody of that name', 'ssh grant', { ...ask, person: '@zoe' }, nothing, 'not-found', /Nobody here is called @zoe.*a space before the @/, /whoami/],
-  ['nobody linked', 'ssh grant', { ...ask, person: '@bob' }, nothing, 'not-found', /Bob is not linked to a GitHub login/, /one approval is for both: .*ssh grant person:bob vmid:103 github:…/],
+  ['nobody linked', 'ssh grant', { ...ask, person: '@bob' }, nothing, 'not-found', /Bob is not linked to a GitHub login/, /One approval covers both.*ssh grant person:bob vmid:103 github:…$/],
+  ['nobody linked, with terms', 'ssh grant', { ...ask, person: '@bob', sudo: 'yes', expires: '1h30min' }, nothing, 'not-found', /Bob is not linked/, /github:… expires:1h30min sudo:yes$/],
   ['another login than theirs', 'ssh grant', { ...ask, github: 'carol-hub' }, nothing, 'conflict', /Alice is linked to Alice-Hub on GitHub, not to carol-hub/, /leave github: out/],
   ['a login that is somebody else’s', 'ssh grant', { ...ask, ...bob, github: 'carol-hub' }, nothing, 'conflict', /carol-hub is already linked to Carol/, /call both/],
   ['an unknown login', 'ssh grant', ask, nothing, 'not-found', /no such login/, /as GitHub says/, github('not-found', 'there is no such login')],

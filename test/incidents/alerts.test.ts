@@ -168,7 +168,7 @@ describe('the failover thread', () => {
     await take(failover(103, 'robotoff'), failover(110, 'metabase'));
     await world.oscar.reads(
       'Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase start on ovh3',
-      'Not managed by HA, not started elsewhere: 117 wiki',
+      'HA does not manage these guests, so they are not started elsewhere: 117 wiki',
     );
     const endedAt = at() + 123;
     await take(

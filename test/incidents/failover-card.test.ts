@@ -21,7 +21,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(details).toEqual([
     '103 robotoff was down at most 2 min 3 s',
     '110 metabase was down at most 2 min 3 s',
-    'Not managed by HA, not started elsewhere: 117 wiki',
+    'HA does not manage these guests, so they are not started elsewhere: 117 wiki',
     'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);

@@ -57,7 +57,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
-  expect(card).toContain('Not managed by HA, not started elsewhere: 104 mongodb');
+  expect(card).toContain('HA does not manage these guests, so they are not started elsewhere: 104 mongodb');
   expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
   expect(card).toContain('HA will move 105 back to ovh2 when that node rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);

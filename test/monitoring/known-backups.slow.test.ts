@@ -108,7 +108,7 @@ test.runIf(hasHistory)(
     await answerTo('backup list 102', '1 backup: CT 102', 'pbs: task logs');
     installReleased('1.2.0', world.simulator.agent('ovh1'));
     world.simulator.agent('ovh1').config!.vmids = ['100-999'];
-    await answerTo('backup list', 'NO backup job: cluster off', 'pbs: task logs');
+    await answerTo('backup list', 'no backup job: cluster off', 'pbs: task logs');
   },
 );
 

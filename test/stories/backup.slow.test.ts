@@ -59,7 +59,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     there(103, 40, { protected: true });
     await world.vera.says('backup list');
     await world.vera.reads(
-      'NO backup job: cluster off',
+      'no backup job: cluster off',
       'No backup found: ',
       '103 nutrition',
       'overdue',
@@ -77,7 +77,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     await world.vera.says('backup list 102');
     await world.vera.reads('1 backup: CT 102 off-query', 'backup-nightly');
     await world.vera.says('backup list 110');
-    await world.vera.reads('NO backup job', 'Next: /pve backup run vmid:110 storage:backups');
+    await world.vera.reads('no backup job', 'Next: ask an operator to run /pve backup run vmid:110 storage:backups');
   });
 
   test('a replica is brought up to date by hand, once', async () => {

@@ -47,7 +47,7 @@ async function over() {
 
 async function create() {
   await world.oscar.says('ct create hostname:fresh node:ovh1 person:@alice docker:yes setup:base');
-  await world.oscar.reads('create CT 100 fresh', 'alice-hub will have SSH access for ', 'can approve until');
+  await world.oscar.reads('create CT 100 fresh', 'alice (as alice-hub) will have SSH access for ', 'can approve until');
   await world.alice.clicks('Approve');
   return over();
 }
@@ -203,7 +203,7 @@ describe('scheduled snapshots', () => {
     await world.runs('snapshots');
     await world.vera.says('snapshot list 103');
     await world.vera.reads(
-      '1 snapshot, 1 hidden',
+      '1 snapshot, 1 more that Proxmox does not show',
       'schedule, hourly',
       'Schedule keeps: hourly 3 h',
       '__replicate_103-0',

@@ -320,7 +320,7 @@ describe('bad input', () => {
     ['a version that cannot be one', `file restore vmid:103 path:${CONF} from:"a;b"`,             'file restore was not run', 'is not a version'],
     ['live as the version',          `file restore vmid:103 path:${CONF} from:live`,              'was not restored', 'That is the current version'],
     ['a version without the file',   'file restore vmid:103 path:/etc/nope from:manual-by-admin', 'was not restored', 'There is no /etc/nope in manual-by-admin'],
-    ['no such container',            `file show vmid:999 path:${CONF}`,                           'There is no guest 999'],
+    ['no such container',            `file show vmid:999 path:${CONF}`,                           'No guest with the number 999 was found'],
     ['a VM',                         `file versions vmid:201 path:${CONF}`,                       'only from a Backup Server', 'backup list'],
     ['no such backup',               `file show vmid:103 path:${CONF} from:pbs:2020-01-01T00:00:00Z`, 'was not shown', 'no such backup', 'the newest is from:pbs:'],
     ['a run that is none',           'file undo run:nope',                                        'There is no request nope'],

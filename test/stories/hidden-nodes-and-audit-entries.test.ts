@@ -88,7 +88,7 @@ describe('the audit', () => {
   test('holds a look that failed', async () => {
     world = await openWorld();
     await world.vera.says('ct show 999');
-    await world.vera.reads('There is no CT 999');
+    await world.vera.reads('No container with the number 999 was found');
     expect(await entries('read')).toMatchObject([
       { who: 'vera', body: { command: 'ct show', failure: { kind: 'not-found' } } },
     ]);

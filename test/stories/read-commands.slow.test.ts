@@ -76,9 +76,9 @@ unless { principal in Role::"admin" };
     for (const [says, reads] of [
       ['ct list', '7 containers'],
       ['ct list tag:db', 'No container with the tag db was found'],
-      ['ct show 104', 'There is no CT 104'],
-      ['ct show mongodbb', 'There is no CT mongodbb'],
-      ['ct stop 104', 'There is no CT 104'],
+      ['ct show 104', 'No container with the number 104 was found'],
+      ['ct show mongodbb', 'No container named mongodbb was found'],
+      ['ct stop 104', 'No container with the number 104 was found'],
       ['replication list', '117-0'],
       ['replication disable 104', 'Next:'],
       ['cluster status', 'Quorum OK'],
@@ -88,7 +88,7 @@ unless { principal in Role::"admin" };
       await oscar.says(says);
       await oscar.reads(reads);
     }
-    const typed = /mongodbb|There is no (CT|guest) 104|no such/;
+    const typed = /mongodbb|No (container|guest) with the number 104|no such/;
     const leaks = oscar
       .sees()
       .flatMap((text) => text.split('\n'))
@@ -137,7 +137,7 @@ unless { principal in Role::"admin" };
       [oscar, 'vm show 200', 'docker-staging'],
       [oscar, 'whoami', 'You are oscar'],
       [oscar, 'help', 'What you can do, oscar'],
-      [oscar, 'ct stop 999', 'There is no CT 999'],
+      [oscar, 'ct stop 999', 'No container with the number 999 was found'],
       [alice, 'audit show id:zzzzzzzz', 'No audit records of zzzzzzzz'],
     ] as const) {
       await who.says(says);
@@ -329,7 +329,7 @@ describe('changes end to end', () => {
     expect(world.guest(120)).toBeUndefined();
     expect(world.simulator.world.volumes.filter((volume) => volume.vmid === 120)).toEqual([]);
     await alice.says('ct show 120');
-    await alice.reads('There is no CT 120');
+    await alice.reads('No container with the number 120 was found');
   });
 });
 

@@ -390,7 +390,7 @@ when { resource.tags.contains("dev") } unless { principal in Role::"admin" };`;
         const before = world.oscar.sees().length;
         await world.oscar.says(line);
         await world.slack.waitFor(() => world.oscar.sees().length > before, 'an answer');
-        await world.oscar.reads('There is no guest 120');
+        await world.oscar.reads('No guest with the number 120 was found');
       }
       const asked = { command: 'snapshot delete', option: 'snapshot', typed: '', options: { vmid: '120' }, limit: 9 };
       const place = { platform: 'slack', channel: OPS } as const;

@@ -144,7 +144,7 @@ test.runIf(hasHistory)(
     diskOn('ovh2', 'local-zfs').volume.sharedBySnapshots = 1500 * MIB;
     const card = await answer('storage space ovh2 local-zfs', 'free only when all that hold it are deleted');
     expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
-    expect(await answer('snapshot list 104', 'made with zfs at least')).toMatch(/All together\W+1\.[56] GiB/);
+    expect(await answer('snapshot list 104', 'made with zfs (at least')).toMatch(/All together\W+1\.[56] GiB/);
     installReleased('1.2.0', world.simulator.agent('ovh2'));
     world.clock.passes(60_000);
     const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');

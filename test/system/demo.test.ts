@@ -16,10 +16,10 @@ const DESKTOP = { viewport: { width: 1280, height: 800 } };
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 /** A switch, the title of its alert, what that means, and its line in `system list`. */
 const BREAKS = [
-  ['bond-leg', 'Bond leg DOWN: eno2 of bond0 on ovh1', 'Traffic still flows', 'Network: Bond leg DOWN'],
-  ['ceph-disk', 'disk FULL', 'Guests hang when they write', 'Ceph: disk FULL'],
-  ['tunnel', 'Strasbourg cannot reach Roubaix', 'Nothing that uses the VPN', 'VPN: SPLIT'],
-  ['share', 'Share “backups” HANGS', 'Backups at risk: 101 proxy', 'Shares: 1 of 1 HANGS'],
+  ['bond-leg', 'Bond leg DOWN: eno2 of bond0 on ovh1', 'Traffic still flows', 'Network: Bond leg down'],
+  ['ceph-disk', 'disk FULL', 'Guests hang when they write', 'Ceph: disk full'],
+  ['tunnel', 'Strasbourg cannot reach Roubaix', 'Nothing that uses the VPN', 'VPN: split'],
+  ['share', 'Share “backups” HANGS', 'Backups at risk: 101 proxy', 'Shares: 1 of 1 hangs'],
 ] as const;
 
 describe.skipIf(!CHROMIUM)('the demo', () => {

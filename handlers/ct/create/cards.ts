@@ -34,10 +34,20 @@ export function ctCreatePreview(plan: CreatePlan): PlanPreview {
   let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. The container will not be started';
   const { lines, details } = describeAccess(plan);
-  return previewCard(plan, [redundancyLine(plan), ...privilegeLines(intent), ...lines, ...setupLines(plan)], {
-    summary,
-    details: [...downloadLines(plan), ...details, ...configurationLines(plan)],
-  });
+  return previewCard(
+    plan,
+    [
+      `The template is ${intent.templateName}.`,
+      redundancyLine(plan),
+      ...privilegeLines(intent),
+      ...lines,
+      ...setupLines(plan),
+    ],
+    {
+      summary,
+      details: [...downloadLines(plan), ...details, ...configurationLines(plan)],
+    },
+  );
 }
 
 /** Proxmox does not report the size of a template beforehand, so the line says what is usual. */
@@ -95,7 +105,7 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
   const access = plan.intent.access;
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, jump } = access;
-  const names = people.map(({ user }) => user).join(', ');
+  const names = people.map(({ id, user }) => (id === user ? user : `${id} (as ${user})`)).join(', ');
   let terms = leaseSeconds === null ? 'with no end' : `for ${formatWholeDuration(leaseSeconds)}`;
   if (sudo) terms += ', with sudo';
   if (jump) terms += `, via jump host ${jump.node}`;

@@ -1,4 +1,4 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import type { GuestType } from '../../../src/core/cluster.ts';
 import { type ChangeCommand, type CommandOption, defineCommand, type PlanPreview } from '../../../src/core/command.ts';
 import { MIGRATE_GUEST } from '../../../src/core/operations/guest/migrate.ts';
@@ -7,6 +7,7 @@ import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
+import { bold } from '../../../src/core/text/parts.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
@@ -72,8 +73,12 @@ function preview(type: GuestType, plan: Plan<MigrationIntent>): PlanPreview {
   const lines = downtime ? [downtime.value] : [];
   const goesDown = type === 'lxc' && plan.intent.running;
   if (!goesDown) return previewCard(plan, lines, { facts });
-  return previewCard(plan, [], { dangers: dangersOf('interrupts', lines), facts });
+  return previewCard(plan, [], { dangers: dangersOf('interrupts', lines.map(withOfflineInBold)), facts });
 }
+
+/** A plan stores its facts as plain text, so the emphasis is added here. */
+const withOfflineInBold = (line: string): CardText =>
+  line.split(/(?<= )(offline)(?= )/).map((words, index) => (index % 2 === 1 ? bold(words) : words));
 
 function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): Card {
   const { from, to, replica, paused } = plan.intent;

@@ -61,7 +61,7 @@ export async function findNodeWithBackup(
   return fail('unavailable', {
     what,
     why: `${node} is offline, and no backup of ${guestLabel(guest)} was found on the other nodes${doubt}`,
-    next: `see where there are any: {root}backup list vmid:${guest.vmid}`,
+    next: `see where its backups are: {root}backup list vmid:${guest.vmid}`,
     nodes: [node],
   });
 }
@@ -171,7 +171,7 @@ function refuseWithoutBackup(guest: Guest, node: string, all: readonly Backup[],
   return fail('not-found', {
     what,
     why: `${node} has no backup of ${guestLabel(guest)} that the bot may read${others}`,
-    next: `see where there are any: {root}backup list vmid:${guest.vmid}; those on a storage of another node need node:`,
+    next: `if the backup is on another node, name that node with the node option. To see all backups: {root}backup list vmid:${guest.vmid}`,
   });
 }
 

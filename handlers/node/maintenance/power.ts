@@ -158,11 +158,11 @@ function assertGuestsMayGoDown(
   what: string,
 ): void {
   const managed = running.filter(({ vmid }) => services.has(vmid));
-  const remedy = drainCommand ? cardText`move them away first: ${drainCommand}` : 'shut them down first';
+  const remedy = drainCommand ? cardText`empty the node first: ${drainCommand}` : 'shut down its guests first';
   if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: remedy });
   if (running.length === 0 || isDownAllowed) return;
   let next: CardText = 'add down:yes: then they are shut down first';
-  if (drainCommand) next = cardText`${remedy}; or add down:yes, and they go down with it`;
+  if (drainCommand) next = cardText`${remedy}; or add down:yes, and its guests go down with it`;
   fail('conflict', { what, why: `Guests would go down: ${named(running)}`, next });
 }
 

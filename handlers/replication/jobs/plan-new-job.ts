@@ -47,7 +47,7 @@ export async function planNewReplicationJob(
 ): Promise<PlanBody<NewReplicationIntent>> {
   const { reader, everything, defaults } = context;
   const guest = await reader.findGuest(wanted.vmid);
-  const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
+  const what = `No replication job to ${wanted.target} was added for ${guestLabel(guest)}`;
   await requireGuestReachable(guest, context, what);
   const nodes = await reader.nodes();
   if (nodes.length === 1) fail('conflict', { what, ...NO_SECOND_NODE });

@@ -77,14 +77,14 @@ const KIND_TEXTS: Readonly<Record<HiddenSnapshot['kind'], string>> = {
 
 export const describeSnapshotKind = (kind: HiddenSnapshot['kind']): string => KIND_TEXTS[kind];
 
-/** The text reads `1 replication 64 MiB, 2 made with zfs at least 3 GiB`. Space that they share counts for none of them. */
+/** The text reads `1 replication (64 MiB), 2 made with zfs (at least 3 GiB)`. Shared space counts for none of them. */
 export function describeHiddenSnapshots(hidden: readonly HiddenSnapshot[]): string {
   const groups = Map.groupBy(hidden, ({ kind }) => kind);
   return [...groups]
     .map(([kind, group]) => {
       const used = group.reduce((sum, snapshot) => sum + snapshot.used, 0);
       const space = group.length > 1 ? `at least ${formatBytes(used)}` : formatBytes(used);
-      return `${group.length} ${describeSnapshotKind(kind)} ${space}`;
+      return `${group.length} ${describeSnapshotKind(kind)} (${space})`;
     })
     .join(', ');
 }

@@ -2,6 +2,7 @@ import type { PlanBody, PlanContext, PlanPreview } from '../../../src/core/comma
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
 import { wrongPersonDanger } from '../../person/link/wrong-person.ts';
 import { type LinkedPerson, requireLinkedPerson, requirePerson } from '../github/linked-people.ts';
@@ -15,11 +16,20 @@ export interface Grantee {
   readonly link?: PlanBody<GithubLinkIntent>;
 }
 
-export async function findGrantee(
-  wanted: { readonly person: string; readonly vmid: string; readonly github?: string | undefined },
-  context: PlanContext,
-  what: string,
-): Promise<Grantee> {
+export interface GrantOptions {
+  readonly person: string;
+  readonly vmid: string;
+  /** Their login on GitHub, where they are not linked to one yet. */
+  readonly github?: string | undefined;
+  /** The time limit, in seconds. */
+  readonly expires?: number | undefined;
+  readonly sudo?: boolean | undefined;
+  readonly stopped?: 'refuse' | 'wait' | undefined;
+  /** When it is false, the access does not go via the jump host. */
+  readonly jump?: boolean | undefined;
+}
+
+export async function findGrantee(wanted: GrantOptions, context: PlanContext, what: string): Promise<Grantee> {
   const { github: linkedLogin, id, name } = await requirePerson(wanted.person, context, what);
   const { github } = wanted;
   if (linkedLogin !== undefined) {
@@ -36,11 +46,22 @@ export async function findGrantee(
     return fail('not-found', {
       what,
       why: `${name} is not linked to a GitHub login, whose keys they would use`,
-      next: cardText`add their login, one approval is for both: ${commandText('ssh grant', { person: id, vmid: wanted.vmid, github: '…' })}`,
+      next: cardText`add their GitHub login. One approval covers both the link and the access: ${commandText('ssh grant', { person: id, vmid: wanted.vmid, github: '…', ...termsOf(wanted) })}`,
       parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
     });
   const link = await planGithubLink({ person: wanted.person, github }, context);
   return { who: { id, name, login: link.intent.login }, link };
+}
+
+/** The options that a corrected line must repeat, so that it asks for the same access. */
+function termsOf({ expires, sudo, stopped, jump }: GrantOptions): Record<string, string> {
+  const terms: Record<string, string> = {};
+  if (expires !== undefined)
+    terms['expires'] = Number.isFinite(expires) ? formatWholeDuration(expires).replaceAll(' ', '') : 'never';
+  if (sudo !== undefined) terms['sudo'] = sudo ? 'yes' : 'no';
+  if (stopped !== undefined) terms['stopped'] = stopped;
+  if (jump !== undefined) terms['jump'] = jump ? 'yes' : 'no';
+  return terms;
 }
 
 /** Joins both plans, so that approvers read both. The link comes first, and is undone when the access fails. */

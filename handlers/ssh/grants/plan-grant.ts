@@ -32,7 +32,7 @@ import {
   type SshRoute,
 } from '../accounts/preconditions.ts';
 import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
-import { findGrantee, withGithubLink } from './first-access.ts';
+import { findGrantee, type GrantOptions, withGithubLink } from './first-access.ts';
 import { grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
@@ -50,19 +50,6 @@ import {
   type PlannedGrant,
   toGrantRecord,
 } from './steps.ts';
-
-export interface GrantOptions {
-  readonly person: string;
-  readonly vmid: string;
-  /** Their login on GitHub, where they are not linked to one yet. */
-  readonly github?: string | undefined;
-  /** The time limit, in seconds. */
-  readonly expires?: number | undefined;
-  readonly sudo?: boolean | undefined;
-  readonly stopped?: 'refuse' | 'wait' | undefined;
-  /** When it is false, the access does not go via the jump host. */
-  readonly jump?: boolean | undefined;
-}
 
 /** Everything that was read and decided for a grant, whether its container runs or not. */
 interface GrantFacts {

@@ -8,7 +8,7 @@ import { cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { GRADE_TONES, type SystemStatus } from './grades.ts';
+import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
 
 /** This is the card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
 
@@ -33,10 +33,11 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} old: it may be different now.`);
   }
   lines.push(...troubleLines(troubles, visible, context));
-  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`UNKNOWN: ${why}`);
+  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`Unknown: ${why}`);
   lines.push(...firstOf(unknown, MAX.unknown));
-  for (const { report, says } of statuses) {
-    if (report !== worst.report) lines.push(`${report.title}: ${says}`);
+  for (const status of statuses) {
+    const { report } = status;
+    if (report !== worst.report) lines.push(statusLine(status));
     lines.push(...firstOf(report.lines ?? [], MAX.lines));
   }
 
@@ -56,7 +57,8 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   if (gravest) details.push(...background);
   else lines.push(...background);
   const keys = [...named, ...advice.slice(0, MAX.advice)].map(({ key }) => key);
-  if (keys.length > 0) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`);
+  if (keys.length > 0)
+    details.push(`If this is intended, add these keys to systems.ignore in the config: ${keys.join(', ')}`);
 
   const commands = [
     gravest?.next.shell?.map(cardTextAsString) ?? [],

@@ -1,8 +1,10 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { severityRank } from '../../../src/core/severity.ts';
 import { NODES_UNREACHABLE, SITE_LINK_CUT, SYSTEM_NAMES, type SystemReport } from '../../../src/core/systems.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
+import { bold } from '../../../src/core/text/parts.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 
 /** This file says how far a report can be trusted now: what was OK when the answers stopped is not known to be OK. */
@@ -70,6 +72,15 @@ function describeState({ state, troubles, unknown = [] }: SystemReport): string 
   if (troubles.length > 0 || unknown.length === 0) return state;
   if (/unknown/i.test(state)) return state.replace('unknown', 'UNKNOWN');
   return /\bOK\b/.test(state) ? 'partly UNKNOWN' : `${state}, partly UNKNOWN`;
+}
+
+const STATUS_WORDS =
+  /\b(?:ANSWER|AVAILABLE|CANNOT|CUT|DAMAGED|DOWN|EXPIRE[DS]|FAILING|FULL|HANGS?|INCOMPLETE|LOST|MEMORY|MISSING|MOUNTED|NOT?|OFF?|OLD|OUT|PAUSED|PRESSURE|PROBLEMS|READY|SHORT|SLOW|SPLIT|STALLED|STANDBY|STOPPED|STUCK|TOO|UNKNOWN|UNREACHABLE)\b/g;
+
+/** A report words its state for a title. In a line, bold takes the place of the capitals. */
+export function statusLine({ report, says, grade }: SystemStatus): CardText {
+  const state = says.replace(STATUS_WORDS, (word) => word.toLowerCase());
+  return cardText`${report.title}: ${grade === 'well' || grade === 'risky' ? state : bold(state)}`;
 }
 
 export function notCheckedCard({ monitoring, reader, root }: ReadContext, what: string): Card {

@@ -26,7 +26,7 @@ test.each(WAYS)('a cluster without a job is covered, and the job gets another ti
   await world.oscar.says('backup cover');
   await world.oscar.reads('There is no backup job', '/pve backup add');
   await world.oscar.says('backup jobs');
-  await world.oscar.clicks('Create a backup job', 'NO backup job');
+  await world.oscar.clicks('Create a backup job', 'no backup job: cluster');
   await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris');
   await runs('backup add', 'backup job backup for');
   expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups', mode: 'snapshot' });

@@ -11,7 +11,7 @@ describe('backup jobs', () => {
       backupJob('old', [110], { enabled: false }),
     ];
     const card = await answerOf('backup jobs', {}, world);
-    expect(card.title).toBe('2 of 4 guests have NO backup job: cluster off');
+    expect(card.title).toBe('2 of 4 guests have no backup job: cluster off');
     expect(card.lines?.[0]).toBe('Nothing backs up 110 metabase, 200 win.');
     expect(card.table?.rows).toEqual([
       ['nightly (web)', 'Mon 02:02', '103 robotoff, 117 wiki', 'backups', '7 daily, 4 weekly'],
@@ -23,7 +23,7 @@ describe('backup jobs', () => {
     const world = fourNodes();
     world.backupJobs = [backupJob('all', [], { all: true, exclude: [200] })];
     const card = await answerOf('backup jobs', {}, world);
-    expect(card.title).toBe('1 of 4 guests has NO backup job: cluster off');
+    expect(card.title).toBe('1 of 4 guests has no backup job: cluster off');
     expect(card.table?.rows[0]?.slice(0, 3)).toEqual(['all', 'daily at 02:30', 'all but 200 win']);
     world.backupJobs = [backupJob('all', [], { all: true })];
     expect((await answerOf('backup jobs', {}, world)).title).toBe('1 backup job, every guest is in one: cluster off');

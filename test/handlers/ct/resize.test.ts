@@ -140,7 +140,7 @@ describe('ct resize', () => {
     const why = async (more: Record<string, string>) =>
       (await refusalOf('ct resize', { vmid: '103', ...more }, world)).why;
     expect(await why({})).toBe('No new size was given');
-    expect(await why({ memory: '2048' })).toContain('The guest uses 3 GiB memory now');
+    expect(await why({ memory: '2048' })).toContain('The guest uses 3 GiB of memory. With 2 GiB');
     expect(await why({ cores: '17' })).toBe('ovh1 has 16 cores, not 17');
     expect(await why({ memory: '128G' })).toContain('ovh1 has 64 GiB memory in all');
     expect(await why({ memory: '4096', cores: '2' })).toBe('The guest has these sizes already');

@@ -55,7 +55,7 @@ describe('ct restore', () => {
     await world.becomes('done', 'backup run');
     world.simulator.world.state.guests.delete(110);
     await world.vera.says('backup list 110');
-    await world.vera.reads('There is no guest 110');
+    await world.vera.reads('No guest with the number 110 was found');
     await world.oscar.says('backup list 110');
     await world.oscar.reads('1 backup of CT 110 metabase, which this cluster no longer has', 'ct restore vmid:110');
     await world.oscar.says('ct restore metabase');

@@ -22,7 +22,7 @@ test('a node that has an older copy of the guest, or a newer one, is refused as 
   ranThere();
   const [disk] = disksOn('ovh2');
   await world.oscar.says('replication add 104 ovh2');
-  const refusal = await world.oscar.reads('CT 104 mongodb is not replicated to ovh2');
+  const refusal = await world.oscar.reads('No replication job to ovh2 was added for CT 104 mongodb');
   expect(refusal).toContain(`ovh2 already has ${disk}`);
   expect(refusal).toContain('newer data may be there if a guest 104 ran on ovh2 before');
   expect(refusal).toContain('storage space node:ovh2');

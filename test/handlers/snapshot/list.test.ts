@@ -85,7 +85,7 @@ describe('snapshot list', () => {
     ]);
     const nodes = fakeNodes(['ovh1'], { zfsSnapshots: async () => zfs });
     const card = await list(fourNodes(), '103', { nodes });
-    expect(card.title).toBe('2 snapshots, 2 hidden: CT 103 robotoff');
+    expect(card.title).toBe('2 snapshots, 2 more that Proxmox does not show: CT 103 robotoff');
     expect(card.footer).toBeUndefined();
     expect(card.facts?.slice(1)).toEqual([
       {
@@ -93,7 +93,7 @@ describe('snapshot list', () => {
         value:
           'only to before-upgrade: its disks are on ZFS; not possible now: newer ones were made with zfs (by-zfs on rootfs)',
       },
-      { label: 'Hidden from Proxmox', value: '1 replication 64 MiB, 1 made with zfs 2 GiB' },
+      { label: 'Hidden from Proxmox', value: '1 replication (64 MiB), 1 made with zfs (2 GiB)' },
     ]);
     expect(card.table?.rows).toEqual([
       ['__replicate_103-0_1794747600__', '3 min old', 'replication', '64 MiB', 'hidden; rootfs'],

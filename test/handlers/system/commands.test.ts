@@ -19,7 +19,11 @@ describe('system list', () => {
     expect(await list(seeing([report(), vpn]))).toMatchObject({
       title: 'VPN NOT OK: cluster off',
       tone: 'bad',
-      lines: ['VPN: 1 tunnel DOWN', 'Ceph: OK, 6 disks', 'Next: /pve system show system:vpn'],
+      lines: [
+        ['VPN: ', { says: '1 tunnel down', isBold: true }],
+        'Ceph: OK, 6 disks',
+        'Next: /pve system show system:vpn',
+      ],
       offers: [{ command: 'system show', options: { system: 'vpn' } }],
     });
     expect(await list(seeing([report()]))).toMatchObject({ title: '1 system OK: cluster off', tone: 'good' });
@@ -52,7 +56,7 @@ describe('system list', () => {
   ])('and system show are not green where they must say "%s"', async (words, around) => {
     for (const card of [await list(around), await show('ceph', around)]) {
       expect(card.tone).toBe('warning');
-      expect(JSON.stringify(card)).toContain(words);
+      expect(JSON.stringify(card).toLowerCase()).toContain(words.toLowerCase());
       expect(JSON.stringify(card)).not.toContain('OK');
     }
   });

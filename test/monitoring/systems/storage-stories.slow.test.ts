@@ -94,8 +94,8 @@ test('a node whose pvestatd hangs makes no storage unavailable, and none is call
   await world.oscar.reads('NOT MONITORED: guests and storages on ovh4');
   await world.oscar.says('system list');
   const list = await world.oscar.reads('Shares:', 'Space:');
-  expect.soft(list).toContain('Shares: partly UNKNOWN');
-  expect.soft(list).toContain('Space: partly UNKNOWN');
+  expect.soft(list).toContain('Shares: partly unknown');
+  expect.soft(list).toContain('Space: partly unknown');
   expect(await incidents()).toEqual([]);
 
   world.simulator.world.node('ovh4').hasNoReports = false;

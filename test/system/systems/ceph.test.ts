@@ -47,7 +47,7 @@ test.skipIf(!hasCeph)(
     await daemons.kill('osd.1');
     await daemons.ceph('osd down 1');
     await daemons.ceph('health mute OSD_DOWN --sticky');
-    expect(await shows('some data CANNOT be used', 'NOT usable', 'Muted in Ceph: OSD_DOWN')).toMatchObject({
+    expect(await shows('some data CANNOT be used', 'not usable', 'Muted in Ceph: OSD_DOWN')).toMatchObject({
       disksDown: 2,
     });
 

@@ -84,7 +84,7 @@ export function haOutlookLines(context: HaContext, node: string, outage: NodeOut
   if (stillDown.length === 0 || byFate.has('starts')) return lines;
   return [
     ...lines,
-    cardText`Not managed by HA, ${claim('not started elsewhere', 'not-start', stillDown)}: ${guestList(stillDown)}`,
+    cardText`HA does not manage these guests, so they are ${claim('not started elsewhere', 'not-start', stillDown)}: ${guestList(stillDown)}`,
   ];
 }
 

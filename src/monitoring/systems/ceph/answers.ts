@@ -45,10 +45,10 @@ function readCheck(code: string, { severity, summary, detail = [] }: CephCheck) 
 
 /** The first pattern that fits names the state: a group that is `stale+active+clean` serves nobody. */
 const GROUP_STATES = [
-  [/\b(peered|incomplete|down|stale|inactive)\b/, 'NOT usable'],
+  [/\b(peered|incomplete|down|stale|inactive)\b/, 'not usable'],
   [/unknown/, 'not reported'],
   [/^(?!.*\bactive\b)/, 'starting'],
-  [/_unfound/, 'with objects MISSING'],
+  [/_unfound/, 'with objects missing'],
   [/inconsistent/, 'with copies that differ'],
   [/_toofull/, 'waiting for space'],
   [/degraded|undersized/, 'with copies missing'],

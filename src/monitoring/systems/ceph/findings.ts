@@ -111,7 +111,7 @@ function fullFinding(check: Check, tree: readonly CephTreeDisk[]): CephFinding {
 }
 
 function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): CephFinding | undefined {
-  const isStuck = countPlacementGroups(status, 'NOT usable') > 0;
+  const isStuck = countPlacementGroups(status, 'not usable') > 0;
   const hasCheck = findCephCheck(status, 'PG_AVAILABILITY') !== undefined;
   if (!isStuck && !hasCheck) return undefined;
   return {
@@ -131,7 +131,7 @@ function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): Ce
 }
 
 export function lostDataFinding(status: CephStatusSummary): CephFinding | undefined {
-  if (!findCephCheck(status, 'OBJECT_UNFOUND') && countPlacementGroups(status, 'with objects MISSING') === 0)
+  if (!findCephCheck(status, 'OBJECT_UNFOUND') && countPlacementGroups(status, 'with objects missing') === 0)
     return undefined;
   return {
     state: 'some data may be LOST',

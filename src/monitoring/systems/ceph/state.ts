@@ -45,7 +45,7 @@ export function nextCephStatus(
   tree?: readonly CephTreeDisk[],
 ): LastCephStatus {
   // A manager that restarts knows nothing for a while, and groups that start serve nobody yet. Neither fixes anything.
-  const worst = (['NOT usable', 'with objects MISSING'] as const).find(
+  const worst = (['not usable', 'with objects missing'] as const).find(
     (are) => previous && countPlacementGroups(previous.status, are),
   );
   for (const group of status.groups) if (worst && ['not reported', 'starting'].includes(group.are)) group.are = worst;
