@@ -29,6 +29,7 @@ import { commandPrefixAt } from '../requests/planning.ts';
 import { chooseCluster } from './choose-cluster.ts';
 import { type Completer, makeCompleter } from './complete.ts';
 import type { ChatParts } from './dependencies.ts';
+import { withPermittedButtons } from './details-buttons.ts';
 import { CommandDispatcher } from './dispatch.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
 import { Guesses } from './guesses.ts';
@@ -118,7 +119,7 @@ export class ChatReceiver implements ChatListener {
       if (!(await this.#admit('clicks', click))) return;
       const details = await openDetails(click, this.#parts.store);
       if (details) {
-        await click.reply(details);
+        await click.reply(await withPermittedButtons(details, click, this.#parts));
         return;
       }
       const { person, doubt } = await this.#parts.people.identify(click.actor);

@@ -47,7 +47,7 @@ function asSearched(part: CardTextPart): CardTextPart {
 
 const PROGRAMS =
   `bascule pct qm pveam pvecm pvenode pvesh pvesm pvesr pveum ha-manager proxmox-boot-tool lxc-stop zfs zpool
-  ceph apt ssh-keygen systemctl journalctl smartctl timedatectl`.replace(/\s+/g, '|');
+  proxmox-backup-manager ceph apt ssh-keygen systemctl journalctl smartctl timedatectl`.replace(/\s+/g, '|');
 /** A program counts only where a sentence introduces a line to type. */
 const START = new RegExp(
   String.raw`\{root\}|(?<![^\s(])/|(?<=(?::|\b(?:[Rr]un|[Tt]ype|with|then|check|see)) )(${PROGRAMS})(?= [a-z-])`,
@@ -96,7 +96,20 @@ const SENTENCE_WORDS = new Set(
 
 const isPlainWord = (word: string): boolean => /^[A-Za-z][a-z’']*$/.test(word);
 
+const NEXT_PROGRAM = new RegExp(`^; (?:${PROGRAMS}) `);
+
+/** Commands that a semicolon joins are one line, since half of it would do only half the work. */
 function leadingShellLine(text: string): string | undefined {
+  let line = leadingShellCommand(text);
+  while (line !== undefined && NEXT_PROGRAM.test(text.slice(line.length))) {
+    const next = leadingShellCommand(text.slice(`${line}; `.length));
+    if (next === undefined) break;
+    line += `; ${next}`;
+  }
+  return line;
+}
+
+function leadingShellCommand(text: string): string | undefined {
   const words = clauseWords(text);
   const end = words.findIndex((word) => SENTENCE_WORDS.has(word));
   const typed = end < 0 ? words : words.slice(0, end);

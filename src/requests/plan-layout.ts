@@ -2,7 +2,8 @@ import type { Card, CardFact, CardText, Tone } from '../core/card.ts';
 import type { PlanPreview } from '../core/command.ts';
 import { type Danger, rankOf, worstFirst } from '../core/dangers.ts';
 import { type RequestRecord, requesterReason } from '../core/request.ts';
-import { cardText, cardTextAsString } from '../core/text/card-text.ts';
+import { cardText, cardTextAsString, mapCardTextWords } from '../core/text/card-text.ts';
+import { truncate } from '../core/text/untrusted.ts';
 
 /** Every plan has this one layout: what will happen, what can hurt, what else decides, and the rest under Details. */
 
@@ -74,8 +75,13 @@ const factLine = ({ label, value }: CardFact): CardText => cardText`${label}: ${
 const withoutRepeats = (dangers: readonly Danger[]): readonly Danger[] =>
   [...Map.groupBy(dangers, ({ says }) => cardTextAsString(says)).values()].flatMap((same) => same.slice(0, 1));
 
+/** No name or path is this long. Such a word would push all other dangers off the card. */
+const LONGEST_WORD = 4096;
+const cutEndless = (word: string): string => (word.length > LONGEST_WORD ? truncate(word, 100) : word);
+
 /** A danger that a chat would cut goes on in further lines. */
-function dangerLines({ says }: Danger): readonly CardText[] {
+function dangerLines(danger: Danger): readonly CardText[] {
+  const says = mapCardTextWords(danger.says, (words) => words.replace(/\S+/g, cutEndless));
   const pieces = cardTextAsString(says).match(DANGER_PIECE) ?? [];
   if (pieces.length <= 1) return [cardText`${DANGER_MARK}${says}`];
   return pieces.map((piece, index) => `${DANGER_MARK}${index > 0 ? '… ' : ''}${piece}`);

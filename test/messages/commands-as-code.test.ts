@@ -32,6 +32,7 @@ test.each([
   'An admin allows changes with `bascule init --changes`',
   'The copy is in /restore on the guest, beside /etc/hosts and /quorum/old.',
   'Stop it as root: `lxc-stop -n 104 --kill`. Then compare the copies',
+  "On a node: `pveum role add R --privs A,B; pveum acl modify /vms --tokens 'a@pve!b'`; then ask again",
   'Problem: ceph is slow',
 ])('commands are set as code, and end where the sentence goes on: %s', (expected) => {
   const written = expected.replaceAll('`', '');

@@ -53,11 +53,17 @@ test('details and the emergency override are behind a button on both platforms, 
     await alice.reads('Details · Approval needed: stop CT 120', 'State: running', '[Emergency override…]');
   }
   expect([...world.nina.sees(), ...on('nina').sees()].join()).not.toContain('Details · ');
+  const oldScreen = world.nina.screen('Approval needed');
+  await world.nina.clicks('Details');
+  expect(await world.nina.reads('Details · ', 'State: running')).not.toContain('Emergency');
   const released = `${(await world.request()).id}.details`;
   expect((await open(released))?.actions).toMatchObject([{ label: 'Emergency override…' }]);
   expect(await open(released, { ...IN_OPS, channel: 'C2' })).toBeUndefined();
   await on('alice').fills('Emergency override…', { reason: 'nobody is awake' });
   await world.becomes('done');
+  await world.alice.clicks('Details', oldScreen);
+  const late = await world.slack.shows(OPS, /outdated|has changed/, { as: PEOPLE.alice.slack });
+  expect(drawnOnSlack(late)).not.toContain('[Emergency');
 });
 
 test('the details of a private answer open only for the person who asked', async () => {
