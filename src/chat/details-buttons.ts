@@ -14,7 +14,7 @@ export async function withPermittedButtons(details: Card, press: ButtonPress, pa
     if (!facts) continue;
     const { changesHiddenGuests, doubt, request, verdict } = facts;
     if (request.state !== 'waiting') {
-      const note = `These details are outdated: the request is ${describeRequestState(request.state)}.`;
+      const note = `These details are outdated: the request is ${describeRequestState(request)}.`;
       return { ...details, lines: [note, ...(details.lines ?? [])], actions: [] };
     }
     // While their roles are unknown, the answer to the button explains that.

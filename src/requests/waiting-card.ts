@@ -4,7 +4,6 @@ import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 import { capitalize } from '../core/text/format.ts';
-import { isRecovery } from '../runs/queue.ts';
 import { statusLine } from './missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { fitPlanToCard } from './whole-plan.ts';
@@ -65,9 +64,7 @@ function waitingActions(request: RequestRecord, { refusedButtons, verdict }: Req
   // What cannot be approved just now can be denied all the same.
   if (needsApproval || why !== '') buttons.push({ verb: 'deny', label: 'Deny' });
   buttons.push({ verb: 'withdraw', label: 'Cancel request' });
-  // It is seldom needed, except to bring back the guests of a failed node.
-  const place = isRecovery(request) ? {} : ({ isInDetails: true } as const);
-  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', ...place });
+  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', isInDetails: true });
   return buttons
     .filter(({ verb }) => !refusedButtons?.has(verb))
     .map(({ verb, ...action }) => ({ ref: buttonRef(request.id, verb, request.fingerprint), ...action }));
