@@ -88,7 +88,7 @@ export const taskList = defineCommand({
       lines,
       table: rows.length > 0 ? { ...COLUMNS, rows, problems } : undefined,
       offers: [...showOffers([...failed, ...shown], when), ...olderOffers(wanted, filter, tasks, zone)],
-      footer: rows.length > 0 ? `Newest ${rows.length}. Cause and log of one: ${root}task show ID` : undefined,
+      footer: rows.length > 0 ? `For the log of a task, take its id from Details: ${root}task show ID` : undefined,
     };
   },
 });

@@ -11,7 +11,9 @@ const BUTTON_TYPES = { 1: 'primary', 2: 'secondary', 3: 'success', 4: 'destructi
 function drawSlack(frame, { payload, names, image, at }, logo) {
   const blocks = payload.blocks.map((block) => (block.type === 'image' ? { ...block, image_url: image } : block));
   const users = Object.entries(names).map(([id, name]) => ({ id, name }));
-  const properties = { blocks, logo, name: BOT, time: new Date(at), theme: 'light', data: { users } };
+  // The renderer ignores `emoji: false`, and would swallow the colons of `09:46:`.
+  const hooks = { emoji: ({ name }) => `:${name}:` };
+  const properties = { blocks, hooks, logo, name: BOT, time: new Date(at), theme: 'light', data: { users } };
   flushSync(() => createRoot(frame).render(createElement(Message, properties)));
 }
 

@@ -89,13 +89,18 @@ function connectChats(slack: FakeSlack, discord: FakeDiscord, draw: DrawPicture)
   };
   const atSlack = { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl };
   const atDiscord = { botToken: discord.token, apiUrl: discord.apiUrl };
+  // `init` sets up these mentions, which make a critical alert higher.
+  const alerts = [{ slack: SLACK_CHANNEL }, { discord: discord.channel() }].map((to) => ({
+    ...to,
+    mentionAdmins: true,
+  }));
   return {
     chats: [
       createSlack({ ...atSlack, root: '/pve', log, draw }),
       createDiscord({ ...atDiscord, guildId: discord.guildId, log, draw }),
     ],
     settings: { slack: atSlack, discord: { ...atDiscord, guild: discord.guildId }, limits: UNLIMITED },
-    cluster: { channels: [], alerts: [{ slack: SLACK_CHANNEL }, { discord: discord.channel() }] },
+    cluster: { channels: [], alerts },
     accountsOf: (name) => ({ slack: slack.user(slackId(name), { name }).id, discord: discord.user(name).id }),
   };
 }
