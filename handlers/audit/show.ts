@@ -135,7 +135,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
       lines,
       private: true,
     };
-  let footer = `${root}audit show ${shortId(newest)} shows all about one`;
+  let footer = `${root}audit show ${shortId(newest)} shows the newest request in full`;
   if (found.length > PAGE_SIZE) footer = `Older ones: ${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`;
   const pageNumber = page > 1 ? `, page ${page}` : '';
   return {

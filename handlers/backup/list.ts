@@ -237,8 +237,9 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
   const name = `${guest.vmid} ${guest.name}`;
   const note = notes.join(', ');
-  if (last) return [name, `${formatAge(now - last.at)} ago`, note, last.storage, formatBackupSize(last), job];
-  return [name, isUnknown ? 'unknown' : 'none found', note, '', '', job];
+  const activeJob = row.uncovered ? '' : job;
+  if (last) return [name, `${formatAge(now - last.at)} ago`, note, last.storage, formatBackupSize(last), activeJob];
+  return [name, isUnknown ? 'unknown' : 'none found', note, '', '', activeJob];
 }
 
 /** The configuration says which disks no backup holds. It is undefined where the node does not answer. */

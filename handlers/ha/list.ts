@@ -216,7 +216,7 @@ function failoverCell(
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
   const lack = wouldNotStart[0]?.lacks;
   if (lack && wouldNotStart.length === to.length) {
-    const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'does not start';
+    const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'would not start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };

@@ -75,7 +75,7 @@ function cardOf(
   const isWrong = broken.length > 0 || brokenNodes.length > 0;
   if (!isWrong) lines.push(...advice.lines);
   else if (systems.length > 0)
-    lines.push(`Details also has advice on: ${systems.map(({ title }) => title).join(', ')}.`);
+    lines.push(`Press Details for advice on ${countOf(systems.length, 'system')} that could be safer.`);
 
   const details = [
     ...addresses.slice(MOST_ADDRESS_LINES),

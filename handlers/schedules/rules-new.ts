@@ -219,7 +219,7 @@ function breachNotice(newBreaches: readonly Subject[], { cluster, root }: Schedu
   }
   const title = `House rules NOT followed any more: ${newBreaches.length} cases on cluster ${cluster}`;
   const rows = newBreaches.flatMap(({ name, breaches }) => breaches.map(({ text }) => [name, text]));
-  return { card: { title, tone, lines, table: { columns: ['Where', 'Differs'], rows } }, offers };
+  return { card: { title, tone, lines, table: { columns: ['Where', 'Problem'], rows } }, offers };
 }
 
 const resolvedCard = ({ breaches }: Memory['told'][number], { cluster }: ScheduleContext) => {

@@ -200,7 +200,7 @@ describe('audit show', () => {
     await alice.says('audit show person:vera action:ct.show');
     const list = await alice.reads('newest first', 'ct show vmid:120');
     expect(list).not.toMatch(/slack:\S+-/);
-    const [, number] = /audit show (\d+) shows all about one/.exec(list) ?? [];
+    const [, number] = /audit show (\d+) shows the newest request in full/.exec(list) ?? [];
     await alice.says(`audit show id:${number}`);
     await alice.reads(`Audit record ${number}`, 'vera', 'command=ct show');
     await alice.says('audit show id:99999999');

@@ -60,6 +60,9 @@ test('in a line, an empty cell keeps its place, so that what is deleted does not
     '102 wiki · – · daily',
     '103 nutrition · daily',
   ]);
+  expect(tableLines({ columns, rows: [['102 wiki', '1 h ago', '', 'pbs', '']] }, 1)).toEqual([
+    '102 wiki · 1 h ago · – · pbs',
+  ]);
 });
 
 test('detail columns leave the list, and the details have the whole rows', () => {

@@ -82,7 +82,7 @@ test.each([
 
 test('a copy leaves the broken file, and its title says so', async () => {
   writeFileSync(place(131), 'broken\n');
-  expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.*\nnot opened · before/);
+  expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.* · not opened · before/);
   await carriesOut(world, () => world.oscar.clicks('Save a copy of snapshot 1'));
   await world.oscar.reads(`Copy saved, ${CONF} unchanged`, 'overwrite:yes');
   expect(textOf(131)).toBe('broken\n');

@@ -21,7 +21,7 @@ export const breachTable = (
   text: (breach: Breach) => string,
   nodes: readonly (readonly string[])[],
 ): Table => ({
-  columns: [nodes.length > 0 ? 'Node or guest' : 'Guest', 'Differs'],
+  columns: [nodes.length > 0 ? 'Node or guest' : 'Guest', 'Problem'],
   rows: [...nodes, ...broken.map((checked) => [checkedGuestName(checked), checked.breaches.map(text).join('; ')])],
 });
 

@@ -30,16 +30,17 @@ const NEEDS_LABEL = /^[-+]?\d|^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d|^(?:yes|no|non
 
 const cleanCell = (cell: string): string => truncate(visibleLine(cell).trim(), MAX_CELL_LENGTH);
 
+function labelledCells(columns: readonly string[], row: readonly string[]): string[] {
+  return row.map(cleanCell).map((cell, index) => {
+    const label = visibleLine(columns[index] ?? '').trim();
+    const isLabelled = index >= 2 && NEEDS_LABEL.test(cell) && label !== '' && label !== 'When';
+    return isLabelled ? `${label} ${cell}` : cell;
+  });
+}
+
 export function foldTableRow(columns: readonly string[], row: readonly string[]): FoldedRow {
-  const [first = '', second = '', ...others] = row.map(cleanCell);
-  const values: string[] = [];
-  for (const [index, cell] of others.entries()) {
-    if (cell === '') continue;
-    const label = visibleLine(columns[index + 2] ?? '').trim();
-    const isLabelled = NEEDS_LABEL.test(cell) && label !== '' && label !== 'When';
-    values.push(isLabelled ? `${label} ${cell}` : cell);
-  }
-  return { first, second, rest: values.join(VALUE_SEPARATOR) };
+  const [first = '', second = '', ...others] = labelledCells(columns, row);
+  return { first, second, rest: others.filter(Boolean).join(VALUE_SEPARATOR) };
 }
 
 /** A row as one line. `values` begins with its separator, so that a chat can set the name in bold. */
@@ -54,11 +55,10 @@ export const tableHeading = ({ columns }: Table): string =>
   truncate(columns.map(cleanCell).filter(Boolean).join(VALUE_SEPARATOR), MAX_CELL_LENGTH);
 
 export function rowAsLine(columns: readonly string[], row: readonly string[]): RowLine {
-  const { first, second, rest } = foldTableRow(columns, row);
-  // The heading is enough to explain a few values, provided that an empty one keeps its place.
-  const others = isTableFolded({ columns }) ? rest : cleanCell(row[2] ?? '');
-  const values = others === '' ? [second].filter(Boolean) : [second || EMPTY_CELL, others];
-  return { name: first || EMPTY_CELL, values: values.map((value) => VALUE_SEPARATOR + value).join('') };
+  const [name, ...cells] = isTableFolded({ columns }) ? labelledCells(columns, row) : row.map(cleanCell);
+  // An empty cell keeps its place, or the next one would be read under the wrong heading.
+  const values = cells.slice(0, cells.findLastIndex(Boolean) + 1).map((cell) => VALUE_SEPARATOR + (cell || EMPTY_CELL));
+  return { name: name || EMPTY_CELL, values: values.join('') };
 }
 
 /** Returns a line of plain text for each of the first `most` rows, and one that counts the others. */
