@@ -6,8 +6,8 @@ import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAuditEntry } from '../core/store.ts';
+import { decisionFooter } from '../messages/decision-footer.ts';
 import { newRequestId } from '../requests/draft.ts';
-import { decisionFooter } from '../requests/plan-card.ts';
 import { clusterOrBot } from './choose-cluster.ts';
 import {
   assertIsJudgedRequest,

@@ -2,6 +2,7 @@ import type { Card, CardCode, CardText, CardTextPart } from '../core/card.ts';
 import type { Command } from '../core/command.ts';
 import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { isQuote, joinText } from '../core/text/parts.ts';
+import { readDecisionFooter } from './decision-footer.ts';
 
 /**
  * Sets the commands on a card as code, so that people see where each ends. Failures, stored plans and notes are plain
@@ -15,7 +16,8 @@ const SEPARATOR = ' · ';
 export function withCommandsAsCode(card: Card, root: string, find: FindCommand): Card {
   const mark = (text: CardText) => markCommands(text, root, find);
   const { details, facts, footer, hints = [], lines } = card;
-  const notes = (footer?.split(SEPARATOR) ?? []).map(mark);
+  // A start reads the footer of a decision back, and people choose the names in it themselves.
+  const notes = footer && readDecisionFooter(footer) ? [footer] : (footer?.split(SEPARATOR) ?? []).map(mark);
   const tips = [...notes.filter((note) => typeof note !== 'string'), ...hints.map(mark)];
   const marked = {
     ...card,

@@ -1,7 +1,8 @@
-import type { Card } from '../core/card.ts';
+import type { Card, CardText } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
+import { quoted } from '../core/text/parts.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
 
 /** A denial gets a message of its own: the requester has looked away by then, and an edited card notifies nobody. */
@@ -27,4 +28,5 @@ export function denialCard(request: RequestRecord, nameOf: (person: string) => s
 }
 
 /** A reason is shown in quotes, since it is in a person's own words. */
-export const quotedReasonLines = (reason: string | undefined): readonly string[] => (reason ? [`"${reason}"`] : []);
+export const quotedReasonLines = (reason: string | undefined): readonly CardText[] =>
+  reason ? [[quoted(`"${reason}"`)]] : [];

@@ -10,7 +10,9 @@ import { titleForApprovers, titleInSentence } from '../core/plan-title.ts';
 import { describePolicyNeed } from '../core/policy.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
+import { quoted } from '../core/text/parts.ts';
 import { nextTimeOfDay } from '../incidents/quiet-hours.ts';
 import { clusterAlertRoutes } from '../incidents/routes.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -159,7 +161,7 @@ export class EmergencyOverride {
       title: `EMERGENCY OVERRIDE by ${name}: ${titleForApprovers(request.plan)}`,
       tone: 'bad',
       lines: [
-        `The request runs without approval. Reason: ${reason}`,
+        cardText`The request runs without approval. Reason: ${reason && quoted(reason)}`,
         `If that is wrong, stop it: {root}run cancel id:${request.id}`,
         'Somebody else will be asked to review it in the morning.',
       ],
@@ -176,7 +178,7 @@ export class EmergencyOverride {
     const subject = `emergency override by ${people.nameOf(by)}, ${titleInSentence(request.plan)}`;
     let stateLine = `The request is ${describeRequestState(request)}`;
     if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
-    const lines = [`Reason: ${reason}`, stateLine];
+    const lines = [cardText`Reason: ${reason && quoted(reason)}`, stateLine];
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
     const footer = `${request.id} · ${request.cluster}`;
     if (signed) {

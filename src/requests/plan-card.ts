@@ -4,6 +4,7 @@ import type { PolicyVerdict } from '../core/policy.ts';
 import type { AuditEntry, RequestRecord, StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
+import { decisionFooter } from '../messages/decision-footer.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { layOutPlan } from './plan-layout.ts';
 import { typedOptionLines } from './typed-options.ts';
@@ -74,18 +75,6 @@ export function planCard(
     code,
     details: details.map(fill),
   };
-}
-
-const EVERY_CLUSTER = 'every cluster';
-
-/** The audit has a record with this id. A start reads such footers back, to find decisions that the store lacks. */
-export const decisionFooter = (id: string, cluster: string | undefined, asker: string): string =>
-  `${id} · ${cluster ?? EVERY_CLUSTER} · asked by ${asker}`;
-
-export function readDecisionFooter(footer: string): { readonly id: string; readonly cluster?: string } | undefined {
-  const [, id, cluster] = /^([0-9a-z]{8}) · ([^·]+) · asked by /.exec(footer) ?? [];
-  if (id === undefined) return undefined;
-  return cluster === EVERY_CLUSTER ? { id } : { id, cluster };
 }
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */

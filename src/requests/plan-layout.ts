@@ -3,6 +3,7 @@ import type { PlanPreview } from '../core/command.ts';
 import { type Danger, rankOf, worstFirst } from '../core/dangers.ts';
 import { type RequestRecord, requesterReason } from '../core/request.ts';
 import { cardText, cardTextAsString, mapCardTextWords } from '../core/text/card-text.ts';
+import { quoted } from '../core/text/parts.ts';
 import { truncate } from '../core/text/untrusted.ts';
 
 /** Every plan has this one layout: what will happen, what can hurt, what else decides, and the rest under Details. */
@@ -56,10 +57,10 @@ export function layOutPlan(
       ...(summary === undefined ? [] : [summary]),
       ...dangers.flatMap(dangerLines),
       ...lines.filter(isNoDanger),
-      ...deciding.map(factLine),
+      ...deciding.map((fact) => factLine(isReason(fact) ? { ...fact, value: [quoted(reason)] } : fact)),
       ...(plan.notes ?? []),
       ...rivals,
-      ...(reason === '' || deciding.some(isReason) ? [] : [`Reason: ${reason}`]),
+      ...(reason === '' || deciding.some(isReason) ? [] : [cardText`Reason: ${quoted(reason)}`]),
     ],
     details: [
       ...notes.map(({ says }) => says),

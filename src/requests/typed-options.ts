@@ -2,6 +2,7 @@ import type { CardText } from '../core/card.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { maskSecrets } from '../core/text/mask-secrets.ts';
+import { quoted } from '../core/text/parts.ts';
 import { quoteWord } from '../core/text/quote-word.ts';
 
 const MENTION = /<@!?([A-Za-z0-9]+)(?:\|[^>]*)?>/g;
@@ -26,7 +27,7 @@ export function typedOptionLines(
     if (isSubject && asWords(plan.title).includes(asWords(value))) return [];
     return [`${name}:${quoteWord(maskSecrets(value))}`];
   });
-  return shown.length > 0 ? [`Options: ${shown.join(' ')}`] : [];
+  return shown.length > 0 ? [['Options: ', quoted(shown.join(' '))]] : [];
 }
 
 /** With a blank at each end, `ovh1` is not found in `ovh10`. */

@@ -3,6 +3,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace } from '../../src/core/chat.ts';
 import type { PolicyNeed } from '../../src/core/policy.ts';
 import type { RequestRecord, Vote } from '../../src/core/request.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { EmergencyOverride } from '../../src/requests/emergency-override.ts';
 import { approvals, sample, vote } from './samples.ts';
 
@@ -13,6 +14,7 @@ const MORNING = Date.UTC(2026, 10, 15, 8);
 const DAY = 86_400_000;
 const byNina = (more: Partial<Vote> = {}) => vote('nina', 'break-glass', { at: NIGHT, reason: 'fire', ...more });
 const alert = (slack: string, ...mentions: string[]) => ({ slack, mentions, kinds: [], tags: [], pools: [] });
+const REASON_LINE = [expect.stringMatching(/Reason: $/), quoted('fire')];
 const matching = (...patterns: RegExp[]) => patterns.map((pattern) => expect.stringMatching(pattern));
 
 interface Scene {
@@ -77,7 +79,7 @@ const REVIEW = { by: 'nina', at: NIGHT, reason: 'fire', lacked: LACKED, due: MOR
 describe('the alarm', () => {
   test('says who did it, why, and which approvals were missing without the override', async () => {
     const { shown, records, judged } = await raised();
-    const lines = matching(/fire$/, /run cancel id:r1$/, /asked to review/);
+    const lines = [REASON_LINE, ...matching(/run cancel id:r1$/, /asked to review/)];
     expect(shown).toMatchObject([{ tone: 'bad', lines, details: [`The request had ${LACKED}`], footer: 'r1 · off' }]);
     expect([records.get('r1'), judged]).toEqual([REVIEW, [vote('oscar')]]);
   });
@@ -136,7 +138,7 @@ describe('the review', () => {
     expect(desk.shown).toMatchObject([
       {
         tone: 'warning',
-        lines: matching(/fire$/, /failed: it broke$/, /run show id:r1/),
+        lines: [REASON_LINE, ...matching(/failed: it broke$/, /run show id:r1/)],
         details: matching(/03:00.*with 0 of 1/),
         actions: [{ ref: 'r1.review.f1', style: 'primary' }],
         footer: 'r1 · off',
@@ -154,7 +156,7 @@ describe('the review', () => {
     await desk.tickAt(MORNING, at);
     await desk.override.sign(desk.request, 'oscar', note);
     await desk.tickAt(at + DAY);
-    const card = { tone: 'good', lines: matching(/fire$/, /is [^:]+$/, line) };
+    const card = { tone: 'good', lines: [REASON_LINE, ...matching(/is [^:]+$/, line)] };
     expect(desk.shown.slice(3)).toMatchObject(keys(0, 1).map((key) => ({ key, ...card })));
     expect(desk.audit).toEqual([{ at, id: 'r1', kind: 'review', who: 'oscar', body: { note, of: 'nina' } }]);
     expect(desk.records.get('r1')).toMatchObject({ signed: { by: 'oscar', at, note } });

@@ -129,7 +129,12 @@ describe('who is told of a denial', () => {
     ['discord', []],
   ] as const)('in %s mentions %j', (platform, mentions) => {
     const card = denialCard(sample(denied), (id) => id, { ...PLACE, platform });
-    expect(card).toMatchObject({ title: expect.stringContaining('nina'), tone: 'warning', lines: ['"no"'], mentions });
+    expect(card).toMatchObject({
+      title: expect.stringContaining('nina'),
+      tone: 'warning',
+      lines: [[{ says: '"no"', isQuoted: true }]],
+      mentions,
+    });
   });
 });
 
