@@ -28,7 +28,7 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
-import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
+import { fullDateMoment, fullDateText } from '../options/time-limits.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
 import { guessedOwnerLines } from './restore/owner.ts';
@@ -306,7 +306,7 @@ function restoreObservations(
   { status, type }: Guest,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
-  const current = live ? `${describeType(live)}, changed ${fullDateOfStamp(live.mtime, zone)}` : 'none';
+  const current = live ? `${describeType(live)}, changed ${fullDateText(toMs(live.mtime), zone)}` : 'none';
   const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
   const facts: Fact[] = [
     { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
@@ -330,9 +330,9 @@ function uncheckedFacts(sources: readonly string[]): readonly Fact[] {
 function describeAge(version: FileVersion, now: number, zone: string): string {
   if (version.class === 'live') {
     const [node = version.from] = version.from.split(':');
-    return `as it is on ${node}, changed ${fullDateOfStamp(version.mtime, zone)}`;
+    return `as it is on ${node}, changed ${fullDateText(toMs(version.mtime), zone)}`;
   }
-  return `${fullDateOfStamp(version.taken, zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
+  return `${fullDateText(toMs(version.taken), zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
 }
 
 const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
