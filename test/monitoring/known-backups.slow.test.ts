@@ -165,7 +165,7 @@ test.each(['backups', 'pbs'] as const)(
     await passes(24 * HOUR);
     const alert = await world.vera.reads('Backup TOO OLD: 101 proxy');
     expect(alert).not.toContain('102');
-    expect(alert.includes('by the task logs')).toBe(storage === 'pbs');
+    expect(alert.includes('comes from the task logs')).toBe(storage === 'pbs');
   },
 );
 

@@ -101,7 +101,7 @@ test('a file in a bind mount comes back once root allows its data set, also for 
   await oscar.reads('does not allow its data set', `--binds ${shared}`);
   await machine.allowing({ binds: [shared] }, async () => {
     await oscar.says(`file restore vmid:103 path:${path} from:${DAILY} overwrite:yes`);
-    await oscar.reads('ALSO CHANGES CT 104', '/mnt/all/site/list.txt');
+    await oscar.reads('This also changes CT 104', '/mnt/all/site/list.txt');
     await nina.clicks('Approve', 'restore');
     await world.becomes('done', 'file restore');
   });

@@ -44,7 +44,7 @@ async function answer(line: string, ...parts: string[]): Promise<string> {
 test('a file in a folder of a data set is listed, compared, restored and put back, for every container that has it', async () => {
   const live = await open({ 103: SITE, 104: WHOLE });
   const versions = await answer('file versions 103 /srv/site/list.txt', '2 versions of /srv/site/list.txt');
-  expect(versions).toContain('only snapshots of tank/photos hold it');
+  expect(versions).toContain('Only snapshots of tank/photos hold it');
   expect(versions).toContain('sanoid, hourly');
   expect(versions).not.toContain('Not checked');
   await answer(`file show 103 /srv/site/list.txt ${HOURLY}`, '1 line added', 'old words');

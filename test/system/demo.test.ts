@@ -107,7 +107,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
 
     await say(page, 'ct create hostname:hello node:ovh1');
     const plan = await shows(page, 'create CT 100 hello on ovh1', 'Approve');
-    for (const told of ['10.1.0.100', 'Replicated to ovh3 every 5 min', '. Oscar or Nina can approve until'])
+    for (const told of ['10.1.0.100', 'is replicated to ovh3 every 5 min', '. Oscar or Nina can approve until'])
       expect(plan).toContain(told);
     await press(page, 'create CT 100', 'Details');
     const details = await shows(page, 'Details · ', 'create CT 100');
