@@ -144,7 +144,7 @@ function optionInput(field: FormField): types.InputBlock {
     type: 'input',
     block_id: `${FIELD_ID_PREFIX}${field.name}`,
     label: plainText(field.label, INPUT_TEXT_MAX, 'Option'),
-    hint: plainText(field.summary, INPUT_TEXT_MAX, field.name),
+    ...(field.summary && { hint: plainText(field.summary, INPUT_TEXT_MAX, field.name) }),
     optional: !field.required,
     element: inputElement(field),
   };

@@ -21,7 +21,9 @@ export const hostnameOption = defineOption({
     if (text.length > 63) return { problem: `the hostname has ${text.length} characters, 63 are allowed` };
     const bad = /[^a-z0-9-]/i.exec(text)?.[0];
     if (bad !== undefined)
-      return { problem: `${quoteTyped(bad)} cannot be in a hostname: letters, digits and hyphens only` };
+      return {
+        problem: `${bad === ' ' ? 'A space' : quoteTyped(bad)} cannot be in a hostname: letters, digits and hyphens only`,
+      };
     if (!DNS_LABEL.test(text))
       return { problem: `the hostname ${quoteTyped(text)} must begin and end with a letter or digit` };
     if (/^\d+$/.test(text)) return { problem: `the hostname ${quoteTyped(text)} would be mistaken for a vmid` };

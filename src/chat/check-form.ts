@@ -65,8 +65,10 @@ export function fieldErrorsOf(
 }
 
 function fieldError(command: Command, name: string, problem: string): string {
-  if (problem !== 'is missing') return problem.slice(0, MAX_ERROR_LENGTH);
-  const summary = command.options[name]?.summary ?? '';
+  const { summary = '', example = '' } = command.options[name] ?? {};
+  // Only the value is typed into a field, so the example loses the option's name.
+  const exampleValue = example.slice(example.indexOf(':') + 1);
+  if (problem !== 'is missing') return problem.replace(example, () => exampleValue).slice(0, MAX_ERROR_LENGTH);
   return `Fill in: ${labelOfOption(shownCommandName(command), { name, summary })}`;
 }
 

@@ -1,4 +1,4 @@
-import { labelOfOption } from '../commands/form-fields.ts';
+import { hintOfOption, labelOfOption } from '../commands/form-fields.ts';
 import type { ButtonForm, ButtonFormField, CardButton } from '../core/card.ts';
 import type { Actor, FieldErrors, MenuEntry } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
@@ -88,7 +88,7 @@ export function correctionForm(
     ({ name, required, summary }): ButtonFormField => ({
       name,
       label: labelOfOption(entry.name, { name, summary }),
-      hint: truncate(errors[name] ?? summary, MAX_HINT_LENGTH),
+      hint: truncate(errors[name] ?? hintOfOption(entry.name, { name, summary }), MAX_HINT_LENGTH),
       // A wrong value of an option that is not required may be removed.
       optional: !required && (!errors[name] || options[name] !== undefined),
       value: options[name] ?? prefill[name] ?? '',

@@ -1,4 +1,4 @@
-import { formFields, labelOfOption } from '../commands/form-fields.ts';
+import { formFields, hintOfOption, labelOfOption } from '../commands/form-fields.ts';
 import { isGuestOption } from '../commands/option-kinds.ts';
 import { missingOptions, type ParsedCommand, parseCommandText } from '../commands/parse.ts';
 import { CLUSTER_OPTION, commandNamed, menuEntry } from '../commands/registry.ts';
@@ -120,7 +120,7 @@ export class ChatForms {
     const fields = emptyOptions.map(({ name, summary, required }) => ({
       name,
       label: labelOfOption(offer.command, { name, summary }),
-      hint: summary,
+      hint: hintOfOption(offer.command, { name, summary }),
       optional: !required,
     }));
     return { title: offer.command.slice(0, 24), fields: withPickers(fields, command, actor, this.#parts.people) };

@@ -142,6 +142,12 @@ export function labelOfOption(command: string, { name, summary }: Pick<MenuOptio
   return isLabel ? beginning : capitalize(name.replaceAll('-', ' '));
 }
 
+/** The hint below a field is the option's summary, without a first clause that only repeats the label. */
+export function hintOfOption(command: string, option: Pick<MenuOption, 'name' | 'summary'>): string {
+  const [first, rest = ''] = option.summary.split(/[:;] (.*)/s);
+  return first === labelOfOption(command, option) ? rest : option.summary;
+}
+
 /**
  * The fields of a command's form, those that are shown at first before the folded ones. A field with a value is never
  * folded, so that nothing is sent that the person has not seen.
@@ -156,6 +162,7 @@ export function formFields(
   const fields = options.map((option) => ({
     ...option,
     label: labelOfOption(command, option),
+    summary: hintOfOption(command, option),
     value: values[option.name],
   }));
   // A site gives its script few options, and a default that nobody sees may be `dry:false`.

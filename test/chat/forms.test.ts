@@ -26,6 +26,7 @@ test('a form with wrong values stays open and says so at each of them, then is s
   const view = await oscar.opens('ct create node:ovh1');
   const errors = await submitted(view, { hostname: 'my notes', memory: 'lots' });
   expect(Object.keys(errors)).toEqual(['field-hostname', 'field-memory']);
+  expect(errors['field-hostname']).toMatch(/^A space cannot .* for example robotoff$/);
   expect(errors['field-memory']).toContain('"lots" is not');
   expect(await world.store.requests({})).toEqual([]);
   expect(await submitted(view, { hostname: 'notes', memory: '2048' })).toEqual({});
@@ -102,6 +103,7 @@ test('a form knows who asks, but nobody is suggested to lose their own access', 
   const { oscar } = await open({ ssh: true });
   const shown = async (text: string) => world.slack.visibleText(await oscar.opens(text));
   expect(await shown('ssh grant')).toContain('U000OSCAR');
+  expect(await shown('file restore')).toContain('Which version\nlatest, yesterday');
   expect(await shown('person remove')).not.toMatch(/oscar/i);
 });
 
