@@ -418,10 +418,10 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
       const shows = (text: string) => page.locator('.card:visible', { hasText: text }).first().waitFor();
       const step = (title: string) => page.locator(`#guide button[aria-label^="${title}"]`).press('Enter');
 
-      await step('Ask for one');
+      await step('Ask for a container');
       await page.keyboard.press('Enter');
       await shows('can approve until');
-      await step('Approve it as Oscar');
+      await step('Approve the container as Oscar');
       await expect.poll(() => probe(page, 'focusedText')).toBe('Approve');
       await page.keyboard.press('Enter');
       await shows('hello runs on');
@@ -434,7 +434,7 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
       await page.keyboard.type('quorum');
       await page.keyboard.press('Enter');
       await shows('3 of 4 votes, 3 needed');
-      await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(3);
+      await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(4);
       expect(wrong).toEqual([]);
     } finally {
       await browser.close();
