@@ -93,5 +93,5 @@ function describeSetting(key: string, { now, next }: GuestSetting): string {
 function describeUnread(guests: readonly Guest[], { label }: CheckContext): string {
   const names = [...new Set(guests.map(label))];
   const who = `${listAtMost(names, MOST_GUESTS_NAMED)} ${names.length > 1 ? 'have' : 'has'}`;
-  return `Whether ${who} pending settings is not known. If so, this applies them too.`;
+  return `Bascule cannot check whether ${who} pending settings, which this would also apply.`;
 }

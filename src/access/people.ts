@@ -261,12 +261,16 @@ export class People {
     return names;
   }
 
-  /** Tells somebody who was refused whom to ask: those who have the next role up. */
-  whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>, { policies }: Pick<PolicyVerdict, 'policies'>): string {
+  /** Tells somebody who was refused whom to ask: those who have the next role up, unless only admins may do it. */
+  whomToAsk(
+    { id, roles }: Pick<Person, 'id' | 'roles'>,
+    { policies }: Pick<PolicyVerdict, 'policies'>,
+    isForAdmins: boolean,
+  ): string {
     if (roles.includes('admin')) return '{root}whoami shows what you may do';
     // A rule that forbids may bind them as well, so they are not asked to do it instead.
     const about = policies.length > 0 ? ' about that rule' : '';
-    const nextRole = roles.includes('operator') ? 'admin' : 'operator';
+    const nextRole = isForAdmins || roles.includes('operator') ? 'admin' : 'operator';
     return `ask ${this.describeRoleHolders(nextRole, [id])}${about}`;
   }
 

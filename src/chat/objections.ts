@@ -138,7 +138,7 @@ function nextStepAfterRefusal(facts: ClickFacts, people: People): string {
     const needsSomebodyElse = verdict.unpermitted || excluded.includes(person.id);
     if (needsSomebodyElse) return `ask ${people.describeRoleHolders(approverRole, excluded)} to approve it`;
   }
-  return people.whomToAsk(person, verdict);
+  return people.whomToAsk(person, verdict, button.verb === 'break-glass');
 }
 
 function mayBeTheSamePerson({ platform, possiblySameAs }: ClickFacts, people: People): Objection | undefined {

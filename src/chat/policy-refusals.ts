@@ -32,6 +32,9 @@ export async function refuseByPolicy(
   await replyNotAllowed(asked, verdict, parts);
 }
 
+/** Every preset keeps these for admins, like all that is destructive. */
+const ADMIN_ACTIONS = ['audit.show', 'readonly.off'];
+
 /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask. */
 export async function replyNotAllowed(
   { ask, doubt, parsed: { command, options }, person }: CommandInvocation,
@@ -41,6 +44,10 @@ export async function replyNotAllowed(
   const target = options[command.positional?.[0] ?? ''];
   let what = `${command.name} NOT ALLOWED`;
   if (target !== undefined) what += `: ${target}`;
-  const next = people.whomToAsk(person, verdict);
+  const next = people.whomToAsk(
+    person,
+    verdict,
+    command.risk === 'destructive' || ADMIN_ACTIONS.includes(command.action),
+  );
   await ask.reply(failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict)));
 }

@@ -6,23 +6,28 @@ import { quoted } from '../core/text/parts.ts';
 import { quoteWord } from '../core/text/quote-word.ts';
 
 const MENTION = /<@!?([A-Za-z0-9]+)(?:\|[^>]*)?>/g;
+const ONESELF = /(?<![^,;\s])@?(?:me|myself)(?![^,;\s])/gi;
 
 /**
  * Lists what the requester chose, so that no preview can hide an option from those who decide. The reason has a line of
  * its own, and the subjects of the command are not repeated where the title names them.
  */
 export function typedOptionLines(
-  { actor, cluster, options, place, plan }: RequestRecord,
+  { actor, cluster, options, place, plan, requester }: RequestRecord,
   command: Partial<Pick<ChangeCommand, 'options' | 'positional'>> | undefined,
   nameOf: (person: string) => string,
 ): readonly CardText[] {
   // Nobody typed the options of a schedule.
   if (actor.platform === 'bot') return [];
+  const withNames = (people: string) =>
+    people
+      .replace(ONESELF, () => `@${nameOf(requester)}`)
+      .replace(MENTION, (_, id: string) => `@${nameOf(`${place.platform}:${id}`)}`);
   const shown = Object.entries(options).flatMap(([name, typed]) => {
     // The bot adds the cluster by itself, and names it in the title wherever there are several.
     if (name === 'reason' || (name === 'cluster' && typed === cluster)) return [];
     const isPerson = command?.options?.[name]?.completes === 'person';
-    const value = isPerson ? typed.replace(MENTION, (_, id: string) => `@${nameOf(`${place.platform}:${id}`)}`) : typed;
+    const value = isPerson ? withNames(typed) : typed;
     const isSubject = name === 'vmid' || command?.positional?.includes(name);
     if (isSubject && asWords(plan.title).includes(asWords(value))) return [];
     return [`${name}:${quoteWord(maskSecrets(value))}`];

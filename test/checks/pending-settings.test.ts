@@ -24,7 +24,9 @@ test('a reboot names what is pending, and shows no value but a number', async ()
 
 test('pending settings that cannot be read do not count as none', async () => {
   const plan = await planOf('vm reboot', { vmid: '200' }, { ...fourNodes(), broken: { pendingSettings: 'timeout' } });
-  expect(plan.notes).toEqual(['Whether VM 200 win has pending settings is not known. If so, this applies them too.']);
+  expect(plan.notes).toEqual([
+    'Bascule cannot check whether VM 200 win has pending settings, which this would also apply.',
+  ]);
 });
 
 test('a VM that moves while it runs, or wakes from hibernation, keeps them pending', async () => {

@@ -63,6 +63,7 @@ test.each<[string, Record<string, string>, string | undefined]>([
   ['keep a value that is in the title by chance', { disk: '100', docker: 'yes' }, 'disk:100 docker:yes'],
   ['keep all clusters', { cluster: 'all' }, 'cluster:all'],
   ['name a person who was mentioned', { person: '<@U1|n>,bob' }, 'person:@Nina,bob'],
+  ['name the requester', { person: 'me,mel' }, 'person:@alice,mel'],
   ['keep a text as it was typed', { notes: 'see {run} <@U1>' }, 'notes:"see {run} <@U1>"'],
   ['hide a password', { notes: 'password=hunter2hunter2' }, expect.stringMatching(/^notes:(?!.*hunter2)/)],
 ])('the options %s', (_, options, shown) => {

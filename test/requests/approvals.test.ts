@@ -135,6 +135,8 @@ describe('who may not', () => {
     await vera.reads('approve', 'NOT ALLOWED', 'Next: ask an operator (alice or nina) to approve it');
     expect(oscar.sees().join('\n')).not.toContain('NOT ALLOWED');
     expect((await world.request()).votes).toEqual([]);
+    await vera.says('ct destroy 115');
+    await vera.reads('ct destroy NOT ALLOWED', 'ask an admin (alice)');
     await vera.clicks('Cancel request');
     await vera.reads('withdraw', 'NOT ALLOWED');
     await vera.clicks('Deny');

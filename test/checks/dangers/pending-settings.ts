@@ -10,5 +10,5 @@ export const danger: Danger = {
     world.settings = { [guest.vmid]: { ...world.settings?.[guest.vmid], ostype: { now: 'debian', next: 'alpine' } } };
   },
   // The guest of a recovery is on a node that is off.
-  said: /ostype changed|has pending settings is not known/,
+  said: /ostype changed|has pending settings, which/,
 };
