@@ -11,6 +11,7 @@ import {
 import { keepOffText } from '../../src/core/keep-off.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
 import { readOpenAlerts, SEVERITIES_WORST_FIRST } from './open/worst-first.ts';
 
@@ -129,5 +130,5 @@ function silenceLine(
 ): CardText {
   const { id, until, reason, by, clusters } = silence;
   const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, now, zone)}`;
-  return cardText`Silenced ${end} on ${clusters.join(', ')}: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
+  return cardText`Silenced ${end} on ${clusters.join(', ')}: ${describeSilence(silence)} by ${nameOf(by)}: ${quoted(reason)} (${id})`;
 }

@@ -7,7 +7,7 @@ import type { News, Severity } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
 import { formatDayNear, isSameDay, listFirstNames } from '../core/text/format.ts';
-import { claimed, isQuote, vmidAndName, vmidsIn } from '../core/text/parts.ts';
+import { claimed, isQuote, quoted, vmidAndName, vmidsIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
@@ -289,7 +289,7 @@ function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext)
     lines.push(cardText`Acknowledged by ${nameOf(acknowledged.by)} ${cardTimeNear(acknowledged.at, now, zone)}`);
   }
   if (snoozed && snoozed.until > now && state === 'open') {
-    const reason = snoozed.reason ? `: ${snoozed.reason}` : '';
+    const reason = snoozed.reason ? quoted(`: ${snoozed.reason}`) : '';
     lines.push(cardText`Snoozed by ${nameOf(snoozed.by)} until ${cardEndTime(snoozed.until, now, zone)}${reason}`);
   }
   if (state === 'resolved' && resolvedAt !== undefined) {

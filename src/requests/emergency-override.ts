@@ -182,8 +182,7 @@ export class EmergencyOverride {
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
     const footer = `${request.id} · ${request.cluster}`;
     if (signed) {
-      let signedLine = `Reviewed by ${people.nameOf(signed.by)}`;
-      if (signed.note) signedLine += `: ${signed.note}`;
+      const signedLine = cardText`Reviewed by ${people.nameOf(signed.by)}${signed.note ? quoted(`: ${signed.note}`) : ''}`;
       return { title: `Reviewed: ${subject}`, tone: 'good', lines: [...lines, signedLine], details, footer };
     }
     return {
