@@ -44,7 +44,8 @@ const onLoopback = {
 const slow = {
   ...onLoopback,
   env: { BASCULE_THOROUGH: '1' },
-  testTimeout: (IS_FULL_RUN ? 60 : 5) * MINUTE,
+  // A sample of stories is one test, and needs several minutes on a slow machine.
+  testTimeout: (IS_FULL_RUN ? 60 : 10) * MINUTE,
   hookTimeout: 2 * MINUTE,
 };
 
