@@ -12,10 +12,10 @@ const asInHelp = (word: string): string =>
 // biome-ignore format: a table reads best with one row on each line
 export const LIMITS: Vocabulary['limits'] = [
   limit('firewall|iptables, open|block|close port', asInHelp('firewall')),
-  limit('clone|duplicate', asInHelp('clone')),
+  limit('clone|duplicate, make|create copy|same {guest}', asInHelp('clone')),
   limit('iso', asInHelp('iso')),
   limit('LOG|dmesg {node}', asInHelp('log')),
-  limit('console|terminal|vnc|exec|bash, enter {guest}, ssh|shell {node}', 'Bascule has no shell or console. Use your own ssh: {root}ssh grant gives access to a guest.'),
+  limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', 'Bascule has no shell or console. Use your own ssh: {root}ssh grant gives access to a guest.'),
   limit('CHANGE|reset|forgot password, passwd', 'Bascule does not change passwords. {root}ssh grant gives access with a key.'),
   limit('UPDATE|install {guest}', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
   limit('hibernate, suspend|pause {guest}', 'Bascule cannot suspend a guest. Use {root}shutdown and {root}start.'),
@@ -24,6 +24,6 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
   limit('upload|push|scp, edit|write|DELETE {path}', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|stop|REBOOT|SHUTDOWN|destroy|delete all|everything', 'Bascule does this for one guest or node at a time. {root}ct list and {root}vm list show the guests.'),
-  limit('change|edit|modify REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
+  limit('change|edit|modify|limit|throttle REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
   limit('convert', 'Bascule does not convert guests. Do that in Proxmox.'),
 ];

@@ -4,31 +4,31 @@ import type { Vocabulary } from '../../src/core/vocabulary.ts';
 // biome-ignore format: a table reads best with one row on each line
 export const SYNONYMS: Vocabulary['synonyms'] = {
   SHOW: 'show list ls view display see print tell check look find search inspect describe what whats which who whos when where wheres why how hows whether status state info information detail overview summary report',
-  STATE: 'ok okay fine good well healthy health alive up working work current last latest recent recently lately newest many much old age exist available active enabled configured doing going happen right left went go goes',
+  STATE: 'time long ready ok okay fine good well healthy health alive up working work current last latest recent recently lately newest many much old age exist available active enabled configured doing going happen right left went go goes',
   CT: 'ct container lxc pct',
   VM: 'vm qm qemu kvm virtualmachine',
-  GUEST: 'CT VM guest machine instance box server',
+  GUEST: 'pod CT VM guest machine instance box server',
   NODE: 'node host hypervisor server pvenode',
   NEW: 'create new make add setup',
   PROVISION: 'NEW spinup spin provision deploy build launch spawn need want fresh mk',
   DELETE: 'delete remove rm del destroy drop erase purge wipe discard rid trash nuke',
-  RUN: 'run start trigger execute exec launch kickoff kick perform force',
+  RUN: 'run retry rerun relaunch start trigger execute exec launch kickoff kick perform force',
   PAUSE: 'pause disable suspend stop halt hold freeze deactivate off',
   RESUME: 'resume enable unpause reenable continue reactivate activate',
   END: 'end exit leave finish done over lift clear cancel stop disable off out',
   CHANGE: 'set change edit modify update adjust configure switch make put',
-  GROW: 'resize grow increase expand extend enlarge bump raise more bigger larger extra scale upgrade shrink reduce decrease lower less smaller double',
-  MOVE: 'migrate move relocate transfer mv shift migration livemigrate',
-  REBOOT: 'reboot restart bounce powercycle cycle',
+  GROW: 'resize augment boost grow increase expand extend enlarge bump raise more bigger larger extra scale upgrade shrink reduce decrease lower less smaller double',
+  MOVE: 'migrate move relocate transfer mv shift migration livemigrate vmotion displace',
+  REBOOT: 'reboot relaunch restart bounce powercycle cycle',
   SHUTDOWN: 'shutdown shut poweroff powerdown halt',
-  RESTORE: 'restore recover retrieve undelete back revert rollback bring pull fetch',
+  RESTORE: 'restore recuperate recover retrieve undelete back revert rollback bring pull fetch',
   GRANT: 'grant give add allow let permit authorize authorise need want request enable setup create open put',
-  REVOKE: 'revoke DELETE deny block kick cut disable withdraw away lockout ungrant end',
+  REVOKE: 'revoke suppress DELETE deny block kick cut disable withdraw away lockout ungrant end',
   SSH: 'ssh access login logon loginto shell sshkey',
   PERSON: 'person people user member colleague teammate team account',
   SNAPSHOT: 'snapshot snap checkpoint restorepoint',
   BACKUP: 'backup vzdump dump pbs bkp',
-  REPLICA: 'replication replicate replica repl pvesr mirror sync',
+  REPLICA: 'replication replicate replica repl pvesr mirror sync synchronise synchronize dr',
   HA: 'ha hamanager highavailability highlyavailable',
   ALERT: 'alert alarm incident warning notification problem issue',
   MUTE: 'silence mute quiet suppress ignore hush',
@@ -51,7 +51,8 @@ export const FILLERS = `a an the this that these those it its my our your me us 
   currently really also too then so and or but if of for to from on onto in into inside at by with as about via per over
   is are am was were be been being do does did has have had can could would will should shall may must there here any
   some all every each everything anything something anyone anybody someone one get got need needs want wants like lets
-  let try go ahead right away real up using cluster proxmox pve bascule bot yet other another id`;
+  let try go ahead right away real up using cluster proxmox pve bascule bot yet other another id
+  help oops sorry urgent urgently actually maybe whole entire anywhere towards says kubectl`;
 
 export const USUAL_NAMES = 'notes test web docs data nginx docker cloud temp gateway dashboard';
 
@@ -61,7 +62,7 @@ export const DISTRIBUTIONS =
 export const OPTION_WORDS: Vocabulary['options'] = {
   vmid: { labels: 'guest ctid id' },
   node: { labels: 'on host' },
-  target: { labels: 'to onto dest destination' },
+  target: { labels: 'to towards onto dest destination' },
   person: { labels: 'user' },
   hostname: { labels: 'name as' },
   'rename hostname': { labels: 'name to as' },
@@ -100,7 +101,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   replicas: { kind: 'explicit' },
   protection: { labels: 'protect' },
   sudo: { labels: 'root admin' },
-  overwrite: { labels: 'replace inplace' },
+  overwrite: { labels: 'f force replace inplace' },
   replace: { labels: 'overwrite inplace' },
   onboot: { labels: 'autostart boot startup automatically' },
   failed: { labels: 'FAILED' },
@@ -110,7 +111,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   description: { labels: 'note comment' },
   github: { labels: 'gh' },
   unit: { labels: 'service' },
-  lines: { labels: 'line n last' },
+  lines: { labels: 'line n last tail' },
   'alert unsilence id': { kind: 'silence' },
   'audit show id': { kind: 'run' },
   'file undo run': { kind: 'run' },

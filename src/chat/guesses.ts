@@ -19,6 +19,7 @@ import { type NameSources, readVisibleNames } from './visible-names.ts';
 
 /** Slack takes no more on a button. The card has the whole line. */
 const MAX_LABEL_LENGTH = 75;
+const LABEL_END_LENGTH = 32;
 const MAX_UNUSED_LENGTH = 200;
 
 export interface FailedLine {
@@ -70,13 +71,14 @@ export class Guesses {
     if ('answer' in resolution) return { read: best, ask: asIfTyped(best, ask) };
     // The refusal helps somebody who tried to type a command, and not somebody who wrote a sentence.
     const isRefusalRelevant = parsed
-      ? hasSameVerb(best, parsed)
+      ? error.failure.kind === 'not-found' && hasSameVerb(best, parsed)
       : best.unused.length > 0 && this.#beginsAsCommand(words);
     return { card: this.#offerCard(readings, isRefusalRelevant ? error.failure : undefined, line) };
   }
 
   #beginsAsCommand(words: readonly TypedWord[]): boolean {
     const { aliases, registry } = this.#sources.parts;
+    if (words.some(({ text }) => this.#lexicon?.fillers.has(text.toLowerCase()))) return false;
     const texts = words.map(({ text }) => text.toLowerCase());
     return registry.menu.some(({ name }) => name.split(' ')[0] === texts[0]) || aliases(texts) !== undefined;
   }
@@ -88,10 +90,11 @@ export class Guesses {
       allowed.includes(reading) ? describe(reading) : cardText`${describe(reading)} (you may not run this here)`,
     );
     const actions = allowed.map((reading): CardButton => {
-      const label = truncate(lineOf(withVisibleGaps(reading)), MAX_LABEL_LENGTH);
+      const label = labelOf(reading);
       return { ref: this.#forms.saveLine(reading, actor), label };
     });
-    const question = readings.length === 1 ? 'Did you mean this?' : 'Did you mean one of these?';
+    let question = readings.length === 1 ? 'Did you mean this?' : 'Did you mean one of these?';
+    if (readings.every(({ isOneOfSeveral }) => isOneOfSeveral)) question = 'Each of these needs its own command.';
     if (!refusal) return { title: `Nothing was run. ${question}`, tone: 'plain', lines, actions, private: true };
     const card = failureCard(refusal);
     const corrections = this.#forms.retryButtons(refusal, actor, input);
@@ -127,6 +130,13 @@ function explainsMore(reading: Reading, parsed: ParsedCommand, names: Names): bo
   if (reading.unused.length > 0 || reading.hasUnknownName) return false;
   const hasSameValues = Object.entries(parsed.options).every(([name, value]) => reading.options[name] === value);
   return !(hasSameVerb(reading, parsed) && hasSameValues && hasMisplacedWord(reading, names));
+}
+
+/** Similar lines differ at their ends, so a long one loses its middle. */
+function labelOf(reading: Reading): string {
+  const line = lineOf(withVisibleGaps(reading));
+  const end = [...line].slice(-LABEL_END_LENGTH).join('');
+  return line.length <= MAX_LABEL_LENGTH ? line : truncate(line, MAX_LABEL_LENGTH - end.length) + end;
 }
 
 function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {

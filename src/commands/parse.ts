@@ -54,8 +54,10 @@ export function parseCommandText(
     if (asksForHelp(command, tokens, nameLength)) return helpCommand(found.name, registry);
     return { command, options: readOptions({ command, text, nameLength: nameLength }, registry, root) };
   }
-  // In `is wiki up ?`, the mark only ends a question.
-  if (bareWords.some((word) => isHelp(word) && (word !== '?' || bareWords.length < 3)))
+  // Neither `is wiki up ?` nor `df -h` asks for help.
+  const isNoun = registry.menu.some(({ name }) => name.startsWith(`${bareWords[0]?.toLowerCase()} `));
+  const isShort = bareWords.length < 3;
+  if (bareWords.some((word) => word === '--help' || (word === '-h' ? isNoun : isShort && isHelp(word))))
     return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);
   assertNoPastedTask(text, root);
   for (const token of tokens) assertQuoteClosed(token, text);

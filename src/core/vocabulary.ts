@@ -21,7 +21,7 @@ export type ValueKind =
  * - `?` says that the words may well mean something else.
  */
 export interface CommandCues {
-  /** They are separated by commas. The name of a command is always one of its cues. */
+  /** They are separated by commas. The name of a command is one of its cues, unless it is a filler. */
   readonly cues: string;
   /** These words fit the command without calling for it. So do all words of its cues. */
   readonly also?: string;

@@ -99,7 +99,9 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   // A site's own script has no row, and people call it by its name alone.
   const byVerb = { cues: verbFirst[0]!, also: 'RUN' };
   const { cues: declared, also = '' } = vocabulary.commands[name] ?? byVerb;
-  const cues = readCues(`${declared}, ${verbFirst.join(' ')}`, vocabulary);
+  // `can` and `help` stand in many sentences that do not mean these commands.
+  const isFiller = wordSet(vocabulary.fillers, vocabulary).has(name);
+  const cues = readCues(isFiller ? declared : `${declared}, ${verbFirst.join(' ')}`, vocabulary);
   const slots = Object.entries(command.options).map(([option, definition]) =>
     slotOf(name, option, definition, vocabulary),
   );

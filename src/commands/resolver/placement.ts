@@ -127,7 +127,9 @@ export class Placement {
   }
 
   #isOnlyOfKind(word: Word, kind: ValueKind): boolean {
-    return word.names[kind] !== undefined && !this.#bareWords().some(({ names }) => names[kind]);
+    return (
+      word.label !== 'name' && word.names[kind] !== undefined && !this.#bareWords().some(({ names }) => names[kind])
+    );
   }
 
   /** Takes the longest evident value that begins with this word. */
@@ -207,9 +209,16 @@ export class Placement {
     const hasGuest = this.#entry.slots.some(({ kind }) => kind === 'guest');
     const candidates = this.#bareWords().filter((word) => {
       const lacksUnit = /^\d+$/.test(word.text) && !/^[mgt]/.test(this.#beside(word, 1)?.lower ?? '');
-      if (isAmount(slot)) return !word.guest && !(slot.kind === 'size' && lacksUnit && !slot.isRequired);
+      if (isAmount(slot))
+        return (!word.guest || slot.name === 'vmid') && !(slot.kind === 'size' && lacksUnit && !slot.isRequired);
       // In `move wiki off ovh1`, the node only says where the guest is.
-      if (slot.kind === 'node') return !hasGuest || word.names.node !== home;
+      if (slot.kind === 'node')
+        return (
+          !hasGuest ||
+          word.names.node !== home ||
+          (slot.isRequired &&
+            !this.#words.some((other) => other.lower === 'from' || (other !== word && other.names.node)))
+        );
       // A cluster may be called `off`.
       if (slot.kind === 'cluster') return word.forms.length === 0;
       return (
@@ -253,6 +262,8 @@ export class Placement {
   #mayName(slot: Slot, word: Word): boolean {
     if (ID_KINDS.includes(slot.kind)) return slot.isRequired && /^(?=.*\d)(?=.*[a-z])\w{5,}$/.test(word.lower);
     if (!LOOKED_UP_KINDS.includes(slot.kind) || this.#cue.terms.length === 0 || !this.#needsNoLabel(slot)) return false;
+    if (word === this.#words[0] || word.typed.startsWith('-')) return false;
+    if (slot.kind === 'person' && (this.#cue.isWeak || !/^[a-z]+$/.test(word.lower))) return false;
     if (/^\d/.test(word.text)) return slot.kind === 'guest' && /^\d+$/.test(word.text);
     if (slot.kind === 'node') return /\d$/.test(word.text);
     return (
@@ -273,8 +284,8 @@ export class Placement {
       span.push(word);
     }
     const name = span.map(({ text }) => text.replaceAll(' ', '-')).join('-');
-    if (slot.kind === 'snapshot' && /^(?:yesterday|today)$/.test(first.lower)) return false;
-    if (slot.kind === 'unit' && name !== first.text) return false;
+    if (slot.kind === 'snapshot' && /^(?:yesterday|today|morning)$/.test(first.lower)) return false;
+    if (slot.kind === 'unit' && (name !== first.text || first === this.#words[0])) return false;
     if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(name)) return false;
     if (!accepts(slot, name)) return false;
     this.hasUnknownName ||= slot.kind !== 'name';

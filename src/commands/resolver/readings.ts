@@ -17,11 +17,13 @@ export interface Reading extends ParsedCommand {
   readonly about?: string | undefined;
   /** It takes a word for the name of something that is not known to exist. */
   readonly hasUnknownName?: boolean;
+  /** The line names several targets, and each needs a command of its own. */
+  readonly isOneOfSeveral?: true;
   readonly isWeak?: boolean;
   readonly cost: number;
 }
 
-type Variant = Pick<Reading, 'options' | 'about'>;
+type Variant = Pick<Reading, 'options' | 'about' | 'isOneOfSeveral'>;
 
 export const MAX_READINGS = 3;
 
@@ -47,15 +49,15 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   const variants = proposed ?? forEachTarget(placement, entry, words);
   const left = [...free].filter(({ isFiller }) => !isFiller);
   const unused = left.filter((word) => !placement.fits(word));
-  // Beside words that it cannot explain, a name alone or a weak cue may ask for anything.
-  const isVague = cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
+  // Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything.
+  const isVague = placement.hasUnknownName || cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
   if (isVague && unused.length > 0) return [];
   let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
   for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
   const explained = words.filter((word) => !unused.includes(word) && !(word.isFiller && free.has(word))).length;
   const isProposal = proposed !== undefined || placement.hasCorrectedName;
   return variants
-    .map(({ about, options: own }) => {
+    .map(({ options: own, ...notes }) => {
       const all = { ...options, ...own };
       const order = entry.slots.map(({ name }) => name).filter((name) => name in all);
       const gaps = order.filter((name) => all[name] === '').length;
@@ -65,7 +67,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
         options: ordered,
         unused,
         isProposal,
-        about,
+        ...notes,
         isWeak: cue.isWeak,
         hasUnknownName: placement.hasUnknownName,
         cost: cost + gaps * COSTS.missingValue,
@@ -90,16 +92,17 @@ function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: rea
   const isListed = (word: Word) =>
     word.label === undefined && !/^(?:to|from|on|in|into|of|for)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
   const { free, options } = placement;
-  for (const { kind, name, option } of slots) {
+  for (const { isRequired, kind, name, option } of slots) {
     const first = options[name];
     if (!first || !['guest', 'replication', 'person', 'node'].includes(kind)) continue;
     const others = [...free].filter((word) => word.names[kind] && isListed(word) && !placement.fits(word));
     const values = [first, ...others.flatMap((word) => word.names[kind] ?? [])];
     const takesList = Array.isArray(option.schema.safeParse(values.join(',')).data);
-    const isDestination = kind === 'node' && slots[0]?.name !== name;
+    const isDestination = kind === 'node' && slots[0]?.name !== name && !isRequired;
     if (others.length === 0 || (!takesList && (isDestination || values.length > MAX_READINGS))) continue;
     for (const word of others) free.delete(word);
-    return (takesList ? [values.join(',')] : values).map((value) => ({ options: { [name]: value } }));
+    if (takesList) return [{ options: { [name]: values.join(',') } }];
+    return values.map((value) => ({ options: { [name]: value }, isOneOfSeveral: true }));
   }
   return [{ options: {} }];
 }
@@ -122,7 +125,8 @@ function proposeValues(
   });
   const most = Math.max(...described.map(({ matches }) => matches.length));
   const best = described.filter(({ matches }) => matches.length === most).slice(0, MAX_READINGS);
-  if (best.length === 0) return undefined;
+  // Most past runs have nothing to do with the line.
+  if (best.length === 0 || (slot.kind === 'run' && most === 0)) return undefined;
   for (const word of free) if (best.every(({ matches }) => matches.includes(word))) free.delete(word);
   return best.map(({ label, value }) => ({
     options: { [slot.name]: value },

@@ -45,11 +45,14 @@ export function resolveLine(typed: readonly TypedWord[], lexicon: Lexicon, names
     return { offers: [unfinished, best] };
   // A word beside a path may be a part of it.
   const mayOmit = isQuestion && !words.some((word) => word.names.path);
-  const isWhole = best.unused.every((word) => mayOmit && !isValue(word) && word.forms.length === 0);
+  const isWhole = best.unused.every(
+    (word) => mayOmit && word !== words[0] && !isValue(word) && word.forms.length === 0,
+  );
   const isClear = isWhole && !best.isProposal && !hasGaps(best) && (!second || second.cost - best.cost >= CLEAR_LEAD);
   if (isClear && best.command.risk === 'read') return { answer: best };
-  // What deletes data is never offered as an afterthought.
+  // What deletes data is never offered as an afterthought, nor a change that passes over the verb of the line.
   const isLikely = ({ command, cost, unused }: Reading) =>
+    (command.risk === 'read' || unused[0] !== words[0] || best.unused[0] === words[0]) &&
     (best.unused.length > 0 || unused.length === 0) &&
     cost - best.cost <= (command.risk === 'destructive' ? CLEAR_LEAD : OFFER_MARGIN);
   return { offers: ranked.filter(isLikely).slice(0, MAX_READINGS) };
@@ -79,9 +82,12 @@ function rankReadings(spellings: readonly Word[][], lexicon: Lexicon, names: Nam
   };
   // Among equals, the change comes first: a question would have said that it is one.
   const onlyReads = ({ command }: Reading) => Number(command.risk === 'read');
-  return readings
+  const ranked = readings
     .filter((reading) => !isAgainstLine(reading))
     .sort((a, b) => a.cost - b.cost || onlyReads(a) - onlyReads(b));
+  // A name that nothing is known to have is no rival for a reading that explains every word without it.
+  const isExplained = ranked[0]?.unused.length === 0 && !ranked[0].hasUnknownName;
+  return ranked.filter(({ hasUnknownName }) => !(isExplained && hasUnknownName));
 }
 
 /** `can I reboot wiki` asks about a right, or politely for the reboot. `can nina reboot wiki` only asks. */
@@ -92,7 +98,8 @@ function askedPermission([first, who, ...rest]: readonly TypedWord[], lexicon: L
   if (person === undefined && who.text.toLowerCase() !== 'i') return undefined;
   const wish = rest.filter(({ text }) => !/^(?:allowed|able)$/i.test(text));
   const [wanted] = rankReadings(recogniseWords(wish, lexicon, names), lexicon, names);
-  if (!wanted || wanted.command.risk === 'read' || wanted.command.options['person']) return undefined;
+  if (!wanted || wanted.unused.length > 0 || wanted.command.risk === 'read' || wanted.command.options['person'])
+    return undefined;
   const {
     command,
     options: { vmid },
@@ -114,7 +121,7 @@ function meetsLimit(words: readonly Word[], { needs, terms }: Cue): boolean {
 
 function helpOnTopic([first, ...rest]: readonly Word[], { entries, topics }: Lexicon): Resolution {
   const command = entries.find((entry) => entry.command.name === 'help')?.command;
-  if (!command || !first || !isAmong(first, topics)) return { offers: [] };
+  if (!command || !first || !isAmong(first, topics) || rest.length > 1) return { offers: [] };
   const unused = rest.filter(({ isFiller }) => !isFiller);
   return { answer: { command, options: { command: first.lower }, unused, isProposal: false, cost: 0 } };
 }

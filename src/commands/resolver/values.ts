@@ -5,8 +5,11 @@ import type { KnownGuest, Word } from './words.ts';
 
 /** This file decides whether some neighbouring words are evidently a value for an option. */
 
-const TIME =
-  /^(?:\d{4}-\d\d|\d\d?[:.]\d\d|\d\d? ?[ap]m|yesterday|today|tomorrow|latest|(?:mon|tues|wednes|thurs|fri|satur|sun)day)| ago$|^[a-z]{3,9} \d\d?$/;
+const DAY_WORDS =
+  /(?:\d{4}-\d\d-\d\d|\d\d?\.\d\d?\.\d{4}|yesterday|today|tomorrow|(?:mon|tues|wednes|thurs|fri|satur|sun)day|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]* \d\d?)/
+    .source;
+const CLOCK = /(?:\d\d?:\d\d(?::\d\d)?|\d\d?(?::\d\d)? ?[ap]m)/.source;
+const TIME = new RegExp(`^(?:${DAY_WORDS}(?:(?: at |[ t])${CLOCK})?|${CLOCK}|latest)$`);
 
 const matching = (shape: RegExp) => (text: string) => (shape.test(text) ? text : undefined);
 
@@ -17,7 +20,7 @@ function asTime(text: string): string | undefined {
   if (/^(?:last night|overnight)$/.test(text)) return 'yesterday';
   if (text === 'this morning') return 'today';
   const period = text.replace(/^(?:last|past|this) (?=hour|day|week|month)/, '1 ').replace(/^(?:last|past) /, '');
-  return TIME.test(period) || readDuration(period) !== undefined ? period : undefined;
+  return TIME.test(period) || readDuration(period.replace(/ ago$/, '')) !== undefined ? period : undefined;
 }
 
 function asDuration(text: string): string | undefined {
@@ -29,13 +32,13 @@ function asDuration(text: string): string | undefined {
 /** The option's own schema has the last word. These only keep it from taking what it would accept by chance. */
 const READERS: Partial<Record<ValueKind, (text: string) => string | undefined>> = {
   size(text) {
-    const [, amount, unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
+    const [, amount, unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|i|o|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
     return unit === undefined ? matching(/^\+?\d+$/)(text) : `${amount}${unit.toUpperCase()}`;
   },
   number: matching(/^\d+$/),
   duration: asDuration,
   time: asTime,
-  version: asTime,
+  version: (text) => (/^(?:last|newest|most recent) (?:snapshot|snap|backup)$/.test(text) ? 'latest' : asTime(text)),
   schedule: matching(
     /^(?:every |each |hourly|daily|nightly|weekly|week(?:day|end)|[a-z]+days? |\*|\d+(?::\d\d| ?(?:[ap]m|m|h)))/,
   ),

@@ -103,11 +103,13 @@ const withoutPunctuation = (text: string): string =>
     .replace(/['’](?:s|re|d|m|ll|ve)$/i, '')
     .replace(/^[a-z]+n['’]t$/i, 'not');
 
-/** `wiki:/etc/hosts`, `115,120` and `4cores` are two words each. */
+/** `102:/etc/hosts`, `oscar@wiki`, `115,120` and `4cores` are two words each. */
 function splitCompound(word: TypedWord): readonly TypedWord[] {
   if (word.isQuoted || word.label !== undefined) return [word];
   // The name of a file is no path, but says what the line is about.
   if (/^[\w.-]*\.(?:conf|cfg|ini|env|txt|ya?ml|json|php|html|sql)$/i.test(word.text)) return [plainWord('file'), word];
+  const joined = /^([a-z]+)[/@]([\w-]+)$/i.exec(word.text);
+  if (joined) return joined.slice(1).map(plainWord);
   const pair = /^(\d+):(\/.*)$/.exec(word.text) ?? /^(\d+)(cores?|v?cpus?)$/i.exec(word.text);
   const parts = pair?.slice(1) ?? (/^[\w-]{3,}(?:,[\w-]{3,})+$/.test(word.text) ? word.text.split(',') : undefined);
   return parts?.map(plainWord) ?? [word];
@@ -176,6 +178,7 @@ function recognise(word: TypedWord, lexicon: Lexicon, names: Names): Word {
   const forms = isPlain ? formsOf(lower, lexicon) : [];
   const values = valuesNamedBy(word.text, names);
   if (lexicon.distributions.has(/^[a-z]+(?=-?\d|$)/.exec(lower)?.[0] ?? '')) values.template = lower;
+  if (lower.startsWith('vztmpl/')) values.template = lower.slice('vztmpl/'.length);
   const guest = guestNamed(word.text, names.guests);
   const isFiller = !guest && isPlain && !word.typed.startsWith('-') && lexicon.fillers.has(lower);
   const mayBeName = forms.length === 0 || lexicon.usualNames.has(lower);
@@ -201,9 +204,9 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
   const words = typed
     .flatMap((word, index) => {
       const { label = '', text } = word;
-      const parts = text.toLowerCase().split(/[-_.]/);
+      const parts = text.split(/[-_.]|(?<=[a-z])(?=[A-Z])/).map((part) => part.toLowerCase());
       const isJoinedCommand =
-        index === 0 && parts.length === 2 && parts.every((part) => formsOf(part, lexicon).length > 0);
+        index === 0 && parts.length > 1 && parts.every((part) => formsOf(part, lexicon).length > 0);
       if (isJoinedCommand && label === '' && !guestNamed(text, names.guests)) return parts.map(plainWord);
       const isGuestAndPlace = label !== '' && /^\/|^\d+$/.test(text) && guestNamed(label, names.guests);
       return isGuestAndPlace ? [label, text].map(plainWord) : [word];
