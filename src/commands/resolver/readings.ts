@@ -50,7 +50,9 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   const left = [...free].filter(({ isFiller }) => !isFiller);
   const unused = left.filter((word) => !placement.fits(word));
   // Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything.
-  const isVague = placement.hasUnknownName || cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
+  const hasProse = unused.some(({ label, typed }) => label === undefined && !typed.startsWith('-'));
+  const isVague =
+    (placement.hasUnknownName && hasProse) || cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
   if (isVague && unused.length > 0) return [];
   let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
   for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
