@@ -1,11 +1,11 @@
 import type { CommandCues, Vocabulary } from '../../src/core/vocabulary.ts';
 
-const by = (cues: string, also = ''): CommandCues => ({ cues, also });
+const by = (cues: string, also = '', lacks = ''): CommandCues => ({ cues, also, lacks });
 
 /** The words that call for each command, and those that merely fit it. {@link CommandCues} explains the notation. */
 // biome-ignore format: a table reads best with one row on each line
 export const COMMAND_CUES: Vocabulary['commands'] = {
-  show: by('{vmid}, SHOW|config|ip|LOAD {vmid}, graph|chart {vmid} graph:day', 'NODE running run down online offline stopped dead address configuration setting spec size big live located hosted protected locked tags network respond not wrong'),
+  show: by('{vmid}, SHOW|config|ip|LOAD {vmid}, graph|chart {vmid} graph:day', 'NODE running run down online offline stopped dead address configuration setting spec size big live located hosted protected locked tags network respond not wrong stuck hung hang unreachable ping'),
   start: by('start|boot|startup|poweron|wake|launch|resume|unpause, turn|power|switch on, bring|fire|spin|power up|online, spinup|up|run {vmid} ?', 'back down'),
   shutdown: by('SHUTDOWN, turn|power|switch off, take|bring|power down|offline, stop ?', 'graceful gracefully clean cleanly nicely safely'),
   stop: by('stop|kill|forcestop|terminate, force|hard SHUTDOWN|stop|off, pull plug', 'forcefully forcibly power stuck hung frozen'),
@@ -19,18 +19,18 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   protect: by('protect, enable|add|set|turn protection, protection on, lock {vmid} ?, prevent deletion|deleted', 'against accidental'),
   unprotect: by('unprotect, DELETE|disable|lift|off protection', 'turn'),
   destroy: by('DELETE|decommission|teardown {vmid}, DELETE CT|VM|guest', 'permanently completely old'),
-  set: by('set {tags}, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, start|CHANGE boot|startup {onboot}, CHANGE|give|assign {address}, pool {pool}, CHANGE ip|address address:', 'add enable turn move'),
+  set: by('set {tags}, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, start|CHANGE boot|startup {onboot}, CHANGE|give|assign {address}, pool {pool}, CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:', 'add enable turn move'),
   'ct create': by('PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?', 'small running'),
   'vm create': by('PROVISION VM, PROVISION VM {disk}, PROVISION VM {memory}, PROVISION VM {vmid}, PROVISION {hostname} ?, PROVISION guest|server|machine|box, give VM {hostname} ?', 'small running'),
-  'ct list': by('CT, guest|pod|machine|instance|inventory|running|stopped|ps, list|ls ?', 'run down offline off not LOAD most'),
-  'vm list': by('VM, guest|machine|instance|inventory|running|stopped|ps, list|ls ?', 'run down offline off not LOAD most'),
+  'ct list': by('CT, guest|pod|machine|instance|inventory|running|stopped|ps, list|ls ?', 'run not LOAD most', 'running stopped down offline off'),
+  'vm list': by('VM, guest|machine|instance|inventory|running|stopped|ps, list|ls ?', 'run not LOAD most', 'running stopped down offline off'),
 
   'ssh grant': by('GRANT SSH|key|sudo|root, GRANT {person} {vmid}, SSH {person} {vmid} ?, copy ssh|key {person} {vmid}, need|want SSH|sudo|root {vmid} person:me, permission denied {vmid} person:me, ssh {vmid} person:me ?, sudo|root {person} {vmid}, mkuser|adduser', 'PERSON github temporary temp rights permission publickey'),
   'ssh revoke': by('revoke, REVOKE SSH|key, REVOKE {person} {vmid}, take|lock {person} {vmid} ?, REVOKE {person} ?', 'PERSON off out everywhere'),
   'ssh extend': by('extend|prolong|renew|longer|more SSH, extend|prolong|renew {person}', 'give time grant'),
   'ssh who': by('SSH {vmid} ?, SHOW SSH, key|PERSON|grants {vmid}', 'allowed granted'),
   'ssh keys': by('key|sshkey', 'ssh github public'),
-  'ssh sync': by('sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey', 'github new'),
+  'ssh sync': by('sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey, changed|replaced key|sshkey {person}', 'github new'),
   'ssh keep': by('keep key', 'old'),
   'ssh import': by('import|adopt SSH|key|PERSON', 'existing'),
   'person add': by('link|connect|register|onboard|invite {person}, NEW|link PERSON|github, github {person} {github}', 'set login username'),
@@ -43,7 +43,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   help: by('command|usage|manual|docs|man|menu, what can do, template|pveam command:template'),
 
   'replication add': by('replicate|mirror, NEW|enable|start|configure|put REPLICA, REPLICA|copy {vmid} {target} ?, createlocaljob', 'job zfs keep turn'),
-  'replication list': by('replication|replica|repl|pvesr|replicated, SHOW REPLICA, REPLICA ?, copy {vmid} ?', 'job lag behind late date FAILED run ran schedule far zfs'),
+  'replication list': by('replication|replica|repl|pvesr|replicated, SHOW REPLICA, REPLICA ?, copy {vmid} ?', 'job lag behind date run ran schedule far zfs', 'FAILED late'),
   'replication missing': by('not|no|without|missing|lack REPLICA|copy, unreplicated', 'GUEST'),
   'replication run': by('RUN REPLICA, replicate|sync|replication now, sync|resync {job}, schedulenow', 'job failed'),
   'replication disable': by('PAUSE REPLICA', 'job turn temporarily'),
@@ -54,8 +54,8 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
 
   quorum: by('quorum|quorate|vote|corosync|pvecm|qdevice|splitbrain, lose|survive|afford|tolerate NODE, many NODE fail|die, safe|safely REBOOT|SHUTDOWN|down|offline', 'verify keep without lost more safe safely enough failure down'),
   'cluster status': by('cluster, status|overview|health|healthy|summary|dashboard|sitrep|ping, everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?', 'overall general LOAD'),
-  'node list': by('NODE, LOAD, version|pveversion', 'online offline down free most least running pvecm'),
-  'node show': by('{node}, SHOW|LOAD|version {node}, graph|chart {node} graph:day', 'online offline down dead free running run guest kernel reachable'),
+  'node list': by('NODE, LOAD, version|pveversion, cluster member|membership', 'free most least running pvecm eat hog', 'online offline down'),
+  'node show': by('{node}, SHOW|LOAD|version {node}, graph|chart {node} graph:day', 'online offline down dead free running run guest kernel reachable unreachable ping'),
   'node drain': by('drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance {node}, MOVE|clear {node}', 'GUEST put enter start enable begin mode off prepare set take hamanager crmcommand'),
   'node return': by('undrain|uncordon, return|back|resume {node}, END maintenance|nodemaintenance|drain, start {node} ?', 'GUEST MOVE bring put take mode service online hamanager crmcommand'),
   'node reboot': by('REBOOT {node}, REBOOT node|host'),
@@ -70,17 +70,17 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'ha set': by('CHANGE HA {state}, CHANGE HA {nodes}, pin|prefer|restrict {vmid} {nodes}'),
 
   'snapshot create': by('SNAPSHOT snapshot:manual-{now}, NEW|take|save|do SNAPSHOT snapshot:manual-{now}, SNAPSHOT {snapshot}'),
-  'snapshot list': by('SNAPSHOT|listsnapshot', 'taken zfs'),
+  'snapshot list': by('SNAPSHOT|listsnapshot', 'taken zfs browse'),
   'snapshot delete': by('DELETE SNAPSHOT, delsnapshot, DELETE {vmid} {snapshot} ?', 'old'),
   'snapshot rollback': by('rollback|revert|rewind, roll back, undo UPDATE|change {vmid}, restore|reset|back|return SNAPSHOT, restore|reset|back {vmid} {snapshot} ?', 'last latest previous newest most recent put come'),
   'snapshot retention': by('prune|cleanup|expire|rotate SNAPSHOT', 'old'),
-  'file restore': by('RESTORE|deleted|lost {path} from:latest, RESTORE|deleted|lost {path} from:latest overwrite:yes, RESTORE|deleted|lost {path}, RESTORE FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, get|need|copy|extract|grab {path} {from}', 'SNAPSHOT BACKUP version old previous last put roll accidentally out'),
+  'file restore': by('RESTORE|deleted|lost {path} from:latest, RESTORE|deleted|lost {path} from:latest overwrite:yes, RESTORE|deleted|lost {path}, RESTORE FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, get|need|copy|extract|grab {path} {from}, copy|extract|grab SNAPSHOT|BACKUP {path} from:latest', 'SNAPSHOT BACKUP version old previous last put roll accidentally out'),
   'file show': by('cat|download|read|open|diff|compare|content|ls|browse|show|view|see|print|display|what|whats|get {path}, {vmid} {path}, cat|diff|FILE {vmid}', 'changed change since'),
   'file versions': by('version|history|older|old|previous|revision|copies|SNAPSHOT|BACKUP|when|find {path}, version|history FILE, {vmid} {path} ?', 'changed change contain'),
   'file undo': by('undo restore|FILE, undo ?', 'last'),
 
   'backup run': by('BACKUP {vmid}, RUN|NEW|take|do|retry BACKUP, BACKUP now, save {vmid}, back up {vmid} ?', 'manual full fresh failed'),
-  'backup list': by('BACKUP', 'FAILED successful succeed success not no without missing overdue run ran night lastnight tonight yesterday today finish result history'),
+  'backup list': by('BACKUP', 'succeed success not no without run ran finish result history', 'FAILED successful missing overdue night lastnight tonight yesterday today'),
   'backup jobs': by('BACKUP job|schedule|next|retention|policy|plan, job|schedule ?', 'run GUEST'),
   'backup calendar': by('BACKUP calendar|history|month|week|chart, calendar'),
   'backup add': by('create|new|make|setup BACKUP job|schedule, add BACKUP job ?, schedule BACKUP, BACKUP {schedule}'),
@@ -107,7 +107,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'ceph noout': by('noout, ceph maintenance', 'set osd enable'),
   'ceph unset': by('unset|END|DELETE noout', 'osd'),
 
-  'alert list': by('ALERT, SHOW ALERT, FAILED|trouble|down|fire|attention, silences|silenced|muted', 'open firing critical unresolved outstanding'),
+  'alert list': by('ALERT, SHOW ALERT, FAILED|trouble|down|fire|attention, silences|silenced|muted', 'open firing unresolved outstanding', 'critical'),
   'alert show': by('ALERT {id}, {id}, explain ALERT'),
   'alert ack': by('ack|acknowledge, resolve|close|dismiss|clear ALERT', 'last latest'),
   'alert snooze': by('snooze|remind', 'ALERT later until'),
@@ -120,7 +120,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'run cancel': by('cancel|abort|withdraw|nevermind', 'REQUEST last pending'),
   'run show': by('{id}, progress|result ?', 'REQUEST'),
   'audit show': by('audit|history|activity|changes|changed|happened|event, who did|approve|touch|change, who REBOOT action:reboot, who SHUTDOWN action:shutdown, who stop action:stop, who stop action:shutdown, who DELETE action:destroy, who MOVE action:migrate, who start action:start, who create action:create, who resize action:resize, did|done {person}', 'log trail down action'),
-  'task list': by('task, BACKUP LOG type:backup, FAILED job {failed}, job|happened|LOG|history|activity ?, why FAILED|down|stop|crash|REBOOT ?', 'running stuck'),
+  'task list': by('task, BACKUP LOG type:backup, FAILED job {failed}, job|happened|LOG|history|activity ?, why FAILED|down|stop|crash|REBOOT ?', '', 'running stuck'),
   'task show': by('task {id}', 'log'),
   'task stop': by('stop|kill|cancel|abort task, kill|abort|cancel|stop BACKUP|migration', 'stuck hanging running'),
   'readonly on': by('readonly|freeze|lockdown, lock|block|stop|pause changes|cluster|bot', 'enable turn set make put enter mode switch change'),

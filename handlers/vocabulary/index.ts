@@ -1,6 +1,7 @@
 import type { Vocabulary } from '../../src/core/vocabulary.ts';
 import { TOPICS } from '../help/topics/words.ts';
 import { COMMAND_CUES } from './commands.ts';
+import { durationUntil } from './duration-until.ts';
 import { LIMITS } from './limits.ts';
 import { DISTRIBUTIONS, FILLERS, OPTION_WORDS, SYNONYMS, USUAL_NAMES } from './words.ts';
 
@@ -13,4 +14,5 @@ export const vocabulary: Vocabulary = {
   options: OPTION_WORDS,
   limits: LIMITS,
   topics: TOPICS.flatMap(({ words }) => words),
+  durationUntil,
 };

@@ -11,7 +11,7 @@ const asInHelp = (word: string): string =>
 /** These count only where no command explains the whole line. */
 // biome-ignore format: a table reads best with one row on each line
 export const LIMITS: Vocabulary['limits'] = [
-  limit('firewall|iptables, open|block|close port', asInHelp('firewall')),
+  limit('firewall|iptables, open|block|close port, block|ban|unblock {address}', asInHelp('firewall')),
   limit('clone|duplicate, make|create copy|same {guest}', asInHelp('clone')),
   limit('iso', asInHelp('iso')),
   limit('LOG|dmesg {node}', asInHelp('log')),
@@ -25,5 +25,9 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('upload|push|scp, edit|write|DELETE {path}', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|stop|REBOOT|SHUTDOWN|destroy|delete all|everything', 'Bascule does this for one guest or node at a time. {root}ct list and {root}vm list show the guests.'),
   limit('change|edit|modify|limit|throttle REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
+  limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', 'Bascule does not restart the services of a node. In Proxmox: the node → System.'),
+  limit('renew|order certificate|cert {node}', 'Bascule does not renew the certificate of a node. In Proxmox: the node → System → Certificates.'),
+  limit('token|subscription', 'Bascule does not manage API tokens or subscriptions from the chat. Do that in Proxmox.'),
+  limit('rebalance|balance', 'Bascule does not balance the load. {root}node list shows it, and {root}migrate moves a guest.'),
   limit('convert', 'Bascule does not convert guests. Do that in Proxmox.'),
 ];

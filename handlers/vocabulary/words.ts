@@ -31,7 +31,7 @@ export const SYNONYMS: Vocabulary['synonyms'] = {
   REPLICA: 'replication replicate replica repl pvesr mirror sync synchronise synchronize dr',
   HA: 'ha hamanager highavailability highlyavailable',
   ALERT: 'alert alarm incident warning notification problem issue',
-  MUTE: 'silence mute quiet suppress ignore hush',
+  MUTE: 'silence mute quiet suppress ignore hush shutup',
   FAILED: 'failed fail failure error broken broke wrong',
   REQUEST: 'request approval plan',
   DISK: 'disk volume drive mountpoint mount',

@@ -144,9 +144,12 @@ function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {
 }
 
 function describe(reading: Reading): CardText {
-  const { about, command, unused } = reading;
+  const { about, command, lackingFilters = [], unused } = reading;
   const line = commandText(shownCommandName(command), { ...withVisibleGaps(reading).options });
   const leftOut = truncate(unused.map(({ typed }) => typed).join(' '), MAX_UNUSED_LENGTH);
-  const notes = [about, leftOut && `this leaves out “${leftOut}”`].filter(Boolean);
+  const filter = truncate(lackingFilters.map(({ text }) => text).join(' '), MAX_UNUSED_LENGTH);
+  const notes = [about, leftOut && `this leaves out “${leftOut}”`, filter && `not filtered by “${filter}”`].filter(
+    Boolean,
+  );
   return notes.length > 0 ? cardText`${line} (${notes.join('; ')})` : line;
 }

@@ -64,7 +64,8 @@ export async function readVisibleNames(
     Promise.all(clusters.map((cluster) => contexts.alerts(person, place).silences(cluster))),
     Promise.all(clusters.map((cluster) => visibleLastSeen(cluster, asker, parts))),
   ]);
-  const time = formatIsoDateTime(parts.clock.now(), contexts.askContext(person, place, clusters[0]).zone);
+  const { zone } = contexts.askContext(person, place, guest?.cluster ?? clusters[0]);
+  const time = formatIsoDateTime(parts.clock.now(), zone);
   return {
     guests,
     nodes: contents.flatMap(({ nodes }) => nodes.map(({ name }) => name)),
@@ -84,5 +85,6 @@ export async function readVisibleNames(
       return found ? parts.people.handleOf(found.id) : undefined;
     },
     now: time.slice(0, -3).replace(/[-:]/g, '').replace(' ', '-'),
+    durationUntil: (text) => parts.vocabulary.durationUntil(text, parts.clock.now(), zone),
   };
 }

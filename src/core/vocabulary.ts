@@ -25,6 +25,8 @@ export interface CommandCues {
   readonly cues: string;
   /** These words fit the command without calling for it. So do all words of its cues. */
   readonly also?: string;
+  /** These words fit too, but ask for a part of a list that has no such filter. The answer says so. */
+  readonly lacks?: string;
 }
 
 export interface OptionWords {
@@ -50,4 +52,6 @@ export interface Vocabulary {
   readonly limits: readonly { readonly cues: string; readonly says: string }[];
   /** `help` has something to say about these words. */
   readonly topics: readonly string[];
+  /** The duration from `now`, in epoch milliseconds, to a time such as `friday`. A past time has none. */
+  readonly durationUntil: (text: string, now: number, zone: string) => string | undefined;
 }

@@ -1,10 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { commands } from '../../handlers/index.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { vocabulary } from '../../handlers/vocabulary/index.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
-import { hasGaps, lineOf } from '../../src/commands/resolver/resolve.ts';
+import { makeRegistry } from '../../src/commands/registry.ts';
+import { makeLexicon } from '../../src/commands/resolver/lexicon.ts';
+import { hasGaps, lineOf, resolveLine } from '../../src/commands/resolver/resolve.ts';
+import { splitLine } from '../../src/commands/resolver/words.ts';
 import { shownCommandName } from '../../src/core/command.ts';
-import { lexicon, registry, resolutionOf, resolved } from '../support/views/resolve-line.ts';
+import { lexicon, names, registry, resolutionOf, resolved } from '../support/views/resolve-line.ts';
 
 /** A model wrote these lines and judged their readings. The vocabulary was fitted to them, so they measure nothing. */
 const rows = readFileSync(new URL('../cases/input/natural-lines.txt', import.meta.url), 'utf8')
@@ -39,4 +44,27 @@ test('every command declares its words, and they name only options that it has',
       command.name,
     ).toEqual([]);
   }
+});
+
+test.each([
+  ['failed backups', ['failed']],
+  ['stopped containers', ['stopped']],
+  ['offline nodes', ['offline']],
+  ['failed tasks', []],
+])('the answer to “%s” names the filters that its list lacks', (line, filters) => {
+  expect(resolutionOf(line)).toMatchObject({ answer: { lackingFilters: filters.map((text) => ({ text })) } });
+});
+
+test('with several clusters, a guess keeps the cluster that the line names, and invents none', () => {
+  const clusters = ['paris', 'off'];
+  const fleet = makeLexicon(makeRegistry(commands, clusters, sharedOptions), vocabulary);
+  const listed = { cluster: clusters.map((value) => ({ label: value, value })) };
+  const guess = (line: string) => {
+    const resolution = resolveLine(splitLine(line), fleet, { ...names, listed });
+    if ('limit' in resolution) return [resolution.limit];
+    return ('answer' in resolution ? [resolution.answer] : resolution.offers).map(lineOf);
+  };
+  expect(guess('check quorum in paris')).toEqual(['quorum cluster:paris']);
+  expect(guess('bounce wiki on cluster off')).toEqual(['reboot vmid:wiki cluster:off']);
+  expect(guess('turn off wiki')).toEqual(['shutdown vmid:wiki']);
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Command, type CommandOption, type CompletionSource, shownCommandName } from '../../core/command.ts';
-import type { ValueKind, Vocabulary } from '../../core/vocabulary.ts';
+import type { CommandCues, ValueKind, Vocabulary } from '../../core/vocabulary.ts';
 import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from '../registry.ts';
 
 /** This file joins the vocabulary with the commands of one bot, in the form in which lines are compared with it. */
@@ -26,6 +26,7 @@ export interface LexiconEntry {
   readonly command: Command;
   readonly cues: readonly Cue[];
   readonly fitting: ReadonlySet<string>;
+  readonly lackingFilters: ReadonlySet<string>;
   readonly slots: readonly Slot[];
 }
 
@@ -97,8 +98,8 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   const name = shownCommandName(command);
   const verbFirst = name.split(' ').toReversed();
   // A site's own script has no row, and people call it by its name alone.
-  const byVerb = { cues: verbFirst[0]!, also: 'RUN' };
-  const { cues: declared, also = '' } = vocabulary.commands[name] ?? byVerb;
+  const byVerb: CommandCues = { cues: verbFirst[0]!, also: 'RUN' };
+  const { cues: declared, also = '', lacks = '' } = vocabulary.commands[name] ?? byVerb;
   // `can` and `help` stand in many sentences that do not mean these commands.
   const isFiller = wordSet(vocabulary.fillers, vocabulary).has(name);
   const cues = readCues(isFiller ? declared : `${declared}, ${verbFirst.join(' ')}`, vocabulary);
@@ -107,12 +108,13 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   );
   // With one cluster, no command lists this option, but all take it.
   if (!(CLUSTER_OPTION in command.options)) slots.push(ONLY_CLUSTER);
-  const groups = [also];
+  const groups = [also, lacks];
   if (command.risk === 'read') groups.push('SHOW STATE');
   if (slots.some(({ kind }) => kind === 'guest' || kind === 'replication')) groups.push('GUEST');
   if (slots.some(({ kind }) => kind === 'node')) groups.push('NODE');
   const sets = [wordSet(groups.join(' '), vocabulary), ...cues.flatMap(({ terms }) => terms)];
-  return { command, cues, slots, fitting: new Set(sets.flatMap((set) => [...set])) };
+  const fitting = new Set(sets.flatMap((set) => [...set]));
+  return { command, cues, slots, fitting, lackingFilters: wordSet(lacks, vocabulary) };
 }
 
 function slotOf(command: string, name: string, option: CommandOption, vocabulary: Vocabulary): Slot {

@@ -3,7 +3,7 @@ import { nearestName } from '../suggest-names.ts';
 import { COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { accepts, evidentValue } from './values.ts';
-import { isAmong, isUnknown, namesSomething, type Word } from './words.ts';
+import { isAmong, isUnknown, type Names, namesSomething, type Word } from './words.ts';
 
 /** No date, size or schedule has more words. */
 const MAX_VALUE_WORDS = 5;
@@ -40,8 +40,10 @@ export class Placement {
   }
 
   /** Returns whether the line can be read by this cue. */
-  place(): boolean {
-    if (!this.#takeCue() || !this.#takeNamedOptions()) return false;
+  place(names: Names): boolean {
+    if (!this.#takeCue()) return false;
+    this.#takeEnd(names);
+    if (!this.#takeNamedOptions()) return false;
     for (const slot of this.#openSlots()) if (slot.kind === 'template') this.#takeEvident(slot);
     for (const word of this.#words) this.#takeLabelled(word);
     for (const slot of this.#openSlots()) if (this.#needsNoLabel(slot)) this.#takeEvident(slot);
@@ -99,6 +101,21 @@ export class Placement {
       if (word.guest) this.cost += COSTS.fittingWord;
     }
     return true;
+  }
+
+  /** `until friday` becomes a duration, where the command asks for how long. */
+  #takeEnd({ durationUntil }: Names): void {
+    const slot = this.#openSlots().find(({ kind, labels }) => kind === 'duration' && labels.has('for'));
+    const start = this.#words.findIndex(({ label, lower }) => /^(?:until|till?|through)$/.test(label ?? lower));
+    if (!slot || start < 0) return;
+    for (let end = start + MAX_VALUE_WORDS; end > start; end -= 1) {
+      const span = this.#words.slice(start, end);
+      const time = span.slice(span[0]?.label === undefined ? 1 : 0).map(({ text }) => text);
+      const value = time.length > 0 ? durationUntil(time.join(' ')) : undefined;
+      if (value === undefined) continue;
+      if (accepts(slot, value)) this.#give(slot, value, span);
+      return;
+    }
   }
 
   /** What was typed as `name:value` is never read as anything else. If it is wrong, the option's own message says why. */

@@ -11,6 +11,8 @@ import { guestNamed, isAmong, type KnownGuest, type Names, namesSomething, type 
 export interface Reading extends ParsedCommand {
   /** The words that went into nothing, without fillers. */
   readonly unused: readonly Word[];
+  /** The words that ask for a part of a list, which is shown whole. */
+  readonly lackingFilters?: readonly Word[];
   /** It has a name or a value that the person did not type. */
   readonly isProposal: boolean;
   /** What a proposed id stands for. */
@@ -31,7 +33,7 @@ export const MAX_READINGS = 3;
 export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
   if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
   const placement = new Placement(words, entry, cue);
-  if (!placement.place()) return [];
+  if (!placement.place(names)) return [];
   const { free, options } = placement;
   const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
@@ -68,6 +70,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
         command: entry.command,
         options: ordered,
         unused,
+        lackingFilters: words.filter((word) => !namesSomething(word) && isAmong(word, entry.lackingFilters)),
         isProposal,
         ...notes,
         isWeak: cue.isWeak,

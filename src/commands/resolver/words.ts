@@ -28,6 +28,8 @@ export interface Names {
   readonly findPerson: (text: string) => string | undefined;
   /** The date and time as a part of a name: `20270113-1010`. */
   readonly now: string;
+  /** The duration from now to a time such as `friday`. */
+  readonly durationUntil: (text: string) => string | undefined;
 }
 
 /** A word, or the value of a `name:value`. */

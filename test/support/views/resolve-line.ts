@@ -21,7 +21,7 @@ const guest = (vmid: number, name: string, node: string): KnownGuest => ({
 });
 const choices = (...labels: string[]) => labels.map((label) => ({ label, value: label.split(' ')[0]! }));
 
-const names: Names = {
+export const names: Names = {
   guests: [
     guest(101, 'proxy', 'ovh1'),
     guest(102, 'off-query', 'ovh1'),
@@ -44,6 +44,7 @@ const names: Names = {
   },
   findPerson: (text) => /^(?:@|<@U\w+\|)?(alice|oscar|nina)>?$/i.exec(text)?.[1]?.toLowerCase(),
   now: '20270113-1010',
+  durationUntil: (text) => vocabulary.durationUntil(text, Date.parse('2027-01-13T09:10Z'), 'Europe/Paris'),
 };
 
 export const resolutionOf = (line: string) => resolveLine(splitLine(line), lexicon, names);
