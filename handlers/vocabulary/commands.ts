@@ -7,7 +7,7 @@ const by = (cues: string, also = '', lacks = ''): CommandCues => ({ cues, also, 
 export const COMMAND_CUES: Vocabulary['commands'] = {
   show: by('{vmid}, SHOW|config|ip|LOAD {vmid}, graph|chart {vmid} graph:day', 'NODE running run down online offline stopped dead address configuration setting spec size big live located hosted protected locked tags network respond not wrong stuck hung hang unreachable ping'),
   start: by('start|boot|startup|poweron|wake|launch|resume|unpause, turn|power|switch on, bring|fire|spin|power up|online, spinup|up|run {vmid} ?', 'back down'),
-  shutdown: by('SHUTDOWN, turn|power|switch off, take|bring|power down|offline, stop ?', 'graceful gracefully clean cleanly nicely safely'),
+  shutdown: by('shutdown|poweroff|powerdown|halt, shut down|off, shut ?, turn|power|switch off, take|bring|power down|offline, stop ?', 'graceful gracefully clean cleanly nicely safely'),
   stop: by('stop|kill|forcestop|terminate, force|hard SHUTDOWN|stop|off, pull plug', 'forcefully forcibly power stuck hung frozen'),
   reboot: by('REBOOT, reset {vmid}, kick|reload {vmid} ?', 'graceful gracefully cleanly stuck hung frozen slow'),
   migrate: by('MOVE, put|send|failover {vmid} {target}', 'live online restart off back elsewhere somewhere else different'),
