@@ -1,4 +1,4 @@
-import type { Fact } from '../../src/core/card.ts';
+import type { CardFact, CardText } from '../../src/core/card.ts';
 import {
   CLOSED_AS_UNKNOWN,
   isClosedAsUnknown,
@@ -9,7 +9,9 @@ import {
   requesterReason,
   type StepRecord,
 } from '../../src/core/request.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 
@@ -37,7 +39,7 @@ export function requestStateText(request: RequestStanding): string {
 }
 
 /** Lists who voted how. Votes on an older plan do not count, and their lines say so. */
-export function voteLines(request: RequestRecord, zone: string): readonly string[] {
+export function voteLines(request: RequestRecord, zone: string): readonly CardText[] {
   const verbs = {
     approve: 'approved',
     deny: 'denied',
@@ -47,26 +49,26 @@ export function voteLines(request: RequestRecord, zone: string): readonly string
   } as const;
   return request.votes.map((vote) => {
     const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
-    const reason = vote.reason ? `: ${vote.reason}` : '';
-    return `${formatIsoDateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
+    const reason = vote.reason ? cardText`: ${quoted(vote.reason)}` : '';
+    return cardText`${formatIsoDateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
   });
 }
 
-export function requestFacts(request: RequestRecord, zone: string, now: number): readonly Fact[] {
+export function requestFacts(request: RequestRecord, zone: string, now: number): readonly CardFact[] {
   let state = requestStateText(request);
   if (request.note) state += `: ${asOneLine(request.note)}`;
-  const facts: Fact[] = [
-    { label: 'State', value: state },
+  const facts: CardFact[] = [
+    { label: 'State', value: [quoted(state)] },
     {
       label: 'Asked by',
       value: `${request.requester} on ${request.actor.platform}, ${formatIsoDateTime(request.createdAt, zone)}`,
     },
   ];
   const reason = requesterReason(request);
-  if (reason !== '') facts.push({ label: 'Reason', value: asOneLine(reason) });
+  if (reason !== '') facts.push({ label: 'Reason', value: [quoted(asOneLine(reason))] });
   facts.push(
     { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
-    { label: 'Typed', value: commandLineOf(request) },
+    { label: 'Typed', value: [quoted(commandLineOf(request))] },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);
   if (request.state === 'waiting' && secondsLeft > 0)

@@ -1,5 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { clusterOrAllOption, optional, reasonOption } from '../options/index.ts';
 
 export const readonlyOff = defineCommand({
@@ -23,13 +24,14 @@ export const readonlyOff = defineCommand({
         next,
       });
     }
-    if (remainingHold) return { title: `Still read-only: ${where}`, tone: 'warning', lines: [remainingHold.says] };
+    if (remainingHold)
+      return { title: `Still read-only: ${where}`, tone: 'warning', lines: [[quoted(remainingHold.says)]] };
     const others = cluster === undefined ? readOnly.holds : [];
     if (others.length > 0)
       return {
         title: `Still read-only: ${[...new Set(others.map((hold) => hold.cluster))].join(', ')}`,
         tone: 'warning',
-        lines: [...others.map(({ says }) => says), 'Any other cluster can be changed again.'],
+        lines: [...others.map(({ says }) => [quoted(says)]), 'Any other cluster can be changed again.'],
       };
     return {
       title: `Read-only mode OFF: ${where} can be changed again`,

@@ -1,6 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../options/index.ts';
 import { readTime } from '../options/read-time.ts';
@@ -49,7 +50,7 @@ export const readonlyOn = defineCommand({
     await readOnly.on(reason, seconds === undefined ? end : clock.now() + toMs(seconds));
 
     const lines = [
-      readOnly.hold?.says ?? '',
+      readOnly.hold ? [quoted(readOnly.hold.says)] : '',
       'Nothing can be changed or approved. Reading, denying and cancelling still work.',
     ];
     if (running > 0) {

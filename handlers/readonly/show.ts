@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 
 export const readonlyShow = defineCommand({
   name: 'readonly show',
@@ -14,7 +15,7 @@ export const readonlyShow = defineCommand({
     return {
       title: 'Read-only mode is ON',
       tone: 'warning',
-      facts: readOnlyHolds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: says })),
+      facts: readOnlyHolds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: [quoted(says)] })),
       footer: `${root}readonly off ends what was turned on in chat`,
     };
   },

@@ -3,6 +3,7 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import type { SystemReport } from '../../src/core/systems.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport } from './breaches/all-guests.ts';
 import { checkNodeRules, type NodeRulesReport } from './breaches/node-logins.ts';
@@ -140,14 +141,16 @@ function obstacleLines(broken: readonly CheckedGuest[]): readonly string[] {
   });
 }
 
-function exceptionLines({ guest, breaches, excepted }: CheckedGuest): readonly string[] {
-  const lines: string[] = [];
+function exceptionLines({ guest, breaches, excepted }: CheckedGuest): readonly CardText[] {
+  const lines: CardText[] = [];
   for (const { note, rule } of breaches) {
     if (note !== undefined) lines.push(`No exception for ${guest.vmid} ${guest.name} from ${rule}: ${note}`);
   }
   for (const { breach, exception } of excepted) {
     const end = exception.until === undefined ? '' : `, until ${exception.until}`;
-    lines.push(`Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${exception.reason}`);
+    lines.push(
+      cardText`Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${quoted(exception.reason)}`,
+    );
   }
   return lines;
 }

@@ -2,6 +2,7 @@ import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { expiresOption, guestOption, optional, reasonOption } from '../options/index.ts';
@@ -31,7 +32,7 @@ export const rulesExcept = defineCommand({
   preview: (plan) =>
     previewCard(plan, [
       `${describeEnd(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
-      `The reason is saved in the guest’s notes: ${plan.intent.reason ?? 'no reason given'}`,
+      cardText`The reason is saved in the guest’s notes: ${quoted(plan.intent.reason ?? 'no reason given')}`,
     ]),
   result: (plan, run) =>
     resultCard(

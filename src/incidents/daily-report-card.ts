@@ -14,7 +14,7 @@ import type { BackupCalendar } from '../core/picture.ts';
 import type { SystemReport } from '../core/systems.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { countOf, formatDate, formatDayNear, formatDuration, formatWeekdayAndTime } from '../core/text/format.ts';
-import { vmidAndName } from '../core/text/parts.ts';
+import { quoted, vmidAndName } from '../core/text/parts.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard } from './card.ts';
@@ -205,12 +205,12 @@ export function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly str
 }
 
 /** A silence with no end is easily forgotten, so every report names it. */
-function silenceLines({ silences, nameOf }: DailyReportFacts): readonly string[] {
+function silenceLines({ silences, nameOf }: DailyReportFacts): readonly CardText[] {
   return distinctSilences(silences)
     .filter(({ until }) => until === undefined)
     .map((silence) => {
       const { by, reason, id } = silence;
-      return `Silenced with no end: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
+      return cardText`Silenced with no end: ${describeSilence(silence)} by ${nameOf(by)}: ${quoted(reason)} (${id})`;
     });
 }
 

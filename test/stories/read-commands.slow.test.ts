@@ -226,13 +226,13 @@ describe('habits', () => {
   });
 
   test.each([
-    ['pct enter 103', 'use your own ssh'],
+    ['pct enter 103', 'Use your own ssh'],
     ['pvecm expected 1', 'quorum shows the votes'],
-    ['approve', 'press Approve on the request'],
+    ['approve', 'Understood as /pve approval list'],
   ])('%s is answered with what to do instead', async (says, reads) => {
     const { oscar } = await open();
     await oscar.says(says);
-    await oscar.reads('Not run: ', reads);
+    await oscar.reads(reads);
   });
 });
 

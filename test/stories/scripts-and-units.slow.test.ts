@@ -172,8 +172,9 @@ describe('a script of the site', () => {
       ['103 site:a what:all', 'is not one of pages, images'],
       ['104 site:a', 'The config does not name CT 104 mongodb'],
     ] as const) {
+      const before = oscar.sees().length;
       await oscar.says(`script tidy ${typed}`);
-      await expect.poll(() => oscar.sees().at(-1)).toContain(why);
+      await expect.poll(() => oscar.sees()[before]).toContain(why);
     }
     world.simulator.allowOnNodes({ siteScripts: [], units: [] });
     await oscar.says('script tidy 103 site:a');

@@ -1,8 +1,10 @@
-import type { CommandOffer } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/card.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
+import { quoted } from '../../../src/core/text/parts.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { SetIntent } from './part.ts';
@@ -19,13 +21,13 @@ export function listChangedSettings({ tags, notes, onboot, pool, addresses }: Se
   return new Intl.ListFormat('en-GB').format(names);
 }
 
-function changeLines({ tags, notes, onboot, pool, addresses }: SetIntent): string[] {
-  const lines: string[] = [];
+function changeLines({ tags, notes, onboot, pool, addresses }: SetIntent): CardText[] {
+  const lines: CardText[] = [];
   if (tags?.added.length) lines.push(`Tags added: ${listAtMost(tags.added, MOST_TAGS)}`);
   if (tags?.removed.length) lines.push(`Tags removed: ${listAtMost(tags.removed, MOST_TAGS)}`);
   if (notes) {
     const text = truncate(visibleLine(notes.text.replaceAll(/\s+/g, ' ')), NOTES_IN_SUMMARY);
-    lines.push(`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text || 'none'}`);
+    lines.push(cardText`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text ? quoted(text) : 'none'}`);
   }
   if (onboot !== undefined) lines.push(`Start at boot: ${onboot ? 'yes' : 'no'}`);
   if (addresses) lines.push(`Address: ${addresses.from} → ${addresses.to}`);
@@ -35,8 +37,8 @@ function changeLines({ tags, notes, onboot, pool, addresses }: SetIntent): strin
 
 export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   const { notes, pool } = plan.intent;
-  const details: string[] = [];
-  if (notes && notes.text.length > NOTES_IN_SUMMARY) details.push(`Notes: ${visibleLine(notes.text)}`);
+  const details: CardText[] = [];
+  if (notes && notes.text.length > NOTES_IN_SUMMARY) details.push(cardText`Notes: ${quoted(visibleLine(notes.text))}`);
   const rights = pool ? ['Anyone with rights on a pool in Proxmox has the same rights on its guests.'] : [];
   const lines = changeLines(plan.intent);
   // Among several changes, none may seem to be the only one.

@@ -18,7 +18,9 @@ describe('emptying a node and bringing everybody home', () => {
   test('the guests that are interrupted are a danger, and the details say where each goes', async () => {
     await world.oscar.says('node drain ovh1');
     const plan = await world.oscar.reads('Approval needed: empty node ovh1');
-    expect(plan).toMatch(/⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\nDetails\n.*102 off-query: .*\n101 proxy: /s);
+    expect(plan).toMatch(
+      /⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\[Cancel request\]\n.*102 off-query: .*\n101 proxy: /s,
+    );
     expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, keeps running/);
     await world.oscar.clicks('Cancel request', 'empty node ovh1');
   });
