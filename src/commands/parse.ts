@@ -55,7 +55,7 @@ export function parseCommandText(
     return { command, options: readOptions({ command, text, nameLength: nameLength }, registry, root) };
   }
   // Neither `is wiki up ?` nor `df -h` asks for help.
-  const isNoun = registry.menu.some(({ name }) => name.startsWith(`${bareWords[0]?.toLowerCase()} `));
+  const isNoun = registry.menu.some(({ name }) => name.startsWith(`${bareWords[0]?.toLowerCase() ?? ''} `));
   const isShort = bareWords.length < 3;
   if (bareWords.some((word) => word === '--help' || (word === '-h' ? isNoun : isShort && isHelp(word))))
     return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);

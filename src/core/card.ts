@@ -197,7 +197,10 @@ export function withoutPlanFile(card: Card): Card {
   if (!card.wholePlan) return card;
   const { file: _file, ...wholePlan } = card.wholePlan;
   const pointer = pointToWholePlan({ ...wholePlan, file: card.files?.[0] });
-  const wordsOf = (part: CardTextPart) => (typeof part !== 'string' && 'says' in part ? part.says : part);
+  const wordsOf = (part: CardTextPart) => {
+    if (typeof part === 'string') return part;
+    return 'says' in part ? part.says : part.text;
+  };
   const isPointer = (line: CardText) => [line].flat().map(wordsOf).join('') === pointer;
   const reword = (line: CardText) => (isPointer(line) ? pointToWholePlan(wholePlan) : line);
   return { ...card, lines: card.lines?.map(reword), details: card.details?.map(reword), files: [], wholePlan };

@@ -32,7 +32,7 @@ function asDuration(text: string): string | undefined {
 /** The option's own schema has the last word. These only keep it from taking what it would accept by chance. */
 const READERS: Partial<Record<ValueKind, (text: string) => string | undefined>> = {
   size(text) {
-    const [, amount, unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|i|o|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
+    const [, amount = '', unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|i|o|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
     return unit === undefined ? matching(/^\+?\d+$/)(text) : `${amount}${unit.toUpperCase()}`;
   },
   number: matching(/^\d+$/),
@@ -53,8 +53,8 @@ export function evidentValue(slot: Slot, words: readonly Word[]): string | undef
   if (!first) return undefined;
   let value = READERS[slot.kind]?.(words.map(({ lower }) => withDigits(lower)).join(' '));
   if (!second) value = first.names[slot.kind === 'version' ? 'snapshot' : slot.kind] ?? value;
-  if (slot.kind === 'template' && first.names.template && words.length === 2)
-    value = matching(/^[a-z]+-(?:9|[1-4]\d|\d+\.\d+)$/)(`${first.lower}-${second?.lower}`);
+  if (slot.kind === 'template' && first.names.template && second && words.length === 2)
+    value = matching(/^[a-z]+-(?:9|[1-4]\d|\d+\.\d+)$/)(`${first.lower}-${second.lower}`);
   if (slot.kind === 'choice' && !second)
     value = slot.option.choices?.find((choice) => [first.lower, ...first.forms].includes(choice));
   return value !== undefined && accepts(slot, value) ? value : undefined;
