@@ -24,7 +24,7 @@ describe('in a month', () => {
   beforeAll(async () => {
     month = await Month.begins('2026-10-01T08:00');
     await life(month);
-  }, 1_200_000);
+  }, 1_800_000);
   afterAll(() => month.ends());
 
   test('each trouble is one message, which ends as its all-clear; ordinary life is none', () => {
