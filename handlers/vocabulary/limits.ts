@@ -29,5 +29,6 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('renew|order certificate|cert {node}', 'Bascule does not renew the certificate of a node. In Proxmox: the node → System → Certificates.'),
   limit('token|subscription', 'Bascule does not manage API tokens or subscriptions from the chat. Do that in Proxmox.'),
   limit('rebalance|balance', 'Bascule does not balance the load. {root}node list shows it, and {root}migrate moves a guest.'),
+  limit('make|promote|demote|add|remove|who|list admin|administrator|approver|operator|viewer, promote|demote {person}, CHANGE|give role', 'Roles are set in the config of Bascule, not from the chat. {root}whoami shows yours.'),
   limit('convert', 'Bascule does not convert guests. Do that in Proxmox.'),
 ];

@@ -22,6 +22,7 @@ export const SYNONYMS: Vocabulary['synonyms'] = {
   REBOOT: 'reboot relaunch restart bounce powercycle cycle',
   SHUTDOWN: 'shutdown shut poweroff powerdown halt',
   RESTORE: 'restore recuperate recover retrieve undelete back revert rollback bring pull fetch',
+  LOST: 'deleted lost removed erased wiped overwrote overwritten clobbered corrupted broke messed gone missing vanished disappeared',
   GRANT: 'grant give add allow let permit authorize authorise need want request enable setup create open put',
   REVOKE: 'revoke suppress DELETE deny block kick cut disable withdraw away lockout ungrant end',
   SSH: 'ssh access login logon loginto shell sshkey',

@@ -55,11 +55,12 @@ export async function readVisibleNames(
       )) ?? []
     );
   };
-  const [snapshot, unit, incident, run, open, silences, seen] = await Promise.all([
+  const [snapshot, unit, incident, run, replication, open, silences, seen] = await Promise.all([
     suggestions('snapshot delete', 'snapshot'),
     suggestions('service log', 'unit'),
     suggestions('alert show', 'id'),
     suggestions('run show', 'id'),
+    suggestions('replication run', 'job'),
     contexts.records(person, place).requests({ states: ['waiting', 'approved', 'running'], limit: MAX_LISTED }),
     Promise.all(clusters.map((cluster) => contexts.alerts(person, place).silences(cluster))),
     Promise.all(clusters.map((cluster) => visibleLastSeen(cluster, asker, parts))),
@@ -74,6 +75,7 @@ export async function readVisibleNames(
       unit,
       incident,
       run,
+      replication,
       request: open.map(({ id, plan }) => ({ value: id, label: plan.title })),
       silence: silences.flat().map((silence) => ({ value: silence.id, label: describeSilence(silence) })),
       storage: seen.flatMap((one) => one?.storages ?? []).map(({ id }) => plainChoice(id)),

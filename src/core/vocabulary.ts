@@ -1,12 +1,21 @@
 /** The words by which the resolver finds a command for a line that does not parse. `handlers/vocabulary/` has them. */
 
 /** What the bot can list for a person, and so recognise in their line. */
-export type ListedKind = 'cluster' | 'storage' | 'snapshot' | 'unit' | 'incident' | 'silence' | 'request' | 'run';
+export type ListedKind =
+  | 'cluster'
+  | 'storage'
+  | 'snapshot'
+  | 'unit'
+  | 'incident'
+  | 'silence'
+  | 'request'
+  | 'run'
+  | 'replication';
 
 /** What a word, or a few words together, can name. */
 export type ValueKind =
   | ListedKind
-  | ('guest' | 'node' | 'person' | 'replication' | 'template' | 'version' | 'task')
+  | ('guest' | 'node' | 'person' | 'template' | 'version' | 'task')
   | ('path' | 'address' | 'domain' | 'volume' | 'size' | 'number' | 'duration' | 'time' | 'schedule' | 'retention')
   | ('choice' | 'switch' | 'name' | 'text')
   /** It counts only where it is written as an option, since its name means something else in a sentence. */
@@ -18,6 +27,7 @@ export type ValueKind =
  * - `DELETE` is one of that group of synonyms;
  * - `{vmid}` is a value for that option;
  * - `failed:yes` gives an option a value, unless the line has one. In it, `{now}` stands for the date and time;
+ * - `!up` is a word that the line must not have;
  * - `?` says that the words may well mean something else.
  */
 export interface CommandCues {
@@ -25,7 +35,7 @@ export interface CommandCues {
   readonly cues: string;
   /** These words fit the command without calling for it. So do all words of its cues. */
   readonly also?: string;
-  /** These words fit too, but ask for a part of a list that has no such filter. The answer says so. */
+  /** These words, or names such as a `{node}`, ask for a part of a list that has no such filter. The answer says so. */
   readonly lacks?: string;
 }
 

@@ -15,6 +15,8 @@ export const COSTS = {
   /** An unknown word is taken for something that should exist. */
   unknownName: 8,
   unusedWord: 10,
+  /** A list is shown whole, although the line names one guest, node or person. */
+  unfilteredName: 14,
   /** A word that means something else is taken for a name. */
   borrowedName: 13,
   missingValue: 12,

@@ -8,6 +8,7 @@ import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from '../regis
 export interface Cue {
   /** The line needs one word of each set. */
   readonly terms: readonly ReadonlySet<string>[];
+  readonly excluded: ReadonlySet<string>;
   readonly needs: readonly string[];
   readonly defaults: Readonly<Record<string, string>>;
   readonly isWeak: boolean;
@@ -86,7 +87,8 @@ function readCues(text: string, vocabulary: Vocabulary): readonly Cue[] {
   return text.split(', ').map((cue) => {
     const parts = cue.split(' ');
     return {
-      terms: parts.filter((part) => !/[{:?]/.test(part)).map((part) => wordSet(part, vocabulary)),
+      terms: parts.filter((part) => !/[{:?!]/.test(part)).map((part) => wordSet(part, vocabulary)),
+      excluded: wordSet(cue.match(/(?<=!)\S+/g)?.join(' ') ?? '', vocabulary),
       needs: parts.filter((part) => part.startsWith('{')).map((part) => part.slice(1, -1)),
       defaults: Object.fromEntries(parts.filter((part) => part.includes(':')).map((part) => part.split(':'))),
       isWeak: parts.includes('?'),
@@ -102,7 +104,16 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   const { cues: declared, also = '', lacks = '' } = vocabulary.commands[name] ?? byVerb;
   // `can` and `help` stand in many sentences that do not mean these commands.
   const isFiller = wordSet(vocabulary.fillers, vocabulary).has(name);
-  const cues = readCues(isFiller ? declared : `${declared}, ${verbFirst.join(' ')}`, vocabulary);
+  const own = readCues(declared, vocabulary);
+  // The bare name must not compete with a cue that has the same words and supplies defaults.
+  const hasName = own.some(
+    ({ isWeak, needs, terms }) =>
+      !isWeak &&
+      needs.length === 0 &&
+      terms.length === verbFirst.length &&
+      verbFirst.every((word, index) => terms[index]?.has(word)),
+  );
+  const cues = isFiller || hasName ? own : [...own, ...readCues(verbFirst.join(' '), vocabulary)];
   const slots = Object.entries(command.options).map(([option, definition]) =>
     slotOf(name, option, definition, vocabulary),
   );

@@ -32,6 +32,7 @@ export const MAX_READINGS = 3;
 /** Reads a line by one cue. There are several readings if it names several guests, or leaves a choice. */
 export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
   if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
+  if (words.some((word) => isAmong(word, cue.excluded))) return [];
   const placement = new Placement(words, entry, cue);
   if (!placement.place(names)) return [];
   const { free, options } = placement;
@@ -39,6 +40,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
   // `102 wiki on ovh1` says the same three times.
   for (const word of free) if (guest && (word.guest === guest || word.names.node === guest.node)) free.delete(word);
+  if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
   for (const slot of entry.slots) {
     const value = options[slot.name];
     const isPresentSize = entry.command.shortFor && isAmount(slot) && !words.some(({ label }) => label === slot.name);
@@ -49,7 +51,10 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
 
   const proposed = proposeValues(placement, entry, words, guest, names);
   const variants = proposed ?? forEachTarget(placement, entry, words);
-  const left = [...free].filter(({ isFiller }) => !isFiller);
+  const unfiltered = [...free].filter((word) =>
+    Object.keys(word.names).some((kind) => entry.lackingFilters.has(`{${kind}}`)),
+  );
+  const left = [...free].filter((word) => !word.isFiller && !unfiltered.includes(word));
   const unused = left.filter((word) => !placement.fits(word));
   // Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything.
   const hasProse = unused.some(({ label, typed }) => label === undefined && !typed.startsWith('-'));
@@ -58,7 +63,10 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   if (isVague && unused.length > 0) return [];
   let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
   for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
-  const explained = words.filter((word) => !unused.includes(word) && !(word.isFiller && free.has(word))).length;
+  cost += unfiltered.length * COSTS.unfilteredName;
+  const explained = words.filter(
+    (word) => !unused.includes(word) && !unfiltered.includes(word) && !(word.isFiller && free.has(word)),
+  ).length;
   const isProposal = proposed !== undefined || placement.hasCorrectedName;
   return variants
     .map(({ options: own, ...notes }) => {
@@ -70,7 +78,9 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
         command: entry.command,
         options: ordered,
         unused,
-        lackingFilters: words.filter((word) => !namesSomething(word) && isAmong(word, entry.lackingFilters)),
+        lackingFilters: words.filter(
+          (word) => unfiltered.includes(word) || (!namesSomething(word) && isAmong(word, entry.lackingFilters)),
+        ),
         isProposal,
         ...notes,
         isWeak: cue.isWeak,
@@ -79,6 +89,19 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
       };
     })
     .filter((reading) => reading.cost <= explained * ALLOWANCE_PER_WORD);
+}
+
+/** A guest and a node name one replication job. Returns false if none is known, since the guest alone means another. */
+function chooseJob({ free, options }: Placement, slot: Slot, guest: KnownGuest, names: Names): boolean {
+  const target = [...free].find((word) => word.names.node);
+  if (!target) return true;
+  const job = names.listed.replication?.find(
+    ({ label, value }) => value.startsWith(`${guest.vmid}-`) && label.toLowerCase().split(' ').includes(target.lower),
+  );
+  if (!job) return false;
+  options[slot.name] = job.value;
+  free.delete(target);
+  return true;
 }
 
 export const isValue = (word: Word): boolean =>
@@ -140,7 +163,7 @@ function proposeValues(
 }
 
 function choicesFor({ kind }: Slot, guest: KnownGuest | undefined, names: Names): readonly CompletionChoice[] {
-  if (kind === 'storage') return [];
+  if (kind === 'storage' || kind === 'replication') return [];
   if (kind !== 'node') return names.listed[kind as ListedKind] ?? [];
   const others = guest?.neighbours.filter((node) => node !== guest.node) ?? [];
   return others.length > MAX_READINGS ? [] : others.map((node) => ({ label: node, value: node }));

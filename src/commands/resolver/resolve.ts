@@ -138,6 +138,7 @@ export function hasMisplacedWord({ command, options }: ParsedCommand, names: Nam
       const type = guestNamed(text, names.guests)?.type;
       return type === undefined || completes === (type === 'lxc' ? 'vm' : 'ct');
     }
+    if (completes === 'command' && /^(?:me|us|i|please|pls)(?: |$)/i.test(text)) return true;
     if (completes === 'request') return named.run === undefined;
     const isListed =
       completes && ['node', 'person', 'cluster', 'incident', 'replication', 'snapshot'].includes(completes);

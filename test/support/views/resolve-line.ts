@@ -40,6 +40,7 @@ export const names: Names = {
     incident: choices('bbyaq Backup FAILED: 106 wiki', 'c4kkz Node UNREACHABLE: ovh2'),
     request: choices('2sjvpvxb Reboot 106 wiki'),
     run: choices('2sjvpvxb Reboot 106 wiki', '3f2bqsj7 Restore /etc/hosts in 103 nutrition'),
+    replication: choices('103-0 → ovh3', '106-0 → ovh4'),
     silence: choices('s7k2m guest 106'),
   },
   findPerson: (text) => /^(?:@|<@U\w+\|)?(alice|oscar|nina)>?$/i.exec(text)?.[1]?.toLowerCase(),
