@@ -148,15 +148,15 @@ describe('the review', () => {
   });
 
   test.each([
-    ['fine', /by oscar: fine$/],
-    ['', /by oscar$/],
+    ['fine', ['Reviewed by oscar', quoted(': fine')]],
+    ['', 'Reviewed by oscar'],
   ])('once signed with %j, changes each card that asked for it, and is asked for no more', async (note, line) => {
     const desk = await raised();
     const at = MORNING + DAY;
     await desk.tickAt(MORNING, at);
     await desk.override.sign(desk.request, 'oscar', note);
     await desk.tickAt(at + DAY);
-    const card = { tone: 'good', lines: [REASON_LINE, ...matching(/is [^:]+$/, line)] };
+    const card = { tone: 'good', lines: [REASON_LINE, ...matching(/is [^:]+$/), line] };
     expect(desk.shown.slice(3)).toMatchObject(keys(0, 1).map((key) => ({ key, ...card })));
     expect(desk.audit).toEqual([{ at, id: 'r1', kind: 'review', who: 'oscar', body: { note, of: 'nina' } }]);
     expect(desk.records.get('r1')).toMatchObject({ signed: { by: 'oscar', at, note } });
