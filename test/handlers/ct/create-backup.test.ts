@@ -17,7 +17,7 @@ describe('a new container', () => {
     planOf('ct create', { hostname: 'hello', node: 'ovh1', ...more }, four);
   const backupIn = (plan: Plan) =>
     /in backup job (.*), and is not|$/.exec(
-      String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[0]),
+      String((commandNamed('ct create') as ChangeCommand).preview(plan).lines),
     )?.[1];
 
   test('joins the only backup job once all else is done', async () => {
