@@ -78,7 +78,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'snapshot delete': by('DELETE SNAPSHOT, delsnapshot, DELETE {vmid} {snapshot} ?', 'old'),
   'snapshot rollback': by('rollback|revert|rewind, roll back, undo UPDATE|change {vmid}, restore|reset|back|return SNAPSHOT, restore|reset|back {vmid} {snapshot} ?, put|set|take|go back yesterday|earlier|before {vmid}', 'last latest previous newest most recent put come'),
   'snapshot retention': by('prune|cleanup|expire|rotate SNAPSHOT', 'old'),
-  'file restore': by('RESTORE|LOST {path} from:latest, RESTORE|LOST {path} from:latest overwrite:yes, RESTORE|LOST {path}, RESTORE|LOST FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, get|need|copy|extract|grab {path} {from}, copy|extract|grab SNAPSHOT|BACKUP {path} from:latest', 'SNAPSHOT BACKUP version old previous last put roll accidentally out'),
+  'file restore': by('RESTORE|LOST {path} from:latest, RESTORE|LOST {path} from:latest overwrite:yes, RESTORE|LOST {path}, RESTORE|LOST FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, get|need|copy|extract|grab {path} {from}, copy|extract|grab SNAPSHOT|BACKUP {path} from:latest', 'SNAPSHOT BACKUP version old previous last put roll accident accidentally mistake out'),
   'file show': by('cat|download|read|open|diff|compare|content|ls|browse|show|view|see|print|display|what|whats|get {path}, {vmid} {path}, cat|diff|FILE {vmid}', 'changed change since'),
   'file versions': by('version|history|older|old|previous|revision|copies|SNAPSHOT|BACKUP|when|find {path}, version|history FILE, {vmid} {path} ?', 'changed change contain'),
   'file undo': by('undo restore|FILE, undo ?', 'last'),

@@ -22,7 +22,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
-  limit('upload|push|scp, edit|write|DELETE {path}', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
+  limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|stop|REBOOT|SHUTDOWN|destroy|delete all|everything', 'Bascule does this for one guest or node at a time. {root}ct list and {root}vm list show the guests.'),
   limit('change|edit|modify|limit|throttle REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
   limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', 'Bascule does not restart the services of a node. In Proxmox: the node → System.'),

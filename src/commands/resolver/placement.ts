@@ -57,6 +57,9 @@ export class Placement {
     const { command, fitting } = this.#entry;
     // A flag such as `--purge` asks for something of its own, so a change never passes over it in silence.
     if (command.risk !== 'read' && word.typed.startsWith('-')) return false;
+    // A line that speaks of memory must not change only the disk without saying so.
+    if (this.#openSlots().some((slot) => isAmount(slot) && !slot.isRequired && word.forms.includes(slot.name)))
+      return false;
     return isAmong(word, fitting);
   }
 
@@ -194,7 +197,7 @@ export class Placement {
     if (isAmount(slot) && !label.typed.startsWith('-')) {
       const before = this.#words
         .slice(0, at)
-        .slice(-3)
+        .slice(-4)
         .filter((word) => bare.includes(word) && !word.guest);
       if (before.toReversed().some((word) => this.#takeFrom(slot, word))) return true;
     }

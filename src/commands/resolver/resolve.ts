@@ -114,8 +114,9 @@ function askedPermission([first, who, ...rest]: readonly TypedWord[], lexicon: L
   return person === undefined ? [wanted, question] : [question];
 }
 
-function meetsLimit(words: readonly Word[], { needs, terms }: Cue): boolean {
+function meetsLimit(words: readonly Word[], { excluded, needs, terms }: Cue): boolean {
   const hasTerm = (term: ReadonlySet<string>) => words.some((word) => !word.guest && isAmong(word, term));
+  if (hasTerm(excluded)) return false;
   return terms.every(hasTerm) && needs.every((kind) => words.some(({ names }) => kind in names));
 }
 

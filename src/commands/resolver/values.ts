@@ -31,7 +31,9 @@ function asDuration(text: string): string | undefined {
 
 /** The option's own schema has the last word. These only keep it from taking what it would accept by chance. */
 const READERS: Partial<Record<ValueKind, (text: string) => string | undefined>> = {
-  size(text) {
+  size(typed) {
+    // `resultingSize` gives the word in the middle of `2 more GB` its meaning.
+    const text = typed.replace(/ (?:more|extra|additional|less|fewer) /, '');
     const [, amount = '', unit] = /^(\+?[\d.]+) ?([mgt])(?:i?b|i|o|igs?|egs?|[a-z]{3}bytes?)?$/.exec(text) ?? [];
     return unit === undefined ? matching(/^\+?\d+$/)(text) : `${amount}${unit.toUpperCase()}`;
   },
