@@ -86,7 +86,8 @@ export function splitLine(line: string): readonly TypedWord[] {
     const label = name ?? assigned?.toLowerCase() ?? pendingLabel;
     pendingLabel = value === '' ? name : labelOfNextWord(typed);
     if (pendingLabel !== undefined) continue;
-    const word = { typed, label, isQuoted: quoted, text: quoted ? rest : withoutPunctuation(rest) };
+    const isVerbatim = quoted || FREE_TEXT_LABEL.test(label ?? '');
+    const word = { typed, label, isQuoted: quoted, text: isVerbatim ? rest : withoutPunctuation(rest) };
     if (word.text !== '') words.push(...splitCompound(word));
   }
   const labels = words.flatMap(({ label }) => label ?? []);
