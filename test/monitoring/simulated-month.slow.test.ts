@@ -87,7 +87,7 @@ describe('in a month', () => {
       /^Resolved: pve1 has rebooted, in \d+ min/,
       /^202 erp moved back from pve1 to pve3/,
       /^1 update for pve2: pve-manager$/,
-      /^Backups: 12 guests OK, 1 FAILED \(104 mail\)$/,
+      /^Backups: 12 guests OK, 1 failed \(104 mail\)$/,
     ])
       expect(said).toContainEqual(expect.stringMatching(line));
     expect(said.filter((line) => /too old|without a backup/.test(line))).toEqual([]);
