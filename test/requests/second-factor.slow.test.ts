@@ -232,7 +232,7 @@ describe('a lost phone', () => {
 
     world.clock.passes(1);
     await oscar.says('ct reboot 103');
-    await alice.reads('reboot CT 103', 'asked by oscar', 'each with a second factor');
+    await alice.reads('reboot CT 103', 'asked by oscar', 'Each approval needs a second factor');
     await alice.clicks('Approve', (await world.request('ct reboot')).id);
     await alice.reads('you have no second factor', 'bascule enrol alice');
     expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
