@@ -193,7 +193,7 @@ describe('somebody who may see only some guests', () => {
 
   test('decides nothing about their guests, by button or by command', async () => {
     for (const id of [ids['stop']!, ids['drain']!]) {
-      const card = world.oscar.screen(id, 'Waiting');
+      const card = world.oscar.screen(id, 'can approve until');
       for (const command of ['deny', 'run cancel'])
         expect(await answer('oscar', `${command} id:${id}`)).toContain(`There is no request ${id}`);
       for (const label of ['Approve', 'Cancel request']) {
