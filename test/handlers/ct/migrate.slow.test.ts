@@ -166,7 +166,7 @@ describe('moving is refused', () => {
       for (const name of ['ovh2', 'ovh3', 'ovh4']) world.storages[name] = [];
     });
     expect(why).toBe(
-      'No node can take it:\novh2 has no storage local-zfs, where its rootfs is; the same on ovh3, ovh4',
+      'No node can take the guest:\novh2 has no storage local-zfs, where its rootfs is; the same on ovh3, ovh4',
     );
   });
 
