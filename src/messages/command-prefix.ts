@@ -94,6 +94,7 @@ function cardWithSpelling(card: Card, root: string, spell: SpellCommands): Card 
   if (details) spelled.details = details.map(spellText);
   if (footer) spelled.footer = spell(footer);
   if (card.tip) spelled.tip = spellText(card.tip);
+  if (card.wholePlan) spelled.wholePlan = { ...card.wholePlan, command: spell(card.wholePlan.command) };
   return spelled;
 }
 
@@ -107,6 +108,7 @@ function withCodeRewritten(card: Card, rewrite: SpellCommands): Card {
     facts: card.facts?.map((fact) => ({ ...fact, value: inText(fact.value) })),
     details: card.details?.map(inText),
     tip: card.tip && inText(card.tip),
+    wholePlan: card.wholePlan && { ...card.wholePlan, command: rewrite(card.wholePlan.command) },
   };
 }
 
