@@ -22,9 +22,12 @@ const linesOf = (count: number, words = 'goes down for about two minutes, and is
 function waitingCard(preview: Partial<Card>, more: Partial<RequestRecord> = {}): Card {
   const plan = { title: 'Reboot ovh1', risks: [], observations: [], steps: [], intent: {} };
   const request = { id: 'k3f2bqsj', state: 'waiting', cluster: 'off', requester: 'alice', fingerprint: 'f1', plan };
-  const rest = { options: {}, votes: [], expiresAt: 3_600_000, note: '' };
+  const rest = { actor: { platform: 'discord' }, options: {}, votes: [], expiresAt: 3_600_000, note: '' };
   return waitingRequestCard({ ...request, ...rest, ...more } as unknown as RequestRecord, {
-    command: { preview: () => ({ title: plan.title, tone: 'warning', ...preview }) } as unknown as ChangeCommand,
+    command: {
+      preview: () => ({ title: plan.title, tone: 'warning', ...preview }),
+      options: {},
+    } as unknown as ChangeCommand,
     requester: 'alice',
     nameOf: (id) => id,
     approvers: () => 'Oscar',
