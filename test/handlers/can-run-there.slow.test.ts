@@ -33,7 +33,7 @@ test('what is pending does not count for a running VM, nor for a backup', async 
   config(110, { mp0: 'local-zfs:subvol-110-disk-1,mp=/srv/photos,size=2G' });
   world.guest(110)!.pending = { mp0: 'local-zfs:subvol-110-disk-1,mp=/srv/photos,backup=1,size=2G' };
   await world.oscar.says('backup list vmid:110');
-  await world.oscar.reads('The backup does not include mp0 /srv/photos');
+  await world.oscar.reads('Not backed up: mp0 /srv/photos');
 
   config(201, { hostpci0: 'mapping=gpu' });
   world.guest(201)!.pending = { hostpci0: null };

@@ -36,5 +36,6 @@ test('the failed backup of a destroyed guest is neither named after the next one
   await world.alice.says('task list failed:yes');
   expect(await world.alice.reads('1 task FAILED', 'Backup: 120')).not.toContain('successor');
   await world.alice.says('task list 120');
-  expect((await world.alice.reads('1 of 4 tasks FAILED')).match(/successor/g)).toHaveLength(1);
+  // One row names it, on the card and again under Details.
+  expect((await world.alice.reads('1 of 4 tasks FAILED')).match(/successor/g)).toHaveLength(2);
 });

@@ -16,7 +16,7 @@ test('a backup that skipped a folder is marked, and the parent of that folder re
   await world.polls();
 
   await world.oscar.says('backup list 103');
-  await world.oscar.reads('INCOMPLETE');
+  await world.oscar.reads('3 backups', 'incomplete: files were skipped');
   const { volid } = backups.of(103).find(({ skipped }) => skipped)!;
   const restore = `file restore 103 /etc from:${volid}`;
   expect(await answerTo(world, `${restore} overwrite:yes`)).toMatch(/was not restored.*"nginx" could not be read/s);
