@@ -6,6 +6,7 @@ import { describeVoteCount } from '../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../src/core/commands/command.ts';
 import type { QuorumFacts } from '../src/core/node-program/nodes.ts';
 import { cardText } from '../src/core/text/card-text.ts';
+import { QUORUM_OK } from '../src/core/text/common-words.ts';
 import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
 import { nodePart } from '../src/core/text/parts.ts';
 import { outsideDeadline } from '../src/core/waiting/bystanders.ts';
@@ -153,12 +154,13 @@ function titleOf(state: QuorumState, cluster: string): string {
     if (isIsolated) return `${asked} has NO quorum, no other node answers: cluster ${cluster}`;
     return `NO quorum: cluster ${cluster}`;
   }
-  if (members.length <= 1) return `Quorum OK, this host is alone: cluster ${cluster}`;
+  if (members.length <= 1) return `${QUORUM_OK}, this host is alone: cluster ${cluster}`;
   const spare = nodesThatMayFail(membership);
   const but = down.length > 0 ? `, but ${countOf(down.length, 'link')} DOWN` : '';
-  if ('failed' in votes && mayHaveTwoNodeRule(state)) return `Quorum OK${but}, may need both nodes: cluster ${cluster}`;
+  if ('failed' in votes && mayHaveTwoNodeRule(state))
+    return `${QUORUM_OK}${but}, may need both nodes: cluster ${cluster}`;
   const canLose = spare === 0 ? 'NO more nodes' : countOf(spare, 'more node');
-  return `Quorum OK${but}, can lose ${canLose}: cluster ${cluster}`;
+  return `${QUORUM_OK}${but}, can lose ${canLose}: cluster ${cluster}`;
 }
 
 /** The text reads `3 of 4 votes, 3 needed.` */

@@ -13,6 +13,7 @@ import type { CommandOffer } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { giveWay } from '../../src/core/waiting/give-way.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
@@ -140,7 +141,7 @@ function summarizeLastNight(guests: readonly GuestBackupNights[]): {
   const failed = withResult('x');
   const none = withResult('-');
   const unknown = withResult(' ');
-  if (failed.length > 0) return { says: `Backup FAILED last night, ${nameGuests(failed)}`, tone: 'warning' };
+  if (failed.length > 0) return { says: `${BACKUP_FAILED} last night, ${nameGuests(failed)}`, tone: 'warning' };
   if (none.length > 0) return { says: `NO backup last night, ${nameGuests(none)}`, tone: 'warning' };
   if (unknown.length > 0)
     return { says: `Last night’s backup is not known yet for ${nameGuests(unknown)}`, tone: 'plain' };

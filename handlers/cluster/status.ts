@@ -3,6 +3,7 @@ import type { Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
 import { isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { clusterOption } from '../options/index.ts';
 import {
@@ -80,7 +81,7 @@ export const clusterStatus = defineCommand({
         footer,
       };
     }
-    const quorum = membership.quorate ? 'Quorum OK' : 'NO quorum';
+    const quorum = membership.quorate ? QUORUM_OK : 'NO quorum';
     const facts: Fact[] = [];
     if (membership.quorate)
       facts.push({ label: 'Can lose', value: countOf(nodesThatMayFail(membership), 'more node') });

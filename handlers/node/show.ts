@@ -2,6 +2,7 @@ import { nextStep } from '../../src/core/alerts/advice.ts';
 import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
 import { lastSeenNodeCard } from '../cluster/last-seen/cards.ts';
@@ -58,7 +59,7 @@ function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadC
     );
   lines.push(nextStep({ id: 'check-power', says: `check power and network of ${name}`, needs: [name] }));
   return {
-    title: `Node UNREACHABLE: ${name}`,
+    title: `${NODE_UNREACHABLE}: ${name}`,
     tone: 'bad',
     lines,
     footer: `${root}quorum shows whether the cluster can lose more nodes`,

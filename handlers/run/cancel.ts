@@ -3,6 +3,7 @@ import { type ControlContext, defineCommand } from '../../src/core/commands/comm
 import { hasUndoSteps, type Plan } from '../../src/core/plans/plan.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import { SCRIPT_IS_BEING_STOPPED, STOP_NEEDS_SECOND_PERSON } from '../../src/core/plans/script-stop.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { requestIdOption } from '../options/index.ts';
 
@@ -45,7 +46,7 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
     lines: [SCRIPT_IS_BEING_STOPPED, 'The card of the run shows whether that worked.'],
   }),
   'needs-second-person': (plan) => ({
-    title: `Approval needed to stop: ${titleInSentence(plan)}`,
+    title: `${APPROVAL_NEEDED} to stop: ${titleInSentence(plan)}`,
     tone: 'warning',
     lines: [STOP_NEEDS_SECOND_PERSON],
   }),

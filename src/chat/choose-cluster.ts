@@ -4,6 +4,7 @@ import type { ChatPlace } from '../core/chat/chat.ts';
 import { ALL_CLUSTERS, type ChangeCommand, shownCommandName } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import type { PolicyResource } from '../core/people/policy.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import type { Asker } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -94,7 +95,7 @@ function clusterToHoldRequest(
 function checkNamedCluster(named: string, { command }: ParsedCommand, { person, place }: Asker, parts: ChatParts) {
   if (!parts.clusters.has(named)) {
     fail('not-found', {
-      what: `${shownCommandName(command)} was not run: no cluster ${named}`,
+      what: `${shownCommandName(command)} ${WAS_NOT_RUN}: no cluster ${named}`,
       why: 'The config names no such cluster',
       next: howToNameCluster(parts.planning.visibleClusters(person, place)),
     });
@@ -102,7 +103,7 @@ function checkNamedCluster(named: string, { command }: ParsedCommand, { person, 
   const ofChannel = clusterOfChannel(place, parts);
   if (ofChannel !== undefined && named !== ofChannel && 'plan' in command) {
     fail('bad-input', {
-      what: `${shownCommandName(command)} was not run: wrong channel`,
+      what: `${shownCommandName(command)} ${WAS_NOT_RUN}: wrong channel`,
       why: `This channel belongs to cluster ${ofChannel}, the command names ${named}`,
       next: `ask in a channel of ${named}`,
     });
@@ -112,7 +113,7 @@ function checkNamedCluster(named: string, { command }: ParsedCommand, { person, 
 
 function failForOneCluster({ command }: ParsedCommand): never {
   return fail('bad-input', {
-    what: `${shownCommandName(command)} was not run: it is for one cluster at a time`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: it is for one cluster at a time`,
     why: 'cluster:all is for lists, silences and read-only mode',
     next: 'name one cluster, or leave cluster: out',
     parameters: { [CLUSTER_OPTION]: 'Name one cluster' },

@@ -1,6 +1,7 @@
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import { cardText, commandText } from '../core/text/card-text.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 
 /** Reasons, other than a policy's no, for which a command is not run. Each function throws Failed. */
 
@@ -14,7 +15,7 @@ export function assertRolesKnownUnlessStopping(command: Command, doubt: string |
 
 export function failRolesUnknown(command: Command, doubt: string): never {
   return fail('unavailable', {
-    what: `${shownCommandName(command)} was not run: your roles are unknown`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: your roles are unknown`,
     why: doubt,
     next: 'try again in a minute; if the problem persists, ask an admin to check the groups of these roles in the config',
   });
@@ -22,7 +23,7 @@ export function failRolesUnknown(command: Command, doubt: string): never {
 
 export function failReasonMissing(command: Command): never {
   return fail('bad-input', {
-    what: `${shownCommandName(command)} was not run: it needs a reason`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: it needs a reason`,
     why: 'A policy requires a reason for this command',
     next: 'add reason:"…"',
     parameters: { reason: 'A policy asks for a reason' },
@@ -31,14 +32,14 @@ export function failReasonMissing(command: Command): never {
 
 export function failAlertCoversHiddenGuests(command: Command): never {
   return fail('forbidden', {
-    what: `${shownCommandName(command)} was not run: this alert is not only about your guests`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: this alert is not only about your guests`,
     why: 'This would also stop the reminders for what you may not see',
     next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
   });
 }
 
 export function failIncidentMissing({ name }: Command): never {
-  return fail('internal', { what: `${name} was not run`, why: 'it names no incident', next: 'please report this' });
+  return fail('internal', { what: `${name} ${WAS_NOT_RUN}`, why: 'it names no incident', next: 'please report this' });
 }
 
 /** The policies were asked about one request, so a control command must not reach any other. */

@@ -5,6 +5,7 @@ import { adviceForEmptyGroup, isGroupKind } from '../core/commands/guest-selecti
 import { Failed, fail } from '../core/failure.ts';
 import { canonicalIp } from '../core/network/ip-addresses.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { withDeadline } from '../core/waiting/bystanders.ts';
 import { type Asker, type ClusterContents, readClusterContents, viewsOf, visibleLastSeen } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -52,7 +53,7 @@ function assertInOneCluster({ parsed, targets }: NameSearch, chosen: ClusterCont
   const others = all.filter((one) => foundIn(one).some((target) => !here.includes(target)));
   if (here.length === 0 || others.length === 0) return;
   fail('conflict', {
-    what: `${shownCommandName(parsed.command)} was not run: the guests are in different clusters`,
+    what: `${shownCommandName(parsed.command)} ${WAS_NOT_RUN}: the guests are in different clusters`,
     why: [chosen, ...others].map((one) => foundLine(one, listed)).join('\n'),
     next: 'make one request for each cluster',
   });
@@ -86,7 +87,7 @@ export async function findClusterOutsideChannel(
   const lines = having.map((one) => foundLine(one, [target]));
   if ('plan' in parsed.command) {
     fail('bad-input', {
-      what: `${shownCommandName(parsed.command)} was not run: wrong channel`,
+      what: `${shownCommandName(parsed.command)} ${WAS_NOT_RUN}: wrong channel`,
       why: [`This channel belongs to cluster ${own}, where ${target.name} was not found`, ...lines].join('\n'),
       next: `ask in a channel of ${having.map(nameOf).join(' or ')}`,
     });

@@ -21,6 +21,7 @@ import { fail } from '../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../core/people/guest-visibility.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyResource } from '../core/people/policy.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { inSlices } from '../core/waiting/slices.ts';
 import { concernsHiddenGuests, visibleIncident } from '../incidents/visible-incident.ts';
 import { visibleSystemReport } from '../incidents/visible-system-report.ts';
@@ -141,7 +142,7 @@ export class HandlerContexts {
     const requireCluster = (): ClusterConnection =>
       clusters.get(cluster ?? '') ??
       fail('bad-input', {
-        what: `${command.name} was not run: which cluster?`,
+        what: `${command.name} ${WAS_NOT_RUN}: which cluster?`,
         why: 'No cluster was named',
         next: howToNameCluster(clusterNames()),
       });

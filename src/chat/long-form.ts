@@ -11,6 +11,7 @@ import { shownCommandName } from '../core/commands/command.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
@@ -126,7 +127,7 @@ function lineForGuest(line: ShortLine, { name, type, vmid }: Guest): LongLine {
   const noun = NOUNS[type];
   if (hasCommandFor(noun, line)) return [`${noun} ${line.verb}`, line.options];
   return fail('conflict', {
-    what: `${line.verb} was not run: ${vmid} ${name} is a VM`,
+    what: `${line.verb} ${WAS_NOT_RUN}: ${vmid} ${name} is a VM`,
     why: `The bot can ${line.verb} only containers`,
     next: 'do it in Proxmox',
   });
@@ -137,7 +138,7 @@ function lineForNode(line: ShortLine, node: string): LongLine {
   if (hasCommandFor('node', line)) return [`node ${line.verb}`, { node, ...others }];
   const instead = INSTEAD_FOR_NODES.get(line.verb) ?? 'node show';
   return fail('bad-input', {
-    what: `${line.verb} was not run: ${node} is a node`,
+    what: `${line.verb} ${WAS_NOT_RUN}: ${node} is a node`,
     why: `${line.verb} takes a container or a VM`,
     next: `did you mean ${formatNodeLine(instead, node, line)}?`,
   });
@@ -160,7 +161,7 @@ function askWhich(line: ShortLine, guests: readonly Guest[], node: string | unde
     lines.push(formatNodeLine(`node ${verb}`, node, line));
   }
   return fail('bad-input', {
-    what: `${verb} was not run: which ${target}?`,
+    what: `${verb} ${WAS_NOT_RUN}: which ${target}?`,
     why: kinds.join('\n'),
     next: lines.join(' or '),
     parameters: {

@@ -5,6 +5,7 @@ import type { PolicyVerdict } from '../core/people/policy.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import { describeRequestState } from '../core/plans/request.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
+import { CANCEL_REQUEST, NOT_ALLOWED } from '../core/text/common-words.ts';
 import { excludedApprovers } from '../requests/approvers.ts';
 import { notAllowedFailure, verdictDetails } from '../requests/failures.ts';
 import type { ClickFacts } from './click-facts.ts';
@@ -51,7 +52,7 @@ const BUTTON_LABELS: Readonly<Record<ButtonVerb, string>> = {
   approve: 'Approve',
   deny: 'Deny',
   confirm: 'Confirm',
-  withdraw: 'Cancel request',
+  withdraw: CANCEL_REQUEST,
   stop: 'Stop',
   'break-glass': 'Emergency override',
   review: 'Review',
@@ -71,7 +72,10 @@ function changesWhatTheyMayNotSee({ button: { verb }, changesHiddenGuests }: Cli
   if (!changesHiddenGuests) return undefined;
   const why = 'This request changes something that you may not see (guest.see)';
   const next = 'leave it to somebody who sees all that it changes';
-  return { failure: failure('forbidden', { what: `${BUTTON_LABELS[verb]} NOT ALLOWED`, why, next }), auditReason: why };
+  return {
+    failure: failure('forbidden', { what: `${BUTTON_LABELS[verb]} ${NOT_ALLOWED}`, why, next }),
+    auditReason: why,
+  };
 }
 
 function planIsOutdated({ button, request }: ClickFacts): Objection | undefined {
@@ -106,7 +110,7 @@ function rolesAreUnknown({ button: { verb }, doubt, verdict }: ClickFacts): Obje
 
 function isNotTheRequester({ button: { verb }, person, request }: ClickFacts, people: People): Objection | undefined {
   if (verb !== 'confirm' || person.id === request.requester) return undefined;
-  const what = `Confirm NOT ALLOWED: only ${people.nameOf(request.requester)} can`;
+  const what = `Confirm ${NOT_ALLOWED}: only ${people.nameOf(request.requester)} can`;
   const why = 'Only the person who asked can confirm their own request';
   return { failure: failure('forbidden', { what, why, next: '' }), auditReason: `asked for by ${request.requester}` };
 }
@@ -119,7 +123,7 @@ function policyRefuses(facts: ClickFacts, people: People): Objection | undefined
   const next = nextStepAfterRefusal(facts, people);
   return {
     failure: notAllowedFailure(
-      `${BUTTON_LABELS[verb]} NOT ALLOWED: ${titleInSentence(request.plan)}`,
+      `${BUTTON_LABELS[verb]} ${NOT_ALLOWED}: ${titleInSentence(request.plan)}`,
       verdict,
       person,
       next,

@@ -5,6 +5,7 @@ import type { PolicyVerdict } from '../core/people/policy.ts';
 import type { SetTime } from '../core/plans/plan.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import { offerForOthers } from '../core/plans/some-guests.ts';
+import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { failureCard, notAllowedFailure, verdictDetails } from '../requests/failures.ts';
 import { clusterOrBot } from './choose-cluster.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -51,7 +52,7 @@ export async function replyNotAllowed(
   const { ask, at, doubt, parsed, person } = asked;
   const { command, options } = parsed;
   const target = options[command.positional?.[0] ?? ''];
-  let what = `${command.name} NOT ALLOWED`;
+  let what = `${command.name} ${NOT_ALLOWED}`;
   if (target !== undefined) what += `: ${target}`;
   if (at) what += `, ${formatSetTime(at)}`;
   const next = windowStart

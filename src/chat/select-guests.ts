@@ -8,11 +8,13 @@ import { commandForKind, findSelectedGuests, MAX_GUESTS_PER_REQUEST } from '../c
 import { Failed, fail, failure } from '../core/failure.ts';
 import { sameRequestFor } from '../core/plans/some-guests.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { listFirstNames } from '../core/text/format.ts';
 
 const MAX_NAMED = 8;
 
-const notRun = ({ command }: ParsedCommand, why: string): string => `${shownCommandName(command)} was not run: ${why}`;
+const notRun = ({ command }: ParsedCommand, why: string): string =>
+  `${shownCommandName(command)} ${WAS_NOT_RUN}: ${why}`;
 
 /**
  * Turns `reboot tag:db` into `ct reboot vmid:101,102`. Only these numbers are planned and stored, so a guest that gets

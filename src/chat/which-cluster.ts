@@ -2,6 +2,7 @@ import type { ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { shownCommandName } from '../core/commands/command.ts';
 import { Failed, failure } from '../core/failure.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 
 /** This file asks people which cluster they mean. It is given only clusters that the person may see. */
 
@@ -29,7 +30,7 @@ export function failWhichCluster(
   let next = howToNameCluster(clusters);
   if (clusters.length > 1 && 'spansClusters' in command) next += ', or cluster:all';
   const question = failure('bad-input', {
-    what: `${name} was not run: which cluster?`,
+    what: `${name} ${WAS_NOT_RUN}: which cluster?`,
     why: reasons.join('\n'),
     next,
     parameters: { [CLUSTER_OPTION]: `Which one? ${clusters.join(', ')}` },

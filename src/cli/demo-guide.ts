@@ -2,6 +2,7 @@ import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { Guide, GuideStep } from '../../adapters/web/index.ts';
 import type { AuditEntry } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
+import { RUN_IT } from '../core/text/common-words.ts';
 import { howToCall } from './how-to-call.ts';
 
 /** Makes the guided tour of the demo. The simulated cluster and the audit show which of its steps are done. */
@@ -42,7 +43,7 @@ function failedBackupSteps({ effects, tasks, world }: Simulator): readonly Guide
       happened: () => world.guest(WIKI)?.lock === undefined,
     },
     {
-      title: `Press Retry ${WIKI}, then Run it`,
+      title: `Press Retry ${WIKI}, then ${RUN_IT}`,
       about: 'The alert is resolved when the backup is there.',
       person: 'alice',
       press: 'Retry',
@@ -92,7 +93,7 @@ function sshAccessSteps(audit: Audit): readonly GuideStep[] {
 
 const replicationStep = (audit: Audit): GuideStep => ({
   part: 'Replicate a guest',
-  title: 'Replicate off-query, then press Run it',
+  title: `Replicate off-query, then press ${RUN_IT}`,
   about: 'You confirm a routine change yourself. The first copy can take a minute.',
   person: 'alice',
   fill: 'replication add off-query ovh3',
@@ -120,7 +121,7 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       happened: () => audit.has('read', 'file versions'),
     },
     {
-      title: 'Restore one, then press Run it',
+      title: `Restore one, then press ${RUN_IT}`,
       about: 'It is saved next to the current file.',
       person: 'alice',
       // Scheduled snapshots are named after their time, but every container of the demo has this one.

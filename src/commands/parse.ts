@@ -3,6 +3,7 @@ import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid } from '../core/pve/task-handle.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { formatCommandLine } from './format-command-line.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
 import { readOptions } from './read-options.ts';
@@ -192,7 +193,7 @@ export function checkOptions(parsed: ParsedCommand, root: string): Readonly<Reco
   else if (options[firstWrong] === undefined) summary = `${firstWrong} is missing`;
   const problems = Object.entries(wrong).map(([name, problem]) => `${name}: ${problem}`);
   return fail('bad-input', {
-    what: `${shownCommandName(command)} was not run: ${summary}`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: ${summary}`,
     why: problems.join('\n'),
     next: suggestCorrectedLine(parsed, wrongNames, root),
     parameters: wrong,

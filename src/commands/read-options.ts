@@ -1,6 +1,7 @@
 import { type Command, type CommandOption, shownCommandName, takesSetTime } from '../core/commands/command.ts';
 import { isGroupKind, isGuestSelection, termsOfSelection } from '../core/commands/guest-selection.ts';
 import { Failed, fail } from '../core/failure.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { isTypeAndVmid, leadingSelection } from './guest-lists.ts';
 import { assertNoMistypedOption, mayBeMistypedOption, type NamedWord } from './mistyped-option.ts';
 import { isFreeName, isGuestOption, isNumberWithUnit, isOneWordOption } from './option-kinds.ts';
@@ -356,7 +357,7 @@ class LineReader {
     const unused = Object.keys(this.#command.options).filter((name) => this.#given[name] === undefined);
     const labels = unused.map((name) => `${name}:`).join(' ');
     fail('bad-input', {
-      what: `${shownCommandName(this.#command)} was not run: "${token.value.slice(0, 40)}" is one word too many`,
+      what: `${shownCommandName(this.#command)} ${WAS_NOT_RUN}: "${token.value.slice(0, 40)}" is one word too many`,
       why: 'Options are written name:value, and a value with blanks needs quotes',
       next: labels === '' ? 'leave it out' : `leave it out, or write what it is: ${labels}`,
     });

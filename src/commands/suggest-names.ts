@@ -2,6 +2,7 @@ import { distance } from 'fastest-levenshtein';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { isGroupKind } from '../core/commands/guest-selection.ts';
 import { fail } from '../core/failure.ts';
+import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { takesGuestList } from './guest-lists.ts';
 import { CLUSTER_OPTION } from './registry.ts';
 import { NO_SET_TIME } from './time-words.ts';
@@ -36,7 +37,7 @@ export function assertOptionExists(command: Command, name: string, root: string)
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;
   const isSetTime = name === 'at' && 'plan' in command;
   fail('bad-input', {
-    what: `${shownCommandName(command)} was not run: it has no option ${name}:`,
+    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: it has no option ${name}:`,
     why: isSetTime ? NO_SET_TIME : '',
     next: isSetTime ? 'ask for it when it is due' : adviceForUnknownOption(command, name, root),
   });

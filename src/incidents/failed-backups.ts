@@ -3,6 +3,7 @@ import type { News } from '../core/alerts/news.ts';
 import { asText } from '../core/basics/json.ts';
 import type { CardText, CommandOffer } from '../core/chat/card.ts';
 import { cardText } from '../core/text/card-text.ts';
+import { BACKUP_FAILED } from '../core/text/common-words.ts';
 import { quoted, vmidsIn } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { distinctOffers } from './distinct-offers.ts';
@@ -35,7 +36,7 @@ function partlyFixedWording({ lines, advice }: News, failed: Guests, stillFailed
   const backedUp = failed.filter((guest) => !stillFailed.includes(guest));
   const isBackedUp = (vmid: number) => backedUp.some((guest) => guest.vmid === vmid);
   const current = lines.filter((line) => vmidsIn(line).length === 0 || !vmidsIn(line).every(isBackedUp));
-  const title = `Backup FAILED: ${listVmidsAndNames(stillFailed, 2)}`;
+  const title = `${BACKUP_FAILED}: ${listVmidsAndNames(stillFailed, 2)}`;
   return worded(title, [`Backed up again: ${listVmidsAndNames(backedUp, 3)}`, ...current], advice);
 }
 

@@ -5,6 +5,7 @@ import { isKind } from '../core/alerts/news-kinds.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
 import { cardText } from '../core/text/card-text.ts';
+import { MONITORING_STARTED } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
@@ -64,13 +65,13 @@ function cardBeforeOrders({ cluster, existing, hasGap, size, orders }: FirstLook
   const intro = size ? [sizeLine(size), ONLY_CHANGES] : [ONLY_CHANGES];
   const [first] = problems;
   if (!first && hasGap)
-    return { title: `Monitoring started: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
+    return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
   if (!first) {
-    const title = `Monitoring started: no problems on cluster ${cluster}`;
+    const title = `${MONITORING_STARTED}: no problems on cluster ${cluster}`;
     return { title, tone: 'good', lines: [...intro, commandsToTry(size)] };
   }
 
-  const title = `Monitoring started: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
+  const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
   const nodes = nodesOfNews(problems);
   // A single problem is shown whole, with its own next step.
   if (problems.length === 1) {
@@ -117,15 +118,19 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
 
   const clusters = countOf(looks.length, 'cluster');
   if (!first && unknown.length === 0)
-    return { title: `Monitoring started: no problems on ${clusters}`, tone: 'good', lines };
+    return { title: `${MONITORING_STARTED}: no problems on ${clusters}`, tone: 'good', lines };
   if (!first)
-    return { title: `Monitoring started: state of ${unknown.length} of ${clusters} UNKNOWN`, tone: 'warning', lines };
+    return {
+      title: `${MONITORING_STARTED}: state of ${unknown.length} of ${clusters} UNKNOWN`,
+      tone: 'warning',
+      lines,
+    };
   const rows = problems
     .slice(0, MAX_ROWS)
     .map((problem) => [problem.id, problem.severity, `${problem.cluster}: ${titleOf(problem)}`]);
   if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
   return {
-    title: `Monitoring started on ${clusters}: ${countOf(problems.length, 'existing problem')}`,
+    title: `${MONITORING_STARTED} on ${clusters}: ${countOf(problems.length, 'existing problem')}`,
     tone: 'warning',
     lines,
     table: { columns: ['Id', 'Severity', 'Problem'], rows },

@@ -5,6 +5,7 @@ import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
 import { asText } from '../core/basics/json.ts';
 import type { Card, CardText, CommandOffer } from '../core/chat/card.ts';
 import { mayHoldChanges } from '../core/ha/endangered-copy.ts';
+import { NODE_UNREACHABLE } from '../core/text/common-words.ts';
 import { vmidAndName } from '../core/text/parts.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
@@ -47,7 +48,7 @@ export function recoveredGuestsCard(
   }
   lines.push(...lostChangesLines(incident, zone, orders));
 
-  if (isOpen) return { title: `Node UNREACHABLE: ${node}, started elsewhere: ${locations}`, lines };
+  if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations}`, lines };
   return { title: resolvedTitle(incident, node), lines };
 }
 

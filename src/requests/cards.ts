@@ -12,6 +12,7 @@ import {
   STOP_NEEDS_SECOND_PERSON,
 } from '../core/plans/script-stop.ts';
 import { sameRequestFor } from '../core/plans/some-guests.ts';
+import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../core/text/common-words.ts';
 import { quotedReasonLines } from './denial.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
@@ -81,7 +82,7 @@ function approvedCard(request: RequestRecord, scene: RequestCardContext): Card {
     ...card,
     title: `Approved, not started yet: ${titleInSentence(request.plan)}`,
     lines: [...request.note.split('\n').map(capitalizeUnlessName), ...(card.lines ?? [])],
-    actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }],
+    actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: CANCEL_REQUEST }],
     footer: requestFooter(request, scene),
   };
 }
@@ -127,7 +128,7 @@ function jointRunningCard(request: RequestRecord, scene: RequestCardContext): Ca
 
 function runningState({ plan, state }: RequestRecord, scene: RequestCardContext, stepsDone: number): string {
   if (state === 'undoing') return hasStages(plan) ? 'Ending' : 'Undoing';
-  if (scene.stopNeedsSecondPerson) return 'Approval needed to stop';
+  if (scene.stopNeedsSecondPerson) return `${APPROVAL_NEEDED} to stop`;
   if (scene.stopping) return 'Stopping';
   const total = plan.steps.length;
   if (total > 1) return `Running, step ${Math.min(stepsDone + 1, total)} of ${total}`;

@@ -11,6 +11,7 @@ import { titleForApprovers, titleInSentence } from '../core/plans/plan-title.ts'
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import { cardText } from '../core/text/card-text.ts';
+import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { quoted } from '../core/text/parts.ts';
 import { nextTimeOfDay } from '../incidents/quiet-hours.ts';
@@ -64,7 +65,7 @@ export class EmergencyOverride {
   refusalWithoutAlertChannel(cluster: string): Failure | undefined {
     if (sharedPlaces(this.#parts.config, cluster).length > 0) return undefined;
     return failure('forbidden', {
-      what: 'Emergency override NOT ALLOWED: nobody else would see it',
+      what: `Emergency override ${NOT_ALLOWED}: nobody else would see it`,
       why: `The config names no alert channel for ${cluster}`,
       next: 'ask somebody to approve it; for the next time, an admin adds a channel under alerts: in the config',
     });

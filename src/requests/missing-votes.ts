@@ -2,6 +2,7 @@ import type { CardText } from '../core/chat/card.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { cardText, cardTimeNear } from '../core/text/card-text.ts';
+import { CAN_APPROVE_UNTIL } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import { capitalizeUnlessName } from './failures.ts';
@@ -43,7 +44,7 @@ export function statusLine(
   if (approvals.length > 0) {
     const byRole = approvals.map((need) => `${countMissing(need)} (${need.role})`).join(' and ');
     if (scene.lacksOtherAdmin) sentences.push(cardText`This needs ${byRole} before ${until}.`);
-    else sentences.push(cardText`${whoCanApprove(approvals, scene)} until ${until}.`);
+    else sentences.push(cardText`${whoCanApprove(approvals, scene)} ${until}.`);
     if (approvals.length > 1) sentences.push('An approval counts for each role of the person who gives it.');
     if (whoseFactor(needs) === 'approvers') sentences.push('Each approval needs a second factor.');
     if (approvals.some(({ orProof }) => orProof)) sentences.push(`Instead, ${requester} can ${PROVE}.`);
@@ -54,11 +55,13 @@ export function statusLine(
   return joinText(sentences, ' ');
 }
 
+/** The time follows these words. */
 function whoCanApprove(approvals: readonly ApprovalsNeed[], { approvers }: Voters): string {
   const [first, ...others] = approvals;
-  if (first?.need === 1 && others.length === 0) return `${capitalizeUnlessName(approvers(first.role))} can approve`;
+  if (first?.need === 1 && others.length === 0)
+    return `${capitalizeUnlessName(approvers(first.role))} ${CAN_APPROVE_UNTIL}`;
   const each = approvals.map((need) => `${countMissing(need)}, which ${approvers(need.role)} can give`);
-  return `This needs ${each.join(', and ')}`;
+  return `This needs ${each.join(', and ')} until`;
 }
 
 /** Lists what is still missing in short, for a terminal. Each phrase is worded to follow "waiting for". */

@@ -5,6 +5,7 @@ import { titleInSentence } from '../core/plans/plan-title.ts';
 import { isClosedAsUnknown, type RequestRecord } from '../core/plans/request.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import { sameRequestFor } from '../core/plans/some-guests.ts';
+import { CANCEL_REQUEST } from '../core/text/common-words.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
@@ -16,7 +17,7 @@ export function awaitingSetTimeCard(request: RequestRecord, at: SetTime, scene: 
     title: `Approved for ${formatSetTime(at)}: ${titleInSentence(request.plan)}`,
     tone: 'busy',
     lines: [...card.lines, 'It is checked again at that time, and starts by itself unless its plan has changed.'],
-    actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }],
+    actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: CANCEL_REQUEST }],
     footer: requestFooter(request, scene),
   };
 }

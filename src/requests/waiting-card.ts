@@ -5,6 +5,7 @@ import type { RequestRecord } from '../core/plans/request.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
 import { cardText } from '../core/text/card-text.ts';
+import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../core/text/common-words.ts';
 import { capitalize } from '../core/text/format.ts';
 import { statusLine } from './missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -61,7 +62,7 @@ function askedAgainLines(note: string): readonly string[] {
 
 function stateOf(needs: readonly PolicyNeed[], why: string): string {
   if (why !== '') return 'On hold';
-  return needs.some(({ kind }) => kind === 'approvals') ? 'Approval needed' : 'Confirmation needed';
+  return needs.some(({ kind }) => kind === 'approvals') ? APPROVAL_NEEDED : 'Confirmation needed';
 }
 
 function waitingActions(request: RequestRecord, { refusedButtons, verdict }: RequestCardContext): CardButton[] {
@@ -71,7 +72,7 @@ function waitingActions(request: RequestRecord, { refusedButtons, verdict }: Req
   const buttons: (Omit<CardButton, 'ref'> & { readonly verb: ButtonVerb })[] = [];
   if (misses('confirmation', 'typed-confirmation', 'reason')) {
     // It runs at once only where nobody else has to agree.
-    let label = needsApproval || request.plan.at ? 'Confirm' : 'Run it';
+    let label = needsApproval || request.plan.at ? 'Confirm' : RUN_IT;
     // The dots show that the button opens a form.
     if (misses('typed-confirmation', 'reason')) label += '…';
     const style = misses('typed-confirmation') ? 'danger' : 'primary';
@@ -81,7 +82,7 @@ function waitingActions(request: RequestRecord, { refusedButtons, verdict }: Req
     buttons.push({ verb: 'approve', label: 'Approve', style: request.risk === 'destructive' ? 'danger' : 'primary' });
   // What cannot be approved just now can be denied all the same.
   if (needsApproval || why !== '') buttons.push({ verb: 'deny', label: 'Deny' });
-  buttons.push({ verb: 'withdraw', label: 'Cancel request' });
+  buttons.push({ verb: 'withdraw', label: CANCEL_REQUEST });
   if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', isInDetails: true });
   return buttons
     .filter(({ verb }) => !refusedButtons?.has(verb))

@@ -8,6 +8,7 @@ import { splitLeftovers } from '../core/plans/leftover-lines.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { describeApprovers } from '../requests/approvers.ts';
 import { describeMissingVotes } from '../requests/missing-votes.ts';
 import type { SelftestParts } from './parts.ts';
@@ -112,7 +113,8 @@ async function submitOrder(
   const early = judge.decide(
     policyQuestion(scene, command.action, command.risk, { type: 'Cluster', cluster }, { early: true }),
   );
-  if (early.answer === 'denied') fail('forbidden', { what: `${command.name} NOT ALLOWED`, why: early.why, next: '' });
+  if (early.answer === 'denied')
+    fail('forbidden', { what: `${command.name} ${NOT_ALLOWED}`, why: early.why, next: '' });
   const plan = await planOrder(order, requester, cluster, parts);
   const obstacle = findPlanObstacle(plan);
   if (obstacle) return { obstacle };

@@ -1,3 +1,4 @@
+import { BACKUP_FAILED, NODE_UNREACHABLE } from '../text/common-words.ts';
 import type { FactsByTopic } from './news-facts.ts';
 
 type Trait =
@@ -37,7 +38,7 @@ export const KINDS = {
   'ha-move-failing': row('ha', ALONE, 'HA move failing'),
   'recovery-stalled': row('ha', ALONE, 'Recovery stalled'),
   'fencing-stalled': row('ha', ALONE, 'Fencing stalled'),
-  'node-lost': row('node', ALONE, 'Node UNREACHABLE', 'nodeAway'),
+  'node-lost': row('node', ALONE, NODE_UNREACHABLE, 'nodeAway'),
   'node-back': row('node', ALONE, 'Node back'),
   'node-crashed': row('node', 'crash', 'Node CRASHED', 'oneOff'),
   'node-unreachable-brief': row('node', ALONE, 'Node unreachable brief'),
@@ -60,8 +61,8 @@ export const KINDS = {
   'link-up': row('quorum', ALONE, 'Link up', 'lasting', 'seenAtOnce'),
   'backup-succeeded': row('backup', 'backup', 'Backup succeeded', 'daily', 'counted', 'goodRun'),
   'backup-succeeded-with-warnings': row('backup', 'backup', 'Backup succeeded with warnings', 'goodRun'),
-  'backup-partial': row('backup', 'backup', 'Backup FAILED', 'failedRun'),
-  'backup-failed': row('backup', 'backup', 'Backup FAILED', 'failedRun'),
+  'backup-partial': row('backup', 'backup', BACKUP_FAILED, 'failedRun'),
+  'backup-failed': row('backup', 'backup', BACKUP_FAILED, 'failedRun'),
   'backup-aborted': row('backup', 'backup', 'Backup ABORTED', 'failedRun'),
   'backup-node-died': row('backup', 'backup', 'Backup ABORTED', 'failedRun'),
   'backup-not-covered': row('backup', 'backup-age', 'No backup job', 'lasting'),

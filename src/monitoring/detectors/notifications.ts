@@ -15,6 +15,7 @@ import {
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
+import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { hasLeftCluster } from '../systems/readings.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
@@ -260,7 +261,7 @@ function reportFencing(
   if (!isSeenByPolling) memory.fenced[node] ??= at;
   else if (isDone) delete memory.fenced[node];
 
-  let headline = isDone ? `Node FENCED: ${node}` : `Node UNREACHABLE: ${node}, HA is fencing it`;
+  let headline = isDone ? `Node FENCED: ${node}` : `${NODE_UNREACHABLE}: ${node}, HA is fencing it`;
   if (wasShutDown) {
     headline = `HA takes over from ${node}, which was shut down in order`;
     phase = 'note';

@@ -12,6 +12,7 @@ import {
 } from '../../../core/pve/vzdump-failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
+import { BACKUP_FAILED } from '../../../core/text/common-words.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
 import { guestPart, guestsPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { truncate } from '../../../core/text/untrusted.ts';
@@ -331,12 +332,13 @@ function failureTitle(
   guests: readonly GuestResult[],
 ): CardText {
   const result = kind === 'backup-aborted' ? 'ABORTED' : 'FAILED';
-  if (allGuestsMissed) return `Backup ${result} on ${node}: no guest was backed up`;
-  if (guests.length === 0) return `Backup ${result} on ${node}`;
+  const headline = kind === 'backup-aborted' ? 'Backup ABORTED' : BACKUP_FAILED;
+  if (allGuestsMissed) return `${headline} on ${node}: no guest was backed up`;
+  if (guests.length === 0) return `${headline} on ${node}`;
   const missed = [...withResult(guests, 'failed'), ...withResult(guests, 'todo')];
   if (missed.length === 0)
     return cardText`Backup job ${result} on ${node}, after backing up ${guestsPart(guests, countOf(guests.length, 'guest'))}`;
-  if (guests.length === 1) return cardText`Backup ${result}: ${guestList(missed)} on ${node}`;
+  if (guests.length === 1) return cardText`${headline}: ${guestList(missed)} on ${node}`;
   const share = guestsPart(guests, `${missed.length} of ${guests.length}`);
-  return cardText`Backup ${result}: ${guestList(missed, 2)} (${share} on ${node})`;
+  return cardText`${headline}: ${guestList(missed, 2)} (${share} on ${node})`;
 }

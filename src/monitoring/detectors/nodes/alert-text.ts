@@ -8,6 +8,7 @@ import {
   wereCopiesSearched,
 } from '../../../core/systems/zfs-copies.ts';
 import { cardText } from '../../../core/text/card-text.ts';
+import { NODE_UNREACHABLE } from '../../../core/text/common-words.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, guestPart } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
@@ -72,14 +73,14 @@ function unreachableTitle(
     case 'cut off':
       return `Node CUT OFF: ${name} still runs, without quorum`;
     case 'fencing':
-      return cardText`Node UNREACHABLE: ${name}${awayFor}, HA is fencing it`;
+      return cardText`${NODE_UNREACHABLE}: ${name}${awayFor}, HA is fencing it`;
     case 'fenced':
       return `Node FENCED: ${name}, within ${formatDuration((fencedAt ?? at) - startedAt)}`;
     case 'up':
       if (fencedAt === undefined) return `Node ${name} is back, but HA still fences it`;
       return `Node ${name} is back, but not all its guests run yet`;
     default:
-      return cardText`Node UNREACHABLE: ${name}${awayFor}`;
+      return cardText`${NODE_UNREACHABLE}: ${name}${awayFor}`;
   }
 }
 
