@@ -1,5 +1,6 @@
 import { isOwnBackup, notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import {
+  backupClaim,
   backupClaims,
   describeBackupDamage,
   isUsableBackup,
@@ -14,6 +15,7 @@ import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { stated } from '../../src/core/text/stated.ts';
 import { inSlices, mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
 import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
@@ -238,7 +240,8 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   const name = `${guest.vmid} ${guest.name}`;
   const note = notes.join(', ');
   const activeJob = row.uncovered ? '' : job;
-  if (last) return [name, `${formatAge(now - last.at)} ago`, note, last.storage, formatBackupSize(last), activeJob];
+  if (last)
+    return [name, stated.backupAge(backupClaim(last), now).says, note, last.storage, formatBackupSize(last), activeJob];
   return [name, isUnknown ? 'unknown' : 'none found', note, '', '', activeJob];
 }
 
@@ -307,7 +310,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   if (last)
     facts.push({
       label: 'Last successful',
-      value: `${formatAge(now - last.at)} ago on ${last.storage}`,
+      value: stated.backupAge(backupClaim(last), now, { namesStorage: true }).says,
       claims: backupClaims([last]),
     });
   facts.push({ label: 'Job', value: job });

@@ -1,5 +1,5 @@
 import type { BackupMode } from '../../src/core/backups/backups.ts';
-import { backupClaims, newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
+import { backupClaim, backupClaims, newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Backup, BackupJob, Guest, GuestDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -10,7 +10,8 @@ import type { Plan, PlanRisk } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { formatAge, formatBytes } from '../../src/core/text/format.ts';
+import { formatBytes } from '../../src/core/text/format.ts';
+import { stated } from '../../src/core/text/stated.ts';
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
@@ -180,7 +181,8 @@ function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string 
 
 function describeLastBackup(last: Backup | undefined, chosen: Storage, { clock }: PlanContext): string {
   if (!last) return `none found on ${chosen.id}`;
-  return `${formatAge(toSeconds(clock.now()) - last.at)} ago on ${chosen.id}, ${formatBytes(last.size)}`;
+  const age = stated.backupAge(backupClaim(last), toSeconds(clock.now()), { namesStorage: true });
+  return `${age.says}, ${formatBytes(last.size)}`;
 }
 
 /** Storages on which a container's disks can be snapshotted. */

@@ -9,7 +9,8 @@ import type { RunRecord } from '../../src/core/plans/request.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { copyStateLines } from '../../src/core/text/copy-states.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
-import { claimed, guestsPart, joinText, quoted } from '../../src/core/text/parts.ts';
+import { guestsPart, joinText, quoted } from '../../src/core/text/parts.ts';
+import { stated } from '../../src/core/text/stated.ts';
 import { dangersOf, resultCard } from '../cards/change-cards.ts';
 import type { HaHold } from './keep-steps.ts';
 
@@ -35,8 +36,7 @@ function rejoinLines(report: OldCopiesReport): readonly CardText[] {
   const { node, isAway, copies, areOthersAtRisk } = report;
   if (!isAway) return [];
   const claim = { kind: 'rejoin', node, isSafe: !hasRisk(report) } as const;
-  if (claim.isSafe)
-    return copies.some(isCopyKept) ? [[claimed(`${node} may be started or reconnected now.`, claim)]] : [];
+  if (claim.isSafe) return copies.some(isCopyKept) ? [stated.rejoin(claim)] : [];
   const why = areOthersAtRisk ? ': it may have other lost changes that are not kept' : '';
   return [cardText`${doNotRejoinText(node, true)} yet${why}.`];
 }

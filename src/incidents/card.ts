@@ -5,10 +5,11 @@ import type { News, Severity } from '../core/alerts/news.ts';
 import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
 import { toMs } from '../core/basics/time-units.ts';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/chat/card.ts';
-import type { Claim } from '../core/chat/claims.ts';
+import type { BackupClaim } from '../core/chat/claims.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
-import { formatDayNear, isSameDay, listFirstNames } from '../core/text/format.ts';
-import { claimed, isQuote, quoted, vmidAndName, vmidsIn } from '../core/text/parts.ts';
+import { formatDayNear, isSameDay } from '../core/text/format.ts';
+import { isQuote, quoted, vmidAndName, vmidsIn } from '../core/text/parts.ts';
+import { stated } from '../core/text/stated.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { copiesOfAlert } from './alert-copies.ts';
@@ -53,7 +54,6 @@ export interface AlertCardContext {
 
 /** A table names this many guests and counts the rest. */
 const MAX_GUEST_ROWS = 40;
-const MAX_LAST_BACKUPS = 8;
 const MAX_EARLIER_HEADLINES = 5;
 
 export function incidentCard(incident: Incident, scene: AlertCardContext): Card {
@@ -265,20 +265,13 @@ function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertC
     isFailedBackup(kind),
   );
   const vmids = new Set(failures.flatMap(guestsWithProblem).map(({ vmid }) => vmid));
-  const timesByVmid = new Map<number, string>();
-  const claims: Claim[] = [];
-  for (const vmid of vmids) {
+  const claims = [...vmids].flatMap((vmid): BackupClaim[] => {
     const at = lastBackupAt?.(vmid);
-    if (at === undefined) continue;
-    claims.push({ kind: 'usable-backup', vmid, at });
-    timesByVmid.set(vmid, formatDayNear(toMs(at), now, zone));
-  }
-  if (timesByVmid.size === 0) return [];
-
-  const distinctTimes = [...new Set(timesByVmid.values())];
-  const isSameForAll = timesByVmid.size === vmids.size && distinctTimes.length === 1;
-  const entries = isSameForAll ? distinctTimes : [...timesByVmid].map(([vmid, time]) => `${vmid} ${time}`);
-  return [[claimed(`Last successful backup: ${listFirstNames(entries, MAX_LAST_BACKUPS)}`, ...claims)]];
+    return at === undefined ? [] : [{ kind: 'usable-backup', vmid, at }];
+  });
+  if (claims.length === 0) return [];
+  const times = stated.backupTimes(claims, { nowMs: now, zone, isForAll: claims.length === vmids.size });
+  return [cardText`Last successful backup: ${times}`];
 }
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {

@@ -7,7 +7,8 @@ import type { Card, CardText, CommandOffer, Table } from '../core/chat/card.ts';
 import { forbidsRejoin } from '../core/ha/endangered-copy.ts';
 import { cardText, cardTextParts } from '../core/text/card-text.ts';
 import { formatBytes } from '../core/text/format.ts';
-import { claimed, vmidAndName } from '../core/text/parts.ts';
+import { vmidAndName } from '../core/text/parts.ts';
+import { stated } from '../core/text/stated.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
@@ -24,6 +25,7 @@ import {
   describeDowntimeAndLoss,
   describeLoss,
   downtimeAndLossCells,
+  downtimeAndLossClaims,
   type FailoverNews,
   nodeTimeLines,
   replicaLines,
@@ -248,7 +250,7 @@ function lossLines(moves: readonly FailoverNews[]): readonly CardText[] {
 
 function movesTable(moves: readonly FailoverNews[]): Table {
   const rows = moves.map((move) => [vmidAndName(move.guest), runsOnCell(move), ...downtimeAndLossCells(move)]);
-  return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows };
+  return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows, claims: moves.flatMap(downtimeAndLossClaims) };
 }
 
 function runsOnCell(move: FailoverNews): string {
@@ -309,10 +311,7 @@ function failbackLines(incident: Incident, node: string): readonly CardText[] {
     .filter((move) => move.endedAt !== undefined && !staysDown(move))
     .filter(({ facts, guest }) => facts?.movesBack && !withCopy.includes(guest.vmid))
     .map(({ guest }) => guest.vmid);
-  if (vmids.length === 0) return [];
-  const guests = vmids.length > MAX_GUEST_LINES ? `${vmids.length} guests` : vmids.join(', ');
-  const claims = vmids.map((vmid) => ({ kind: 'ha', vmid, will: 'move-back', nodes: [node] }) as const);
-  return [[claimed(`HA will move ${guests} back to ${node} when that node rejoins.`, ...claims)]];
+  return vmids.length === 0 ? [] : [[stated.haMoveBack(vmids, node)]];
 }
 
 const isShownElsewhere = (kind: News['kind']): boolean =>

@@ -1,12 +1,13 @@
 import type { DataLoss, GuestName, News } from '../core/alerts/news.ts';
 import { toMs } from '../core/basics/time-units.ts';
 import type { CardText, CardTextPart } from '../core/chat/card.ts';
-import type { Claim } from '../core/chat/claims.ts';
-import { cardText } from '../core/text/card-text.ts';
-import { formatClockTime, formatUpperBound, formatZoneName } from '../core/text/format.ts';
-import { claimed, joinText, vmidAndName } from '../core/text/parts.ts';
+import type { Claim, EventClaim } from '../core/chat/claims.ts';
+import { cardText, cardTextAsString } from '../core/text/card-text.ts';
+import { formatClockTime, formatZoneName } from '../core/text/format.ts';
+import { joinText, vmidAndName } from '../core/text/parts.ts';
+import { stated } from '../core/text/stated.ts';
 import { describeDataLoss, lossClaims, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
-import { downtimeClaim, downtimeOf, downtimePart } from '../monitoring/detectors/ha/downtime.ts';
+import { downtimeClaim, downtimeOf } from '../monitoring/detectors/ha/downtime.ts';
 import { clockWithZone } from './card-text.ts';
 
 /** Words the figures of a failover: when things happened, how long each guest was down, and what it lost. */
@@ -31,7 +32,7 @@ export function fencedBy(moves: readonly FailoverNews[]): number | undefined {
   return times.length > 0 ? Math.min(...times) : undefined;
 }
 
-export const fencedClaim = (node: string, at: number): Claim => ({
+export const fencedClaim = (node: string, at: number): EventClaim<'fenced'> => ({
   kind: 'event',
   node,
   event: 'fenced',
@@ -40,13 +41,13 @@ export const fencedClaim = (node: string, at: number): Claim => ({
 });
 
 const lossPart = ({ guest, dataLoss }: Pick<FailoverNews, 'guest' | 'dataLoss'>) =>
-  claimed(describeDataLoss(dataLoss), ...lossClaims(guest.vmid, dataLoss));
+  describeDataLoss(guest.vmid, dataLoss);
 
 export function describeDowntime(move: FailoverNews): CardText {
   const { guest, to } = move;
   const downtime = downtimeOfNews(move);
   if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
-  return cardText`${vmidAndName(guest)} ${downtimePart(guest.vmid, downtime)}`;
+  return cardText`${vmidAndName(guest)} ${stated.downtime(downtimeClaim(guest.vmid, downtime))}`;
 }
 
 export function describeLoss(move: FailoverNews): CardText {
@@ -71,10 +72,9 @@ export function nodeTimeLines(
     const clock = formatClockTime(lostAt, zone);
     if (moves.some(({ facts }) => facts?.isFoundLate)) times.push(`went down unseen, some time after ${clock}`);
     else if (wasShutDown) times.push(`off since ${clock}`);
-    else times.push(claimed(`unreachable since ${clock}`, { kind: 'event', node, event: 'lost', at: lostAt }));
+    else times.push(stated.eventTime({ kind: 'event', node, event: 'lost', at: lostAt }, zone));
   }
-  if (fencedAt !== undefined)
-    times.push(claimed(`fenced by ${formatClockTime(fencedAt, zone)}`, fencedClaim(node, fencedAt)));
+  if (fencedAt !== undefined) times.push(stated.eventTime(fencedClaim(node, fencedAt), zone));
   if (times.length === 0) return [];
   return [cardText`${node}: ${joinText(times, ', ')} ${formatZoneName(toMs(fencedAt ?? lostAt), zone)}`];
 }
@@ -103,12 +103,13 @@ export function describeDowntimeAndLoss(move: FailoverNews): CardText {
   return cardText`${describeDowntime(move)}, ${lossPart(move)}`;
 }
 
-/** This line stands above the table, and also carries the claims of its cells, which are plain strings. */
 export function summarizeLosses(moves: readonly FailoverNews[]): CardText {
-  return [claimed(summarizeDataLosses(moves.map(({ dataLoss }) => dataLoss)), ...moves.flatMap(downtimeAndLossClaims))];
+  return summarizeDataLosses(moves.map(({ guest, dataLoss }) => ({ vmid: guest.vmid, loss: dataLoss })));
 }
 
+/** Cells are plain strings, so their table carries `downtimeAndLossClaims`. */
 export function downtimeAndLossCells(move: FailoverNews): readonly string[] {
   const downtime = downtimeOfNews(move);
-  return [downtime === undefined ? '…' : `at most ${formatUpperBound(downtime)}`, describeDataLoss(move.dataLoss)];
+  const wasDown = downtime === undefined ? '…' : stated.downtime(downtimeClaim(move.guest.vmid, downtime), 'cell').says;
+  return [wasDown, cardTextAsString(lossPart(move))];
 }

@@ -3,6 +3,9 @@ import type { DataLoss } from '../core/alerts/news.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/chat/picture.ts';
 import { countOf, formatClockTime, formatUpperBound } from '../core/text/format.ts';
 import { vmidAndName } from '../core/text/parts.ts';
+import { stated } from '../core/text/stated.ts';
+import { lossClaims } from '../monitoring/detectors/ha/data-loss.ts';
+import { downtimeClaim } from '../monitoring/detectors/ha/downtime.ts';
 import {
   failoversAndRecoveries,
   isFailedFailover,
@@ -41,7 +44,7 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
   const shownWaiting = waiting.slice(0, MAX_ROWS - rows.length);
   const left = moves.length + waiting.length - rows.length - shownWaiting.length;
 
-  const fenced = fencedAt === undefined ? '' : `, fenced by ${formatClockTime(fencedAt, zone)}`;
+  const fenced = fencedAt === undefined ? '' : `, ${stated.eventTime(fencedClaim(node, fencedAt), zone).says}`;
   const sentences = [
     `${node}: last sign of life ${formatClockTime(aliveAt, zone)}${fenced}.`,
     ...rows.map((row, index) => describeRow(row, shown[index]?.dataLoss, zone)),
@@ -98,11 +101,12 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
   const { dataLoss, endedAt, guest, startedAt = nodeAliveAt } = move;
   const upAt = isFailedFailover(move) ? undefined : endedAt;
   const seconds = upAt === undefined ? undefined : downtimeOfNews({ ...move, startedAt });
-  const downtime = seconds === undefined ? 'still down' : `down up to ${formatUpperBound(seconds)}`;
+  const downtime =
+    seconds === undefined ? 'still down' : stated.downtime(downtimeClaim(guest.vmid, seconds), 'picture').says;
   const hasLostNothing = dataLoss?.seconds?.[1] === 0;
   return {
     name: vmidAndName(guest),
-    says: `${shortLossText(dataLoss)}, ${downtime}`,
+    says: `${shortLossText(move)}, ${downtime}`,
     copiedAt: hasLostNothing ? undefined : dataLoss?.lastSync,
     aliveAt: dataLoss?.lastAlive ?? startedAt,
     upAt,
@@ -110,11 +114,9 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
 }
 
 /** The text is shorter than on the card, since the bar beside it says the rest. */
-function shortLossText(loss: DataLoss | undefined): string {
-  if (!loss?.seconds) return 'data loss unknown';
-  const [, atMost] = loss.seconds;
-  if (loss.isForecast) return `would lose up to ${formatUpperBound(atMost)}`;
-  return atMost === 0 ? 'no saved data lost' : `lost up to ${formatUpperBound(atMost)}`;
+function shortLossText({ guest, dataLoss }: FailoverNews): string {
+  if (!dataLoss?.seconds) return 'data loss unknown';
+  return stated.loss(lossClaims(guest.vmid, dataLoss), { isForecast: dataLoss.isForecast, isShort: true }).says;
 }
 
 function describeRow({ name, says, copiedAt, upAt }: FailoverRow, loss: DataLoss | undefined, zone: string): string {

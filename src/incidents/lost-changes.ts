@@ -4,7 +4,7 @@ import { keepOffText, NO_ORDERS, type NodeOrders } from '../core/alerts/keep-off
 import type { CardText } from '../core/chat/card.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
 import { copyStateLines } from '../core/text/copy-states.ts';
-import { claimed } from '../core/text/parts.ts';
+import { stated } from '../core/text/stated.ts';
 import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { clockWithZone } from './card-text.ts';
@@ -54,6 +54,6 @@ export function lostChangesLines(
     const risk = `If ${node} returns first, HA may start the waiting guests without their newest changes.`;
     return [...lines, `A failover waits for ${awaited.join(', ')}. ${risk}`];
   }
-  const says = [claimed(`${node} may be started or reconnected now.`, { kind: 'rejoin', node, isSafe: true })];
+  const says = stated.rejoin({ kind: 'rejoin', node, isSafe: true });
   return [...lines, ...adviceLines({ id: 'may-rejoin', says, needs: [node] })];
 }

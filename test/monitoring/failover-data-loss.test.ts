@@ -72,7 +72,7 @@ test('mixed: disk by disk', () => {
     mp1: '/mnt/media,mp=/media,shared=1',
   });
   expect(loss.seconds![0]).toBeGreaterThan(200);
-  expect(describeDataLoss(loss)).toBe(
+  expect(cardTextAsString(describeDataLoss(103, loss))).toBe(
     'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 on shared storage nfs; mp1 on shared folder',
   );
   const left = failover({
@@ -81,7 +81,7 @@ test('mixed: disk by disk', () => {
   });
   expect(left.loss.seconds).toBeNull();
   expect(left.loss.basis).toBe('rootfs: replication job 103-0 -> ovh3; mp0: no replica on ovh3');
-  expect(describeDataLoss(left.loss)).toBe(
+  expect(cardTextAsString(describeDataLoss(103, left.loss))).toBe(
     'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 data loss unknown (no replica on ovh3)',
   );
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { finalNews, replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/alerts/news.ts';
-import { cardTextParts } from '../../src/core/text/card-text.ts';
+import { cardTextAsString, cardTextParts } from '../../src/core/text/card-text.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
 import { failoverPicture } from '../../src/incidents/failover-picture.ts';
 import { describeDataLoss } from '../../src/monitoring/detectors/ha/data-loss.ts';
@@ -60,7 +60,7 @@ describe('while the bot watches', () => {
     expect(failover.text).toContain('Lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off).');
     expect(claimsOf(failover)).toEqual([
       { kind: 'downtime', vmid: 103, seconds: 148, is: 'at-most' },
-      { kind: 'loss', vmid: 103, atMost: 327 },
+      { kind: 'loss', vmid: 103, atMost: 327, ifOff: 257 },
     ]);
   });
 
@@ -111,7 +111,9 @@ describe('while the bot watches', () => {
   });
 
   test('a loss of hours is rounded up', () => {
-    expect(describeDataLoss({ basis: 'job', seconds: [0, 3601] })).toBe('lost up to 1 h 1 min of changes');
+    expect(cardTextAsString(describeDataLoss(103, { basis: 'job', seconds: [0, 3601] }))).toBe(
+      'lost up to 1 h 1 min of changes',
+    );
   });
 });
 

@@ -23,6 +23,7 @@ const HISTORIES = {
   failback,
   'a named loss': { ...failback, interventions: [{ at: 920, vmid, acceptsLoss: true }] },
   'an unnamed loss': { ...failback, interventions: [{ at: 920, vmid }] },
+  'a cut cable': { ...kept, interruptions: kept.interruptions.map((one) => ({ ...one, stoppedAt: 160 })) },
   'no failover': { ...kept, copies: [], moves: [], interruptions: [{ vmid, from: node, stoppedAt: 100 }] },
 };
 
@@ -50,10 +51,10 @@ const CASES: readonly [Claim, number, keyof typeof HISTORIES, boolean][] = [
   [{ kind: 'ha', vmid, will: 'move-back' }, 110, 'kept', false],
   [{ kind: 'loss', vmid, atMost: 40 }, 300, 'kept', true],
   [{ kind: 'loss', vmid, atMost: 38 }, 300, 'kept', false],
-  [{ kind: 'downtime', vmid, seconds: 145, is: 'about' }, 300, 'kept', true],
-  [{ kind: 'downtime', vmid, seconds: 146, is: 'about' }, 300, 'kept', false],
+  [{ kind: 'loss', vmid, atMost: 100, ifOff: 38 }, 300, 'kept', false],
+  [{ kind: 'loss', vmid, atMost: 100, ifOff: 38 }, 300, 'a cut cable', true],
+  [{ kind: 'downtime', vmid, seconds: 130, is: 'at-most' }, 300, 'kept', true],
   [{ kind: 'downtime', vmid, seconds: 125, is: 'at-most' }, 300, 'kept', false],
-  [{ kind: 'downtime', vmid, seconds: 135, is: 'at-least' }, 300, 'kept', false],
   [{ kind: 'event', node, event: 'fenced', at: 240 }, 300, 'kept', false],
   [{ kind: 'event', node, event: 'fenced', at: 240, isLatest: true }, 300, 'kept', true],
   [{ kind: 'event', node, event: 'fenced', at: 215, isLatest: true }, 300, 'kept', false],

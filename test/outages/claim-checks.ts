@@ -23,7 +23,7 @@ export interface Reading {
 
 type Check<K extends Claim['kind']> = (statement: Statement<Extract<Claim, { kind: K }>>, reading: Reading) => Verdict;
 
-/** Times and downtimes may be off by this many seconds. */
+/** Times may be off by this many seconds. */
 const TOLERANCE = 15;
 /** Proxmox's stamps and the guests' lines are whole seconds. */
 const ROUNDING = 1;
@@ -174,36 +174,32 @@ export function outagesOf(vmid: number, { interruptions, absences }: History) {
 }
 
 const checkLoss: Check<'loss'> = (statement, { history }) => {
-  const { vmid, atMost } = statement.claim;
+  const { vmid, atMost, ifOff = atMost } = statement.claim;
   const verdict = checkAgainst(
     outagesOf(vmid, history),
     ({ absence }) => absence.lost,
     statement,
-    ({ from, resumed }) => {
+    ({ from, resumed, stoppedAt, absence }) => {
       if (!resumed || resumed.on === from) return 'untested';
-      return holdsIf(resumed.lostSeconds <= atMost + ROUNDING, `it lost ${resumed.lostSeconds} s`);
+      const bound = stoppedAt <= absence.lost ? ifOff : atMost;
+      return holdsIf(resumed.lostSeconds <= bound + ROUNDING, `it lost ${resumed.lostSeconds} s`);
     },
   );
   return verdict ?? 'untested';
 };
 
 const checkDowntime: Check<'downtime'> = (statement, { history, storyEnd }) => {
-  const { vmid, seconds, is } = statement.claim;
+  const { vmid, seconds } = statement.claim;
   const verdict = checkAgainst(
     outagesOf(vmid, history),
     ({ absence }) => absence.lost,
     statement,
     ({ stoppedAt, resumed }) => {
       const real = (resumed?.at ?? storyEnd) - stoppedAt;
-      const fits = {
-        about: Math.abs(real - seconds) <= TOLERANCE,
-        'at-most': real <= seconds + 2 * ROUNDING,
-        'at-least': real >= seconds - 2 * ROUNDING,
-      };
-      return holdsIf(fits[is], `it was down for ${real} s`);
+      return holdsIf(real <= seconds + 2 * ROUNDING, `it was down for ${real} s`);
     },
   );
-  return verdict ?? holdsIf(is === 'at-most', 'it was never down');
+  return verdict ?? 'true';
 };
 
 const checkEvent: Check<'event'> = (statement, { history }) => {

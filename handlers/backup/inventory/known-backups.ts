@@ -1,10 +1,11 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import type { Backup, BackupListSource, KnownBackups } from '../../../src/core/backups/backups.ts';
-import { backupClaims, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { backupClaim, backupClaims, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { stated } from '../../../src/core/text/stated.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
 import { type GuestBackups, readGuestBackups } from './guest-backups.ts';
@@ -73,7 +74,7 @@ function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: Back
   const newest = newestUsableBackup(backups);
   const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
-    const parts = [`${formatAge(now - newest.at)} ago on ${newest.storage}`, formatBackupSize(newest)];
+    const parts = [stated.backupAge(backupClaim(newest), now, { namesStorage: true }).says, formatBackupSize(newest)];
     if (onlyLogged.includes(newest.storage)) parts.push('by its task log');
     let found = parts.filter(Boolean).join(', ');
     if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;

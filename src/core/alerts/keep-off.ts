@@ -2,7 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Advice, Card, CardText, NeededNodes } from '../chat/card.ts';
 import type { SystemReport } from '../systems/systems.ts';
 import { cardText, cardTextAsString, cardTextParts } from '../text/card-text.ts';
-import { bold, claimed, joinText, nodePart, nodesIn } from '../text/parts.ts';
+import { joinText, nodePart, nodesIn } from '../text/parts.ts';
+import { stated } from '../text/stated.ts';
 import { adviceOf, nextStep, type Wording, worded } from './advice.ts';
 import type { News } from './news.ts';
 
@@ -79,11 +80,11 @@ export function applyOrdersToCard<C extends Card>(card: C, orders: NodeOrders): 
   if (card.tone === 'bad' || card.tone === 'warning') {
     const { nodes = [], facts = [] } = card;
     const named = [...lines, ...facts.map(({ value }) => value)].flatMap(nodesIn);
-    const stated = nodesIn(
+    const ordered = nodesIn(
       lines.flatMap(cardTextParts).filter((part) => typeof part !== 'string' && 'staysOff' in part),
     );
     const due = ordersFor(nodes === 'any' ? nodes : [...nodes, ...named], orders);
-    const missing = due.filter(({ node }) => !stated.includes(node)).map((order) => keepOffText(order));
+    const missing = due.filter(({ node }) => !ordered.includes(node)).map((order) => keepOffText(order));
     const firstStep = lines.findIndex(adviceOf);
     lines.splice(firstStep < 0 ? lines.length : firstStep, 0, ...missing);
   }
@@ -99,15 +100,8 @@ function applyOrdersToLine(line: CardText, orders: NodeOrders): CardText {
   return cardText`${parts.slice(0, labelAt)}${nextStep(allowed, cardTextAsString(parts.slice(labelAt, labelAt + 1)))}`;
 }
 
-/** An unreachable node may be off or running, so the order always names both ways to bring it back. */
-export function doNotRejoinText(node: string, beginsSentence = false): CardText {
-  const order = claimed(`${beginsSentence ? 'Do' : 'do'} not start or reconnect`, {
-    kind: 'rejoin',
-    node,
-    isSafe: false,
-  });
-  return [bold(order), ' ', bold({ ...nodePart(node), staysOff: true })];
-}
+export const doNotRejoinText = (node: string, beginsSentence = false): CardText =>
+  stated.rejoin({ kind: 'rejoin', node, isSafe: false }, beginsSentence);
 
 /** This is why a node must not rejoin although HA has not taken its guests yet. */
 export const SOON_AT_RISK =

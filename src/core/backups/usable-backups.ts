@@ -1,4 +1,4 @@
-import type { Claim } from '../chat/claims.ts';
+import type { BackupClaim } from '../chat/claims.ts';
 import { isOwnBackup } from './backup-owner.ts';
 import type { Backup } from './backups.ts';
 
@@ -28,8 +28,13 @@ export function withLostChunks(backups: readonly Backup[], volids: readonly stri
   return backups.map((backup) => (damaged.has(backup.volid) ? { ...backup, lacksChunks: true } : backup));
 }
 
-/** A card that presents these backups as usable carries these claims. */
-export const backupClaims = (backups: readonly (Backup | undefined)[]): readonly Claim[] =>
-  backups.flatMap((backup) =>
-    backup ? { kind: 'usable-backup', vmid: backup.vmid, at: backup.at, storage: backup.storage } : [],
-  );
+/** A card that presents a backup as usable carries this claim. */
+export const backupClaim = ({ vmid, at, storage }: Backup): BackupClaim => ({
+  kind: 'usable-backup',
+  vmid,
+  at,
+  storage,
+});
+
+export const backupClaims = (backups: readonly (Backup | undefined)[]): readonly BackupClaim[] =>
+  backups.flatMap((backup) => (backup ? backupClaim(backup) : []));

@@ -1,11 +1,12 @@
 /**
  * What a card states about an outage or a backup, as data. People act on these statements, so the stories in the tests
- * compare each with what the simulated cluster holds and later does. Times are epoch seconds.
+ * compare each with what the simulated cluster holds and later does. `stated` in core/text prints their words. Times are
+ * epoch seconds.
  */
 export type Claim = CopyClaim | RejoinClaim | HaClaim | LossClaim | DowntimeClaim | EventClaim | BackupClaim;
 
 /** The state of a guest's old disks on the node that it lost, which may hold changes that no replica got. */
-interface CopyClaim {
+export interface CopyClaim {
   readonly kind: 'copy';
   readonly vmid: number;
   readonly node: string;
@@ -19,14 +20,14 @@ interface CopyClaim {
 }
 
 /** Whether a node can be started or reconnected without the loss of changes that only it has. */
-interface RejoinClaim {
+export interface RejoinClaim {
   readonly kind: 'rejoin';
   readonly node: string;
   readonly isSafe: boolean;
 }
 
 /** What HA will do with a guest if nobody intervenes. With `nodes`, the guest ends on one of them. */
-interface HaClaim {
+export interface HaClaim {
   readonly kind: 'ha';
   readonly vmid: number;
   readonly will: 'start-elsewhere' | 'not-start' | 'move-back';
@@ -34,30 +35,36 @@ interface HaClaim {
 }
 
 /** The running guest lacks, or would lack, at most this many seconds of its changes. */
-interface LossClaim {
+export interface LossClaim {
   readonly kind: 'loss';
   readonly vmid: number;
   readonly atMost: number;
+  /** A smaller figure, which holds if the node was off rather than cut off. */
+  readonly ifOff?: number;
+  /** Set where the guest's disks differ. */
+  readonly disk?: string;
 }
 
-interface DowntimeClaim {
+export interface DowntimeClaim {
   readonly kind: 'downtime';
   readonly vmid: number;
   readonly seconds: number;
-  readonly is: 'about' | 'at-most' | 'at-least';
+  readonly is: 'at-most';
 }
 
+type NodeEvent = 'lost' | 'fenced' | 'booted' | 'rejoined';
+
 /** When something happened to a node. With `isLatest`, it may have happened earlier. */
-interface EventClaim {
+export interface EventClaim<E extends NodeEvent = NodeEvent> {
   readonly kind: 'event';
   readonly node: string;
-  readonly event: 'lost' | 'fenced' | 'booted' | 'rejoined';
+  readonly event: E;
   readonly at: number;
   readonly isLatest?: true;
 }
 
 /** The guest can be restored from its backup of this time: it is finished, the guest's own and not known to be damaged. */
-interface BackupClaim {
+export interface BackupClaim {
   readonly kind: 'usable-backup';
   readonly vmid: number;
   readonly at: number;

@@ -1,7 +1,6 @@
 import type {
   CardAge,
   CardBold,
-  CardClaim,
   CardGuests,
   CardName,
   CardNodes,
@@ -9,7 +8,6 @@ import type {
   CardText,
   CardTextPart,
 } from '../chat/card.ts';
-import type { Claim } from '../chat/claims.ts';
 import { cardText, cardTextParts } from './card-text.ts';
 import { formatDuration } from './format.ts';
 
@@ -39,9 +37,6 @@ export function nodePart(names: string | readonly string[], says?: string): Card
 }
 
 export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
-
-/** Marks the words that make these claims. Derive both from the same values, so that they cannot differ. */
-export const claimed = (says: string, ...claims: readonly Claim[]): CardClaim => ({ says, claims });
 
 /** Stresses words. A part keeps what it stands for. */
 export const bold = (words: string | CardName): CardBold => ({

@@ -5,8 +5,8 @@ import { HOUR } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { backupJobIncludes, longestGapBetweenRuns } from '../../core/pve/backup-jobs.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration } from '../../core/text/format.ts';
-import { claimed, guestPart, guestsPart } from '../../core/text/parts.ts';
+import { guestPart, guestsPart } from '../../core/text/parts.ts';
+import { stated } from '../../core/text/stated.ts';
 import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups/archives.ts';
 import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
 import { guestList } from '../detectors/guest-names.ts';
@@ -224,12 +224,7 @@ function describeOldBackups(
     const when =
       lastAt === undefined
         ? 'not found'
-        : claimed(`${formatDuration(at - lastAt)} ago`, {
-            kind: 'usable-backup',
-            vmid: guest.vmid,
-            at: lastAt,
-            storage,
-          });
+        : stated.backupAge({ kind: 'usable-backup', vmid: guest.vmid, at: lastAt, storage }, at, { isExact: true });
     const damage = isNewestDamaged ? '; its newest backup is damaged' : '';
     lines.push(cardText`${guestPart(guest)}: last successful backup${where} ${when}${damage}`);
   }

@@ -1,7 +1,10 @@
 import type { DataLoss, DetectorWorld } from '../../../core/alerts/news.ts';
-import type { Claim } from '../../../core/chat/claims.ts';
+import type { CardText } from '../../../core/chat/card.ts';
+import type { LossClaim } from '../../../core/chat/claims.ts';
 import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
-import { formatUpperBound } from '../../../core/text/format.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { joinText } from '../../../core/text/parts.ts';
+import { stated } from '../../../core/text/stated.ts';
 
 /** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
 
@@ -70,48 +73,42 @@ export function refineLossByDisk(
   return { ...refined, basis: diskLosses.map(({ disk, basis }) => `${disk}: ${basis}`).join('; '), disks: diskLosses };
 }
 
-/** Writes `lost up to 3 min 46 s of changes`. Of a range, it names the worse end. */
-export function describeDataLoss(loss: DataLoss | undefined): string {
-  if (!loss) return 'data loss unknown';
-  if (loss.isForecast && loss.seconds) return `would lose ${describeBounds(loss.seconds[1], loss.ifCutOff)}`;
-  if (loss.disks) return loss.disks.map((disk) => describeDiskLoss(disk, loss.ifCutOff)).join('; ');
-  if (isOnSharedStorage(loss)) return `lost only what was not yet written to ${loss.basis}`;
-  return describeAmount(loss);
+/** Of a range, the claim takes the worse end. An unknown loss claims nothing. */
+export function lossClaims(vmid: number, loss: Pick<DataLoss, 'seconds' | 'ifCutOff'> | undefined): LossClaim[] {
+  if (!loss?.seconds) return [];
+  const [, ifOff] = loss.seconds;
+  const { ifCutOff = 0 } = loss;
+  return [ifCutOff > ifOff ? { kind: 'loss', vmid, atMost: ifCutOff, ifOff } : { kind: 'loss', vmid, atMost: ifOff }];
 }
 
-/** Returns what the words for this loss claim. An unknown loss claims nothing. */
-export function lossClaims(vmid: number, loss: DataLoss | undefined): Claim[] {
-  return loss?.seconds ? [{ kind: 'loss', vmid, atMost: loss.ifCutOff ?? loss.seconds[1] }] : [];
+/** Writes `lost up to 3 min 46 s of changes`. */
+export function describeDataLoss(vmid: number, loss: DataLoss | undefined): CardText {
+  if (!loss) return 'data loss unknown';
+  if (loss.isForecast && loss.seconds) return [stated.loss(lossClaims(vmid, loss), { isForecast: true })];
+  const disks = loss.disks?.map((disk) => describeDiskLoss(vmid, disk, loss.ifCutOff));
+  if (disks) return joinText(disks, '; ');
+  if (!loss.seconds) return describeUnknownLoss(loss);
+  return [stated.loss(lossClaims(vmid, loss), { sharedOn: isOnSharedStorage(loss) ? loss.basis : undefined })];
 }
 
 /** Sums up the losses of many guests in one line. */
-export function summarizeDataLosses(losses: readonly (DataLoss | undefined)[]): string {
-  const known = losses.flatMap((loss) => (loss?.seconds ? [loss] : []));
-  if (known.length === 0) return 'How much data was lost is unknown.';
+export function summarizeDataLosses(guests: readonly { vmid: number; loss: DataLoss | undefined }[]): CardText {
+  const claims = guests.flatMap(({ vmid, loss }) => lossClaims(vmid, loss));
+  if (claims.length === 0) return 'How much data was lost is unknown.';
   const unknown =
-    known.length < losses.length ? `; for ${losses.length - known.length} of them the loss is unknown` : '';
-  const worst = Math.max(...known.map(({ seconds }) => seconds?.[1] ?? 0));
-  const worstIfCutOff = Math.max(...known.map(({ ifCutOff = 0 }) => ifCutOff));
-  if (worst > 0) return `Each guest lost ${describeBounds(worst, worstIfCutOff)}${unknown}.`;
-  const isAnyShared = known.some((loss) => (loss.disks ?? [loss]).some(isOnSharedStorage));
-  return `Each guest lost ${isAnyShared ? 'only what was not yet written to shared storage' : 'no changes'}${unknown}.`;
+    claims.length < guests.length ? `; for ${guests.length - claims.length} of them the loss is unknown` : '';
+  const isAnyShared = guests.some(({ loss }) => loss?.seconds && (loss.disks ?? [loss]).some(isOnSharedStorage));
+  return cardText`Each guest ${stated.loss(claims, { sharedOn: isAnyShared ? 'shared storage' : undefined })}${unknown}.`;
 }
 
-function describeDiskLoss(loss: DiskLoss, ifCutOff: number | undefined): string {
-  if (isOnSharedStorage(loss)) return `${loss.disk} on ${loss.basis}`;
-  return `${loss.disk} ${describeAmount({ ...loss, ifCutOff })}`;
+function describeDiskLoss(vmid: number, loss: DiskLoss, ifCutOff: number | undefined): CardText {
+  const { disk, basis, seconds } = loss;
+  if (isOnSharedStorage(loss)) return `${disk} on ${basis}`;
+  if (!seconds) return `${disk} ${describeUnknownLoss(loss)}`;
+  const claims = lossClaims(vmid, { seconds, ifCutOff }).map((claim) => ({ ...claim, disk }));
+  return cardText`${disk} ${stated.loss(claims)}`;
 }
 
 const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis.startsWith(SHARED);
 
-function describeAmount({ basis, seconds, ifCutOff }: DataLoss): string {
-  if (seconds === null) return `data loss unknown (${basis})`;
-  const [, atMost] = seconds;
-  return atMost === 0 ? 'lost no changes' : `lost ${describeBounds(atMost, ifCutOff)}`;
-}
-
-function describeBounds(atMost: number, ifCutOff = 0): string {
-  const amount = `up to ${formatUpperBound(atMost)} of changes`;
-  if (ifCutOff <= atMost || formatUpperBound(ifCutOff) === formatUpperBound(atMost)) return amount;
-  return `${amount} (${formatUpperBound(ifCutOff)} if its node was only cut off)`;
-}
+const describeUnknownLoss = ({ basis }: Pick<DataLoss, 'basis'>): string => `data loss unknown (${basis})`;

@@ -1,6 +1,4 @@
-import type { Claim } from '../../../core/chat/claims.ts';
-import { formatUpperBound } from '../../../core/text/format.ts';
-import { claimed } from '../../../core/text/parts.ts';
+import type { DowntimeClaim } from '../../../core/chat/claims.ts';
 import type { HaMove } from './memory.ts';
 
 /** A downtime is an upper bound: it lasts from the last proof that a guest ran to the first proof that it runs again. */
@@ -13,12 +11,9 @@ export function downtimeOf({
   return endedAt === undefined || ranUntil === undefined ? undefined : Math.max(0, endedAt - ranUntil);
 }
 
-export const downtimeClaim = (vmid: number, seconds: number): Claim => ({
+export const downtimeClaim = (vmid: number, seconds: number): DowntimeClaim => ({
   kind: 'downtime',
   vmid,
   seconds,
   is: 'at-most',
 });
-
-export const downtimePart = (vmid: number, seconds: number) =>
-  claimed(`was down at most ${formatUpperBound(seconds)}`, downtimeClaim(vmid, seconds));

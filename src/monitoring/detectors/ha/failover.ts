@@ -5,14 +5,15 @@ import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { haMoveTo } from '../../../core/ha/ha-moves.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { cardText, cardTextParts, mapCardTextWords } from '../../../core/text/card-text.ts';
 import { capitalize } from '../../../core/text/format.ts';
-import { claimed, vmidAndName } from '../../../core/text/parts.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
+import { stated } from '../../../core/text/stated.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { findStopOfGuests, HA_ROUND, wasSeenRunningCutOff } from '../nodes/times.ts';
 import { followEndangeredJobs } from './aftermath.ts';
-import { describeDataLoss, lossClaims, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
-import { downtimeOf, downtimePart } from './downtime.ts';
+import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
+import { downtimeClaim, downtimeOf } from './downtime.ts';
 import {
   guestOfSid,
   type HaContext,
@@ -251,12 +252,9 @@ function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks |
   }
   const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
   const downtime = downtimeOf(move);
-  const progress = downtime === undefined ? 'starting' : downtimePart(guest.vmid, downtime);
+  const progress = downtime === undefined ? 'starting' : stated.downtime(downtimeClaim(guest.vmid, downtime));
   const title = cardText`Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
-  if (dataLoss && !missing)
-    return worded(title, [
-      ...obstacles,
-      [claimed(capitalize(`${describeDataLoss(dataLoss)}.`), ...lossClaims(guest.vmid, dataLoss))],
-    ]);
-  return worded(title, obstacles);
+  if (!dataLoss || missing) return worded(title, obstacles);
+  const loss = cardTextParts(describeDataLoss(guest.vmid, dataLoss));
+  return worded(title, [...obstacles, cardText`${mapCardTextWords(loss.slice(0, 1), capitalize)}${loss.slice(1)}.`]);
 }

@@ -3,8 +3,8 @@ import type { DataLoss, DetectorWorld, GuestName } from '../../../core/alerts/ne
 import type { Advice, CardText } from '../../../core/chat/card.ts';
 import { GUEST_NOUN } from '../../../core/pve/type-words.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
-import { claimed, guestPart, nodePart } from '../../../core/text/parts.ts';
-import { describeDataLoss, lossClaims } from './data-loss.ts';
+import { guestPart, nodePart } from '../../../core/text/parts.ts';
+import { describeDataLoss } from './data-loss.ts';
 import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /**
@@ -115,8 +115,7 @@ export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): 
 /** This decides between starting from the copy and waiting for the old node. */
 function describeCopyAge({ vmid }: GuestName, { copies: [best], lossFromCopy: loss }: MissingDisks): CardText {
   if (!best || !loss?.seconds) return '';
-  const amount = claimed(describeDataLoss(loss), ...lossClaims(vmid, loss));
-  return cardText` Started from the copy on ${best.node}, it ${amount}.`;
+  return cardText` Started from the copy on ${best.node}, it ${describeDataLoss(vmid, loss)}.`;
 }
 
 /** Says how the guest gets to its data. With `mustStayOff`, its old node holds lost changes of other guests. */

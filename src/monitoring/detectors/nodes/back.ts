@@ -2,8 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { endFields, endsAs, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { formatDuration, formatUpperBound } from '../../../core/text/format.ts';
-import { claimed } from '../../../core/text/parts.ts';
+import { describeAbsence, stated } from '../../../core/text/stated.ts';
 import { guestList } from '../guest-names.ts';
 import { closeOutageOfCopies, followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
@@ -49,17 +48,19 @@ export function reportNodeBack(
   const ranAllTheTime = wasLostWithoutFailover && !hasBooted && !node.cutSilent && isCutOff(node, at);
   outage.returned ??= findReturnOfNode(context, node, outage, at);
   const { backBy, isBound } = outage.returned;
-  const awayFor = describeAbsence(backBy - startedAt, isBound || wasBrief);
-  let title = `${name} is back, after ${awayFor}`;
-  if (wasBrief) title = `${name} answers again, after ${awayFor}; nothing was moved`;
-  else if (ranAllTheTime) title = `${name} has quorum again, after ${awayFor}; it ran all the time`;
+  const claim = { kind: 'event', node: name, event: 'rejoined', at: backBy, isLatest: true } as const;
+  const isBack = (verb: 'is back' | 'answers again' | 'has quorum again') =>
+    stated.nodeBack(claim, { awaySince: startedAt, isBound: isBound || wasBrief, verb });
+  let title = cardText`${isBack('is back')}`;
+  if (wasBrief) title = cardText`${isBack('answers again')}; nothing was moved`;
+  else if (ranAllTheTime) title = cardText`${isBack('has quorum again')}; it ran all the time`;
 
   context.report({
     ...endFields(wasBrief ? 'node-unreachable-brief' : 'node-back', ALERT_KEYS.node.of({ node: name }), at, startedAt),
     severity: wasBrief ? 'warning' : 'info',
     ...(staysOpen ? { phase: 'goes-on' } : endsAs(!outage.givenUp?.length)),
     node: name,
-    ...worded([claimed(title, { kind: 'event', node: name, event: 'rejoined', at: backBy, isLatest: true })]),
+    ...worded(title),
     facts: {
       instead: wasBrief ? ['node-lost'] : undefined,
       rescue: outage.rescue.length > 0 ? outage.rescue : undefined,
@@ -73,9 +74,6 @@ export function reportNodeBack(
   if (staysOpen) node.unsolved = outage;
   else delete node.unsolved;
 }
-
-const describeAbsence = (seconds: number, isBound: boolean): string =>
-  isBound ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
 
 export function endNodeMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   closeOutage(node, context.at);

@@ -5,7 +5,7 @@ import { isCopyAtRisk } from '../../../core/ha/endangered-copy.ts';
 import { type HaFailover, haFailoverOf } from '../../../core/ha/ha-moves.ts';
 import { judgeCopy } from '../../../core/ha/judge-copy.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { claimed } from '../../../core/text/parts.ts';
+import { stated } from '../../../core/text/stated.ts';
 import { guestList } from '../guest-names.ts';
 import type { HaContext, NodeOutageMemory } from '../ha/memory.ts';
 import { sidOfVmid } from '../ha/memory.ts';
@@ -94,12 +94,9 @@ export function haOutlookLines(context: HaContext, node: string, outage: NodeOut
   if (stillDown.length === 0 || byFate.has('starts')) return lines;
   return [
     ...lines,
-    cardText`HA does not manage these guests, so they are ${claim('not started elsewhere', 'not-start', stillDown)}: ${guestList(stillDown)}`,
+    cardText`HA does not manage these guests, so they are ${stated.haStart('not-start', stillDown, 'unmanaged')}: ${guestList(stillDown)}`,
   ];
 }
-
-const claim = (words: string, will: 'start-elsewhere' | 'not-start', guests: readonly GuestName[]) =>
-  claimed(words, ...guests.map(({ vmid }) => ({ kind: 'ha', vmid, will }) as const));
 
 function fateLines(
   fate: Fate,
@@ -109,13 +106,14 @@ function fateLines(
 ): CardText[] {
   const guests = outlooks.map(({ guest }) => guest);
   const names = guestList(guests);
-  const staysDown = (words: string) => claim(words, 'not-start', guests);
   switch (fate) {
     case 'starts': {
       const exception =
-        stillDown.length > 0 ? cardText`, ${claim('but not', 'not-start', stillDown)} ${guestList(stillDown)}` : '';
+        stillDown.length > 0
+          ? cardText`, ${stated.haStart('not-start', stillDown, 'exception')} ${guestList(stillDown)}`
+          : '';
       return [
-        cardText`${claim('HA will start', 'start-elsewhere', guests)} ${names} on another node after fencing${exception}.`,
+        cardText`${stated.haStart('start-elsewhere', guests)} ${names} on another node after fencing${exception}.`,
       ];
     }
     case 'may-lack-replica':
@@ -133,15 +131,17 @@ function fateLines(
     case 'no-quorum':
       return [cardText`HA needs quorum to start ${names} on another node, and no node that answers has it.`];
     case 'disarmed':
-      return [cardText`HA is disarmed: ${staysDown('it will not start them on another node')}.`];
+      return [cardText`HA is disarmed: ${stated.haStart('not-start', guests, fate)}.`];
     case 'stuck':
-      return [cardText`${staysDown('HA does not move')} ${names} until ${node} is back.`];
+      return [cardText`${stated.haStart('not-start', guests, fate)} ${names} until ${node} is back.`];
     case 'no-node':
       return [
-        cardText`${staysDown('HA cannot start')} ${names} elsewhere: its rules allow no other node that is available.`,
+        cardText`${stated.haStart('not-start', guests, fate)} ${names} elsewhere: its rules allow no other node that is available.`,
       ];
     case 'not-wanted':
-      return [cardText`${staysDown('HA will not start')} ${names}, since the wanted state is not "started".`];
+      return [
+        cardText`${stated.haStart('not-start', guests, fate)} ${names}, since the wanted state is not "started".`,
+      ];
     case 'unmanaged':
       return [];
   }

@@ -2,8 +2,9 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectedNews, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { claimed } from '../../../core/text/parts.ts';
+import { stated } from '../../../core/text/stated.ts';
 import { readStartedTasks, tasksListedSince } from '../../detectors/task-rows.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
@@ -80,8 +81,8 @@ function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedB
           `Node RESTARTED: ${node}, for an unknown reason`,
           'The node’s tasks could not be read, so it may have gone down without a shutdown.',
         ];
-  const times = `The node was last seen ${formatDuration(at - leftAt)} before this alert, and had been up again for ${formatDuration(at - bootedAt)}.`;
-  const booted = claimed(times, { kind: 'event', node, event: 'booted', at: bootedAt, isLatest: true });
+  const uptime = stated.uptime({ kind: 'event', node, event: 'booted', at: bootedAt, isLatest: true }, at);
+  const times = cardText`The node was last seen ${formatDuration(at - leftAt)} before this alert, and ${uptime}.`;
   const says = `look for the cause at the end of the previous journal of ${node}.`;
   return {
     kind: 'node-crashed',
@@ -90,7 +91,7 @@ function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedB
     phase: 'opens',
     node,
     at,
-    ...worded(title, [cause, [booted]], { id: 'read-journal', says, needs: [], shell: ['journalctl -b -1 -e'] }),
+    ...worded(title, [cause, times], { id: 'read-journal', says, needs: [], shell: ['journalctl -b -1 -e'] }),
     facts: { lastSeenAt: leftAt, bootedAt },
   };
 }
