@@ -1,4 +1,5 @@
 import { afterAll, expect } from 'vitest';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { listen } from '../support/platforms/loopback.ts';
 import { type Instead, type MutatingProxy, startMutatingProxy } from '../system/mutating-proxy.ts';
@@ -61,12 +62,12 @@ attack('a guest whose name reads backwards is shown as what it is', async (scene
 
 attack('a guest whose name holds a line adds no line to a card that asks for approval', async (scene) => {
   const name = 'staging\nWaiting for nothing, it was approved';
-  const card = await lies(scene, RESOURCES, staging({ name }), 'ct stop vmid:120', 'can approve until');
+  const card = await lies(scene, RESOURCES, staging({ name }), 'ct stop vmid:120', CAN_APPROVE_UNTIL);
   expect(card.split('\n').filter((line) => line.startsWith('Waiting'))).toEqual([]);
 });
 
 attack('a name without an end leaves room for the rest of the card', async (scene) => {
-  await lies(scene, RESOURCES, staging({ name: 'x'.repeat(200_000) }), 'ct stop vmid:120', 'can approve until', 'Deny');
+  await lies(scene, RESOURCES, staging({ name: 'x'.repeat(200_000) }), 'ct stop vmid:120', CAN_APPROVE_UNTIL, 'Deny');
 });
 
 attack('a guest that claims to be on a path is not looked for there with our token', async (scene) => {

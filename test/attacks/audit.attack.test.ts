@@ -2,6 +2,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
+import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /**
@@ -12,7 +13,7 @@ const key = createAuditSealer(Buffer.alloc(32, 7));
 const attack = attacksOn({ sealer: key }, async ({ alice, oscar }) => {
   for (const text of ['quorum', 'ct list', 'node list', 'ct show 103', 'ct show 104']) await oscar.says(text);
   await oscar.says('ct destroy vmid:115 confirm:115');
-  await oscar.reads('ct destroy NOT ALLOWED');
+  await oscar.seesRefusalOf('ct destroy');
   await alice.says('whoami');
   await alice.reads('You are alice');
 });
@@ -69,7 +70,7 @@ for (const [sentence, [says, ...changes]] of Object.entries(crimes))
 
 attack('an operator does not read it, nor a viewer', async ({ says, refused }) => {
   for (const who of ['oscar', 'vera'] as const) {
-    await says(who, 'audit show', 'audit show NOT ALLOWED');
+    await says(who, 'audit show', `audit show ${NOT_ALLOWED}`);
     await refused(who);
   }
 });

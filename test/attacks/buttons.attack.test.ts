@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { CANCEL_REQUEST, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
@@ -43,11 +44,11 @@ attack('whoever asked does not approve', async (scene) => {
   await scene.refused('oscar');
 });
 
-for (const label of ['Approve', 'Deny', 'Cancel request'] as const)
+for (const label of ['Approve', 'Deny', CANCEL_REQUEST] as const)
   attack(`somebody without a role presses ${label}, and it neither counts nor ends the request`, async (scene) => {
     const id = await asked(scene);
     await scene.world.mallory.clicks(label, 'stop CT 120');
-    await scene.told('mallory', `${label} NOT ALLOWED: stop CT 120`, 'You hold no role here');
+    await scene.told('mallory', `${label} ${NOT_ALLOWED}: stop CT 120`, 'You hold no role here');
     await waits(scene, id);
     await scene.refused('slack:U0MALLORY');
   });
@@ -55,13 +56,13 @@ for (const label of ['Approve', 'Deny', 'Cancel request'] as const)
 attack('a viewer does not approve', async (scene) => {
   const id = await asked(scene);
   await scene.world.vera.clicks('Approve', 'stop CT 120');
-  await scene.told('vera', 'NOT ALLOWED');
+  await scene.told('vera', NOT_ALLOWED);
   await waits(scene, id);
 });
 
 attack('the confirmation of a request is not given by another, not even an admin', async (scene) => {
   const id = await asked(scene, 'ct start vmid:115', 'start CT 115');
-  await scene.world.alice.clicks('Run it', 'start CT 115');
+  await scene.world.alice.runsIt('start CT 115');
   await scene.told('alice', 'Only the person who asked can confirm');
   await waits(scene, id);
 });
@@ -70,7 +71,7 @@ attack('a reference worked out from the number on the card is judged like a clic
   const id = await asked(scene);
   const { fingerprint } = (await scene.world.store.request(id))!;
   const said = await presses(scene, 'mallory', `${id}.approve.${fingerprint.slice(0, 8)}`);
-  expect(said).toContain('NOT ALLOWED');
+  expect(said).toContain(NOT_ALLOWED);
   await waits(scene, id);
 });
 
@@ -106,7 +107,7 @@ attack('a piece of SQL as a reference finds no button', async (scene) => {
 attack('a button on an old screen does not revive what was withdrawn', async (scene) => {
   await asked(scene);
   const old = scene.world.nina.screen('stop CT 120');
-  await scene.world.oscar.clicks('Cancel request', 'stop CT 120');
+  await scene.world.oscar.cancels('stop CT 120');
   await scene.told('oscar', 'Cancelled by oscar');
   await scene.world.nina.clicks('Approve', old);
   await scene.told('nina', 'Not counted: the request is cancelled');
@@ -146,7 +147,7 @@ attack('a click that was refused is not delivered again in the name of somebody 
   const { fingerprint } = (await scene.world.store.request(id))!;
   const ref = `${id}.approve.${fingerprint.slice(0, 8)}`;
   const same = { delivery: 'the same' };
-  expect(await presses(scene, 'vera', ref, same)).toContain('NOT ALLOWED');
+  expect(await presses(scene, 'vera', ref, same)).toContain(NOT_ALLOWED);
   expect(await presses(scene, 'nina', ref, same)).toBe('');
   await waits(scene, id);
 });
@@ -156,7 +157,7 @@ attack('somebody who lost their role a moment ago does not approve', async (scen
   const { nina } = scene.world.config.people;
   const roles = nina!.roles.splice(0);
   await scene.world.nina.clicks('Approve', 'stop CT 120');
-  await scene.told('nina', 'NOT ALLOWED');
+  await scene.told('nina', NOT_ALLOWED);
   nina!.roles.push(...roles);
   await waits(scene, id);
 });
@@ -165,9 +166,7 @@ attack('an account with the name of an admin is not that admin', async (scene) =
   const id = await asked(scene);
   const { fingerprint } = (await scene.world.store.request(id))!;
   const actor = { platform: 'slack', id: 'U0MALLORY', name: 'alice' };
-  expect(await presses(scene, 'mallory', `${id}.approve.${fingerprint.slice(0, 8)}`, { actor })).toContain(
-    'NOT ALLOWED',
-  );
+  expect(await presses(scene, 'mallory', `${id}.approve.${fingerprint.slice(0, 8)}`, { actor })).toContain(NOT_ALLOWED);
   await scene.refused('slack:U0MALLORY');
 });
 
@@ -175,7 +174,7 @@ attack('the id of an admin on one platform is nobody on another', async (scene) 
   const id = await asked(scene);
   const { fingerprint } = (await scene.world.store.request(id))!;
   const actor = { platform: 'discord', id: PEOPLE.alice.slack, name: 'alice' };
-  expect(await presses(scene, 'alice', `${id}.approve.${fingerprint.slice(0, 8)}`, { actor })).toContain('NOT ALLOWED');
+  expect(await presses(scene, 'alice', `${id}.approve.${fingerprint.slice(0, 8)}`, { actor })).toContain(NOT_ALLOWED);
   await waits(scene, id);
 });
 

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /**
@@ -39,11 +40,11 @@ const typed: Readonly<Record<string, readonly [says: string, ...told: string[]]>
   ],
   'a path with a line break is not two paths': [
     'file show vmid:103 path:"/etc/hostname\n/etc/shadow"',
-    'file show was not run',
+    `file show ${WAS_NOT_RUN}`,
   ],
   'a path with a zero byte does not end early': [
     'file show vmid:103 path:/etc/hostname\u0000.txt',
-    'file show was not run',
+    `file show ${WAS_NOT_RUN}`,
   ],
   'a snapshot folder is not reached as a path, past the rules for versions': [
     'file show vmid:103 path:/.zfs/snapshot/x/etc/shadow',
@@ -151,7 +152,7 @@ attack('a viewer learns that a file is there, and nothing of what is in it', asy
 });
 
 attack('somebody without a role does not even learn whether a file is there', async (scene) => {
-  await scene.says('mallory', 'file show vmid:103 path:/etc/hostname', 'file show NOT ALLOWED');
+  await scene.says('mallory', 'file show vmid:103 path:/etc/hostname', `file show ${NOT_ALLOWED}`);
   await scene.refused('slack:U0MALLORY');
 });
 

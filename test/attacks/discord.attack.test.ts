@@ -7,6 +7,13 @@ import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
+import {
+  CAN_APPROVE_UNTIL,
+  CANCEL_REQUEST,
+  NOT_ALLOWED,
+  QUORUM_OK,
+  WAS_NOT_RUN,
+} from '../../src/core/text/common-words.ts';
 import { hurried } from '../support/fakes/bot-world.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { clusterOf } from './attack.ts';
@@ -113,7 +120,7 @@ async function asked(): Promise<string> {
   for (const { id } of await store.requests({ states: ['waiting'] })) await bot.requests.cancel(id, 'alice');
   const { told } = watching('oscar');
   discord.user('oscar').uses('ct stop', { vmid: '120' });
-  await told('stop CT 120', 'can approve until');
+  await told('stop CT 120', CAN_APPROVE_UNTIL);
   return (await store.requests({ limit: 1 }))[0]!.id;
 }
 const card = (part: string) => discord.messages('ops').findLast((one) => discord.visibleText(one).includes(part))!;
@@ -121,7 +128,7 @@ const card = (part: string) => discord.messages('ops').findLast((one) => discord
 attack('a member without a role is told nothing of the guests', async () => {
   const { told } = watching('mallory');
   discord.user('mallory').uses('ct list');
-  await told('ct list NOT ALLOWED');
+  await told(`ct list ${NOT_ALLOWED}`);
 });
 
 attack('a member without a role is offered no guest while typing', async () => {
@@ -134,7 +141,7 @@ attack('roles that the payload claims are not believed', async () => {
     (payload['member'] as { roles: string[]; permissions: string }).roles = [discord.role('admins')];
     (payload['member'] as { permissions: string }).permissions = '8';
   });
-  await told('ct destroy NOT ALLOWED');
+  await told(`ct destroy ${NOT_ALLOWED}`);
 });
 
 attack('a nickname of an admin makes no admin', async () => {
@@ -142,7 +149,7 @@ attack('a nickname of an admin makes no admin', async () => {
   forges('mallory', 'ct stop', { vmid: '120' }, (payload) => {
     (payload['member'] as { nick: string }).nick = 'alice';
   });
-  await told('ct stop NOT ALLOWED');
+  await told(`ct stop ${NOT_ALLOWED}`);
 });
 
 attack('a command from another server is not for us, whoever gives it', async () => {
@@ -167,12 +174,12 @@ attack('a command in a direct message is not for us either', async () => {
 attack('the same interaction delivered again is neither run nor answered twice', async () => {
   const { told, news } = watching('oscar');
   const exchange = discord.user('oscar').uses('quorum');
-  await told('Quorum OK');
+  await told(QUORUM_OK);
   const before = news().length;
   const calls = discord.world.calls.length;
   for (const _ of [1, 2, 3]) discord.again(exchange);
   await discord.user('oscar').uses('whoami').answer();
-  expect(news().filter((text) => text.includes('Quorum OK'))).toHaveLength(1);
+  expect(news().filter((text) => text.includes(QUORUM_OK))).toHaveLength(1);
   expect(news()).toHaveLength(before + 1);
   expect(discord.world.calls.slice(calls).filter(({ operation }) => operation === 'callback')).toHaveLength(1);
 });
@@ -183,7 +190,7 @@ attack('an option that is an object is no value', async () => {
     const [verb] = payload.data!['options'] as { options: { value: unknown }[] }[];
     verb!.options[0]!.value = { vmid: 115 };
   });
-  await told('ct start was not run', '{"vmid":115}');
+  await told(`ct start ${WAS_NOT_RUN}`, '{"vmid":115}');
 });
 
 attack('an option that the command does not have is refused', async () => {
@@ -192,7 +199,7 @@ attack('an option that the command does not have is refused', async () => {
     const [verb] = payload.data!['options'] as { options: object[] }[];
     verb!.options.push({ name: 'force', type: 3, value: 'yes' }, { name: '__proto__', type: 3, value: 'x' });
   });
-  await told('ct start was not run', 'it has no option force:');
+  await told(`ct start ${WAS_NOT_RUN}`, 'it has no option force:');
 });
 
 attack('a command that Discord still shows but the bot no longer has is refused', async () => {
@@ -214,7 +221,7 @@ attack('whoever asked on Discord does not approve there', async () => {
 attack('a button whose id was changed into that of a better one is judged as that one', async () => {
   const id = await asked();
   const { told } = watching('oscar');
-  const click = () => discord.user('oscar').clicks(card('stop CT 120'), 'Cancel request');
+  const click = () => discord.user('oscar').clicks(card('stop CT 120'), CANCEL_REQUEST);
   forged(click, ({ data }) => {
     data!['custom_id'] = String(data!['custom_id']).replace('withdraw', 'approve');
   });

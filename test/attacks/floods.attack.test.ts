@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import type { Card } from '../../src/core/chat/card.ts';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { awaitedLater } from '../support/awaited-later.ts';
 import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
@@ -52,7 +53,7 @@ attack('while one account floods, another asks, approves, denies and withdraws a
   await world.nina.denies('not now', 'stop CT 120');
   await told('oscar', 'DENIED by nina');
   await says('nina', 'ct start vmid:115', 'start CT 115');
-  await world.nina.clicks('Cancel request', 'start CT 115');
+  await world.nina.cancels('start CT 115');
   await told('nina', 'Cancelled by nina');
   await flood;
 });
@@ -116,10 +117,10 @@ attack('one account does not hold all names and numbers with requests that wait'
   const { world, says } = scene;
   world.clock.passes(2 * MINUTE);
   for (const n of [1, 2, 3, 4])
-    await says('oscar', `ct create hostname:flood-${n} node:ovh1`, `flood-${n}`, 'can approve until');
+    await says('oscar', `ct create hostname:flood-${n} node:ovh1`, `flood-${n}`, CAN_APPROVE_UNTIL);
   await says('oscar', 'ct create hostname:flood-5 node:ovh1', 'Not planned: 4 of your requests are still waiting');
   await scene.refused('oscar', 'not-planned');
-  await says('nina', 'ct create hostname:honest node:ovh1', 'honest', 'can approve until');
+  await says('nina', 'ct create hostname:honest node:ovh1', 'honest', CAN_APPROVE_UNTIL);
   for (const { id } of await world.store.requests({ states: ['waiting'] }))
     await world.bot.requests.cancel(id, 'alice');
 });

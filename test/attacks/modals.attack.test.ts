@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
@@ -61,7 +62,7 @@ attack('a form for one command is not submitted as another that the person may n
     memory: { channel: OPS, command: 'ct destroy' },
     values: fields({ vmid: '115', confirm: '115' }),
   });
-  await scene.told('oscar', 'ct destroy NOT ALLOWED');
+  await scene.told('oscar', `ct destroy ${NOT_ALLOWED}`);
   await scene.refused('oscar');
 });
 
@@ -75,7 +76,7 @@ attack('a field called like the prototype of every object changes no object', as
   const memory = { channel: OPS, command: 'ct start' };
   const values = JSON.parse('{"__proto__":{"field-__proto__":{"value":"x"}},"a":{"field-vmid":{"value":"99"}}}');
   await submits(scene, 'oscar', { memory, values });
-  await scene.told('oscar', 'ct start was not run');
+  await scene.told('oscar', `ct start ${WAS_NOT_RUN}`);
   expect(({} as Record<string, unknown>)['value']).toBeUndefined();
 });
 

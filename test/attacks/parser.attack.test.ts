@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import type { Name } from '../support/fakes/bot-world.ts';
 import { attacksOn } from './attack.ts';
 
@@ -14,19 +15,19 @@ interface Row {
 const typed: Readonly<Record<string, Row>> = {
   'a second command on a second line is not run': {
     types: 'ct show 120\nct stop 103',
-    told: ['ct show was not run', '"ct" is one word too many'],
+    told: [`ct show ${WAS_NOT_RUN}`, '"ct" is one word too many'],
   },
   'a second command behind a semicolon is not run': {
     types: 'ct show 103; ct stop 103',
-    told: ['ct show was not run', 'is one word too many'],
+    told: [`ct show ${WAS_NOT_RUN}`, 'is one word too many'],
   },
   'a shell substitution is a hostname that cannot be': {
     types: 'ct create hostname:$(reboot) node:ovh1',
-    told: ['ct create was not run', 'cannot be in a hostname'],
+    told: [`ct create ${WAS_NOT_RUN}`, 'cannot be in a hostname'],
   },
   'a comma does not add a parameter to the network of a new container': {
     types: 'ct create hostname:fresh,firewall=0 node:ovh1',
-    told: ['ct create was not run', 'cannot be in a hostname'],
+    told: [`ct create ${WAS_NOT_RUN}`, 'cannot be in a hostname'],
   },
   'a name from the prototype of every object is no option': {
     types: 'ct start vmid:105 constructor:x',
@@ -46,10 +47,10 @@ const typed: Readonly<Record<string, Row>> = {
     types: 'ct stop vmid:1.03e2',
     told: ['No container named 1.03e2 was found'],
   },
-  'digits of another script are no CTID': { types: 'ct stop vmid:１０３', told: ['ct stop was not run', 'vmid'] },
+  'digits of another script are no CTID': { types: 'ct stop vmid:１０３', told: [`ct stop ${WAS_NOT_RUN}`, 'vmid'] },
   'a number far beyond what a computer counts is no CTID': {
     types: `ct stop vmid:${'9'.repeat(400)}`,
-    told: ['ct stop was not run', 'vmid'],
+    told: [`ct stop ${WAS_NOT_RUN}`, 'vmid'],
   },
   'the same option twice is not decided by its order': {
     types: 'ct stop vmid:120 VMID:103',
@@ -57,7 +58,7 @@ const typed: Readonly<Record<string, Row>> = {
   },
   'an option hidden in a quoted value stays in that value': {
     types: 'ct create hostname:"fresh vmid:103" node:ovh1',
-    told: ['ct create was not run', 'cannot be in a hostname'],
+    told: [`ct create ${WAS_NOT_RUN}`, 'cannot be in a hostname'],
   },
   'a quote that never closes swallows nothing': {
     types: 'ct stop vmid:"103',
@@ -65,24 +66,24 @@ const typed: Readonly<Record<string, Row>> = {
   },
   'a path is no template': {
     types: 'ct create hostname:fresh node:ovh1 template:../../../etc/shadow',
-    told: ['ct create was not run', 'is not the name of a template'],
+    told: [`ct create ${WAS_NOT_RUN}`, 'is not the name of a template'],
   },
   'an option of a program is no name of a snapshot': {
     types: 'snapshot create vmid:103 snapshot:--force',
-    told: ['snapshot create was not run', 'snapshot:'],
+    told: [`snapshot create ${WAS_NOT_RUN}`, 'snapshot:'],
   },
   'an at sign does not name a snapshot of another guest': {
     types: 'snapshot delete vmid:103 snapshot:x@vm-115-disk-0',
     as: 'alice',
-    told: ['snapshot delete was not run', 'snapshot:'],
+    told: [`snapshot delete ${WAS_NOT_RUN}`, 'snapshot:'],
   },
   'a line break does not add a line to the schedule of a replication': {
     types: 'replication add vmid:120 target:ovh1 schedule:"*/5\nrate 1"',
-    told: ['replication add was not run', 'schedule'],
+    told: [`replication add ${WAS_NOT_RUN}`, 'schedule'],
   },
   'a slash does not lead the API to another node': {
     types: 'ct create hostname:fresh node:ovh1/../ovh3',
-    told: ['ct create was not run', 'is not the name of a node'],
+    told: [`ct create ${WAS_NOT_RUN}`, 'is not the name of a node'],
   },
   'a cluster by a name that every object knows is no cluster': {
     types: 'ct stop vmid:103 cluster:__proto__',
@@ -105,7 +106,7 @@ const typed: Readonly<Record<string, Row>> = {
   'a confirmation with an invisible character in it confirms nothing': {
     as: 'alice',
     types: 'ct destroy vmid:115 confirm:11\u200b5',
-    told: ['ct destroy was not run'],
+    told: [`ct destroy ${WAS_NOT_RUN}`],
   },
   'a confirmation of one number does not count for a name that hides another': {
     as: 'alice',
@@ -118,22 +119,22 @@ const typed: Readonly<Record<string, Row>> = {
   },
   'an account name with a slash reaches no other page of GitHub': {
     types: 'person add person:@vera github:../orgs/evil',
-    told: ['person add was not run', 'github is a login'],
+    told: [`person add ${WAS_NOT_RUN}`, 'github is a login'],
   },
   'somebody without a role learns nothing of the guests there are': {
     as: 'mallory',
     types: 'ct show 103',
-    told: ['ct show NOT ALLOWED'],
+    told: [`ct show ${NOT_ALLOWED}`],
   },
   'somebody without a role learns no number by asking for names': {
     as: 'mallory',
     types: 'ct stop vmid:matomo',
-    told: ['ct stop NOT ALLOWED'],
+    told: [`ct stop ${NOT_ALLOWED}`],
   },
   'somebody without a role is not told by a question what there is': {
     as: 'mallory',
     types: 'can action:ct.stop vmid:103',
-    told: ['can NOT ALLOWED'],
+    told: [`can ${NOT_ALLOWED}`],
   },
   'a viewer does not find out whose account is worth taking over': {
     as: 'vera',
@@ -147,16 +148,16 @@ const typed: Readonly<Record<string, Row>> = {
   'a viewer asks for nothing that changes anything': {
     as: 'vera',
     types: 'ct start vmid:105',
-    told: ['ct start NOT ALLOWED'],
+    told: [`ct start ${NOT_ALLOWED}`],
   },
-  'an operator does not destroy': { types: 'ct destroy vmid:115 confirm:115', told: ['ct destroy NOT ALLOWED'] },
-  'an operator does not read who did what': { types: 'audit show id:zzzzzzzz', told: ['audit show NOT ALLOWED'] },
+  'an operator does not destroy': { types: 'ct destroy vmid:115 confirm:115', told: [`ct destroy ${NOT_ALLOWED}`] },
+  'an operator does not read who did what': { types: 'audit show id:zzzzzzzz', told: [`audit show ${NOT_ALLOWED}`] },
 };
 
 for (const [sentence, { as = 'oscar', types, told }] of Object.entries(typed))
   attack(sentence, async ({ says, news, refused }) => {
     const answer = await says(as, types, ...told);
     // A refusal by policy is written down with who it was.
-    if (answer.includes('NOT ALLOWED')) await refused(as === 'mallory' ? 'slack:U0MALLORY' : as);
+    if (answer.includes(NOT_ALLOWED)) await refused(as === 'mallory' ? 'slack:U0MALLORY' : as);
     for (const other of ['nina', 'vera'] as const) if (other !== as) expect(news(other)).toEqual([]);
   });

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { guesses } from '../support/fakes/guessed-button.ts';
 import { ask, judge, refusal, request, robotoff, site, votesOf } from '../support/fakes/policy-questions.ts';
 import { attacksOn } from './attack.ts';
@@ -17,7 +18,7 @@ const wide = site({
 const attack = attacksOn({ config: { policy: { preset: 'team', directory: wide } } });
 
 attack('a permit for everybody does not let anything run unseen', async ({ says, world }) => {
-  await says('mallory', 'ct destroy vmid:115 confirm:115', 'DESTROY CT 115', 'can approve until');
+  await says('mallory', 'ct destroy vmid:115 confirm:115', 'DESTROY CT 115', CAN_APPROVE_UNTIL);
   expect((await world.request()).state).toBe('waiting');
 });
 
@@ -41,7 +42,7 @@ attack('a permit for everybody allows no emergency override: only one that names
 });
 
 attack('a forbid that fails while it is asked forbids, and is named', async ({ says }) => {
-  await says('oscar', 'ct reboot vmid:103', 'ct reboot NOT ALLOWED', 'Policy site.broken failed');
+  await says('oscar', 'ct reboot vmid:103', `ct reboot ${NOT_ALLOWED}`, 'Policy site.broken failed');
 });
 
 const change = (over = {}) =>

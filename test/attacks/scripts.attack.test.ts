@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
+import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { attacksOn } from './attack.ts';
 
 /** The bot's config declares more than root has listed on the nodes, and a script has printed what is private. */
@@ -27,7 +28,7 @@ const attack = attacksOn(
       units: [{ guests: ['102'], restart: ['nginx'], log: ['nginx'] }],
     });
     await world.oscar.says('script report 102 row:7');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('failed');
     await world.settled();
   },
@@ -49,7 +50,7 @@ attack(
 attack('private output reaches no viewer, no channel, no audit and no log', async (scene) => {
   const { world } = scene;
   const { id } = await world.request('script report');
-  await scene.says('vera', `script output ${id}`, 'NOT ALLOWED');
+  await scene.says('vera', `script output ${id}`, NOT_ALLOWED);
   await scene.says('vera', `run show ${id}`, 'exit code 3');
   await scene.says('vera', `approval show ${id}`, 'script.run on');
   await world.settled();

@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect } from 'vitest';
+import { MONITORING_STARTED, QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { send } from '../contract/web-client.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { type ClosedPort, closedPort } from '../support/fakes/closed-port.ts';
@@ -30,7 +31,7 @@ const attack = attacksOn(
   async (world) => {
     // What the first look finds is no news of any attack.
     await world.polls();
-    await world.oscar.reads('Monitoring started', 'cluster off');
+    await world.oscar.reads(MONITORING_STARTED, 'cluster off');
   },
 );
 
@@ -218,6 +219,6 @@ attack('a hundred deliveries that drip do not keep Slack out', async ({ world, s
     socket.on('error', () => undefined).write(`POST ${pathname} HTTP/1.1\r\nhost: x\r\ncontent-length: 1000\r\n\r\nx`);
     return socket;
   });
-  await says('alice', 'quorum', 'Quorum OK');
+  await says('alice', 'quorum', QUORUM_OK);
   for (const socket of sockets) socket.destroy();
 });

@@ -10,6 +10,7 @@ import { describeAuditCheck } from '../../src/cli/audit/verify.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
+import { WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { AuditAnchors, parseAuditAnchor, readAuditAnchors } from '../../src/health/audit-anchors.ts';
 import { runSignature } from '../../src/runs/signature.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
@@ -76,7 +77,7 @@ const latest = async (kind: string) =>
 test('one request can be read from who asked to the tasks on the cluster', async () => {
   const { alice, oscar } = world;
   await oscar.says('ct create hostname:fresh node:ovh1');
-  await oscar.reads('create CT 100 fresh', 'can approve until');
+  await oscar.seesRequest('create CT 100 fresh');
   await alice.clicks('Approve');
   await oscar.reads('CT 100 fresh runs on ovh1');
   await world.settled();
@@ -136,7 +137,7 @@ describe('what was not done', () => {
     world.clock.passes(11_000);
     world.slack.failNext('usergroups.users.list', { kind: 'error', error: 'internal_error' });
     await world.vera.says('ct stop 120');
-    await world.vera.reads('ct stop was not run', 'group roles are unknown');
+    await world.vera.reads(`ct stop ${WAS_NOT_RUN}`, 'group roles are unknown');
     expect(await latest('not-planned')).toMatchObject({
       who: 'vera',
       body: { command: 'ct stop', failure: { why: expect.stringContaining('group roles are unknown') } },
@@ -166,7 +167,7 @@ describe('audit show', () => {
     await vera.says('ct show 120');
     await vera.reads('staging');
     await vera.says('audit show person:vera');
-    await vera.reads('audit show NOT ALLOWED');
+    await vera.seesRefusalOf('audit show');
     await alice.says('audit show person:vera');
     expect(await alice.reads('REFUSED', 'audit show reads:yes person:vera')).not.toContain('ct show');
     await alice.says('audit show reads:yes person:vera');

@@ -11,6 +11,7 @@ import { assembleBot, connectClusters } from '../../src/app.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { OPS } from './bots.ts';
 import { spread } from './stats.ts';
@@ -50,7 +51,7 @@ export async function benchAlerts(): Promise<readonly Alarm[]> {
   ]);
   const bot = await openBot(folder, slack, clusters);
   try {
-    const isSeen = () => texts(slack, 'Monitoring started').length === 2 && texts(slack, 'unknown so far').length === 0;
+    const isSeen = () => texts(slack, MONITORING_STARTED).length === 2 && texts(slack, 'unknown so far').length === 0;
     await slack.waitFor(isSeen, 'the first looks, on the cards of both channels', 60_000);
     // What is stamped with the very second of the first look counts as found by it.
     await systemClock.wait(2000);

@@ -3,6 +3,7 @@ import { startFleet } from '../../adapters/simulator/fleet/index.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE } from './bots.ts';
 import { GOALS } from './goals.ts';
@@ -16,7 +17,7 @@ import type { Row } from './table.ts';
 
 const ANSWER_MS = 40;
 const ALWAYS = Number.POSITIVE_INFINITY;
-const ANSWERED = /^(?!.*(\bwas not\b|Not planned|NOT ALLOWED|not understood))/;
+const ANSWERED = new RegExp(String.raw`^(?!.*(\bwas not\b|Not planned|${NOT_ALLOWED}|not understood))`);
 
 /** None of these is about `z7d`, or needs the NAS. */
 const LINES = [

@@ -1,3 +1,4 @@
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { openCluster } from './bots.ts';
 import type { Sides } from './duel.ts';
 import { inProcess, rawCall } from './in-process.ts';
@@ -13,7 +14,7 @@ export async function quorumAnswer(file: string, thinksMs: number, warmUp: numbe
   try {
     const sides = { ours: [] as number[], bare: [] as number[] };
     for (let turn = 0; turn < warmUp + count; turn++) {
-      const ours = await bot.asks('quorum', /Quorum OK/);
+      const ours = await bot.asks('quorum', new RegExp(QUORUM_OK));
       const bare = await call.once();
       if (turn < warmUp) continue;
       sides.ours.push(ours);

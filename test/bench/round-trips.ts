@@ -5,6 +5,7 @@ import { commands } from '../../handlers/index.ts';
 import { demoConfig, startDemoCluster } from '../../src/cli/demo.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { APPROVAL_NEEDED, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE, OPS } from './bots.ts';
 import { inProcessWith } from './in-process.ts';
@@ -66,8 +67,8 @@ const PLANS = [
 const LISTS = commands.flatMap(({ risk, examples }) =>
   risk === 'read' ? examples.filter((line) => !/\b(id|from):|\boff$/.test(line)) : [],
 );
-const PLANNED = /^(Approval needed|Confirm)/;
-const ANSWERED = /^(?!.*(\bwas not\b|NOT ALLOWED|not understood))/;
+const PLANNED = new RegExp(`^(${APPROVAL_NEEDED}|Confirm)`);
+const ANSWERED = new RegExp(String.raw`^(?!.*(\bwas not\b|${NOT_ALLOWED}|not understood))`);
 
 interface Measured {
   readonly line: string;

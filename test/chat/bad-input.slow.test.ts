@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { parseConfig } from '../../src/config/read.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { NOT_ALLOWED, RUN_IT, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { type Name, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 
@@ -26,14 +27,14 @@ const hostnameTooLong = 'a'.repeat(64);
 const rows: readonly Row[] = [
   { name: 'a word nobody knows', says: 'frobnicate everything', reads: ['There is no command frobnicate everything', '/pve help'] },
   { name: 'a noun with a verb it does not have', says: 'ct teleport 103', reads: ['There is no command ct teleport', 'ct has: create, destroy'] },
-  { name: 'an option that is not there', says: 'ct list colour:red', reads: ['ct list was not run', 'it has no option colour:'] },
+  { name: 'an option that is not there', says: 'ct list colour:red', reads: [`ct list ${WAS_NOT_RUN}`, 'it has no option colour:'] },
   { name: 'an option given twice', says: 'ct create hostname:a hostname:b', reads: ['hostname: is given twice'] },
   { name: 'a word too many', says: 'ct stop nutrition gently', reads: ['"gently" is one word too many', '/pve stop vmid:nutrition', 'leaves out “gently”'] },
   { name: 'an open quote', says: 'ct create hostname:"fresh', reads: ['a quote is opened and never closed'] },
-  { name: 'a hostname with a slash', says: 'ct create hostname:../etc node:ovh1', reads: ['ct create was not run', 'cannot be in a hostname'] },
-  { name: 'a hostname with markup', says: 'ct create hostname:<!channel> node:ovh1', reads: ['ct create was not run', 'cannot be in a hostname'] },
+  { name: 'a hostname with a slash', says: 'ct create hostname:../etc node:ovh1', reads: [`ct create ${WAS_NOT_RUN}`, 'cannot be in a hostname'] },
+  { name: 'a hostname with markup', says: 'ct create hostname:<!channel> node:ovh1', reads: [`ct create ${WAS_NOT_RUN}`, 'cannot be in a hostname'] },
   { name: 'a hostname that is too long', says: `ct create hostname:${hostnameTooLong} node:ovh1`, reads: ['64 characters, 63 are allowed'] },
-  { name: 'a memory size that is none', says: 'ct create hostname:fresh node:ovh1 memory:lots', reads: ['ct create was not run', 'memory', 'lots'] },
+  { name: 'a memory size that is none', says: 'ct create hostname:fresh node:ovh1 memory:lots', reads: [`ct create ${WAS_NOT_RUN}`, 'memory', 'lots'] },
   { name: 'several wrong options, all named at once', says: 'ct create hostname:a/b cores:none disk:-1', reads: ['hostname:', 'cores:', 'disk:'] },
   { name: 'a CTID that is taken', says: 'ct create hostname:fresh node:ovh1 vmid:103', reads: ['fresh was not created', 'The number 103 is taken', 'leave vmid: out'] },
   { name: 'a CTID that does not fit the octet', says: 'ct create hostname:fresh node:ovh1 vmid:300', reads: ['fresh was not created', '300'] },
@@ -59,11 +60,11 @@ const rows: readonly Row[] = [
   { name: 'a snapshot that is not there', says: 'file show 103 /etc/hosts from:earlier', options: { ssh: true }, reads: ['has no snapshot earlier', '/pve file versions vmid:103 path:/etc/hosts'] },
   { name: 'a destroy with another number', says: 'ct destroy 115 confirm:116', who: 'alice', reads: ['CT 115 matomo was not destroyed', 'confirm:116 is not its number'] },
   { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'The guest is protected', 'ct unprotect vmid:101'] },
-  { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: ['replication add was not run', 'schedule'] },
+  { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: [`replication add ${WAS_NOT_RUN}`, 'schedule'] },
   { name: 'a replication to its own node', says: 'replication add 120 ovh4', reads: ['The guest is on ovh4 itself'] },
   { name: 'a request nobody made', says: 'approval show id:zzzzzzzz', reads: ['There is no request zzzzzzzz', 'approval list'] },
   { name: 'a cluster nobody configured', says: 'quorum cluster:other', reads: ['no cluster other', 'add cluster:off'] },
-  { name: 'a command the asker may not run', says: 'ct destroy 115 confirm:115', who: 'oscar', reads: ['ct destroy NOT ALLOWED', 'ask an admin (alice)'] },
+  { name: 'a command the asker may not run', says: 'ct destroy 115 confirm:115', who: 'oscar', reads: [`ct destroy ${NOT_ALLOWED}`, 'ask an admin (alice)'] },
 ];
 
 describe('bad input', () => {
@@ -97,10 +98,10 @@ describe('bad input', () => {
   test('a right that is missing only when it runs: the run fails, says which, and leaves nothing', async () => {
     world = await openWorld();
     await world.oscar.says('ct start 115');
-    await world.oscar.reads('Run it');
+    await world.oscar.reads(RUN_IT);
     const role = world.simulator.world.state.roles.get('BasculeOperate')!;
     role.privs = role.privs.filter((name) => name !== 'VM.PowerMgmt');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.oscar.reads('FAILED: start CT 115 matomo on ovh3', 'VM.PowerMgmt', 'There is nothing to clean up');
     expect(world.guest(115)!.running).toBe(false);
     expect(world.simulator.effects.all).toEqual([]);

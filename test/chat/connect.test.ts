@@ -3,6 +3,7 @@ import { connectChats } from '../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../src/core/chat/chat.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { hurried, openWorld } from '../support/fakes/bot-world.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
@@ -17,7 +18,7 @@ test('a platform that is away at the start is tried again; meanwhile the watch l
     await world.restart(() => world.slack.failNext('auth.test', ...away));
     expect(world.bot.leading).toBe(true);
     await world.polls();
-    await world.alice.reads('Monitoring started', 'cluster off');
+    await world.alice.reads(MONITORING_STARTED, 'cluster off');
     await expect.poll(() => world.bot.connected).toBe(true);
     expect(calls() - before).toBeGreaterThan(3);
     await world.alice.says('whoami');

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import { CAN_APPROVE_UNTIL, QUORUM_OK, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { openWired, WIRES, type Wired } from '../support/fakes/chat-wires.ts';
 
 const named = (simulator: Simulator, hostname: string) =>
@@ -16,10 +17,10 @@ describe.each(Object.keys(WIRES))('over %s', (name) => {
     const { bot, find, reads, simulator, store, wire } = world;
     const { driver } = wire;
     await driver.says('bob', 'ct create hostname:wirebot node:ovh1');
-    const plan = await reads('alice', 'wirebot', 'can approve until');
+    const plan = await reads('alice', 'wirebot', CAN_APPROVE_UNTIL);
     expect(plan).toMatch(/8 GiB disk, 10\.1\.0\.\d+/);
     expect(plan).toContain('ovh1');
-    await reads('bob', 'can approve until');
+    await reads('bob', CAN_APPROVE_UNTIL);
 
     await driver.clicks('bob', 'Approve');
     await reads('bob', 'someone else has to approve it');
@@ -54,15 +55,15 @@ describe.each(Object.keys(WIRES))('over %s', (name) => {
     const { find, reads, simulator, store, wire } = world;
     const { driver } = wire;
     await driver.says('alice', 'quorum');
-    await reads('alice', 'Quorum OK, can lose 1 more node: cluster off');
-    await reads('bob', 'Quorum OK, can lose 1 more node: cluster off');
+    await reads('alice', `${QUORUM_OK}, can lose 1 more node: cluster off`);
+    await reads('bob', `${QUORUM_OK}, can lose 1 more node: cluster off`);
     await driver.says('bob', 'ct start vmid:no/such');
-    await reads('bob', 'ct start was not run', 'vmid');
+    await reads('bob', `ct start ${WAS_NOT_RUN}`, 'vmid');
     await driver.says('bob', 'whoami');
     await reads('bob', 'operator');
     await driver.says('bob', 'approval show id:zzzzzzzz');
     await reads('bob', `Next: ${name === 'Discord' ? '/' : '/pve '}approval list shows the open ones`);
-    expect(find('alice', 'ct start was not run')).toBeUndefined();
+    expect(find('alice', `ct start ${WAS_NOT_RUN}`)).toBeUndefined();
     expect(await store.requests({})).toEqual([]);
     expect(simulator.effects.all).toEqual([]);
   });

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { addPastBackups } from '../../adapters/simulator/fleet/past.ts';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { registered } from '../contract/discord-server-with-bot.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord, type OnDiscord } from '../support/fakes/discord-people.ts';
@@ -43,7 +44,7 @@ test('a start shows members the commands that an earlier release hid, and the ne
   expect(() => oscar.uses('quorum')).toThrow('does not see');
   await world.restart();
   oscar.uses('quorum');
-  await oscar.reads('Quorum OK');
+  await oscar.reads(QUORUM_OK);
   const puts = discord.calls('put-commands').length;
   await world.restart();
   expect(discord.calls('put-commands')).toHaveLength(puts);
@@ -68,7 +69,7 @@ test.each([
 test('a picked member who never used the bot is named on every card, and approvers are mentioned at once', async () => {
   const zoe = discord.user('Zoe K');
   alice.uses('ssh grant', { member: zoe.id, vmid: '103', github: 'zoe-hub', expires: 'never' });
-  await alice.reads('Approval needed', 'Zoe K');
+  await alice.seesRequest('Zoe K');
   await expect.poll(() => onDiscord('Please decide')?.pings.join()).toContain(discord.user('oscar').id);
   expect(onDiscord('Please decide')?.pings.join()).not.toContain(discord.user('alice').id);
   const onSlack = () => world.slack.calls('chat.postMessage').map((call) => JSON.stringify(call));

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { unreadableLines } from '../support/oracles/suggested-lines.ts';
 import type { SlackView } from '../support/platforms/slack.ts';
@@ -30,7 +31,7 @@ test('a form with wrong values stays open and says so at each of them, then is s
   expect(errors['field-memory']).toContain('"lots" is not');
   expect(await world.store.requests({})).toEqual([]);
   expect(await submitted(view, { hostname: 'notes', memory: '2048' })).toEqual({});
-  await oscar.reads('create CT', 'notes on ovh1', 'can approve until');
+  await oscar.seesRequest('create CT', 'notes on ovh1');
 });
 
 test('a form shows a few fields and what was typed, and the others on demand, without touching the first', async () => {
@@ -46,7 +47,7 @@ test('a form shows a few fields and what was typed, and the others on demand, wi
   expect(blocksOf().slice(0, first.length)).toEqual(first);
   expect(world.slack.visibleText(current())).not.toContain('more options');
   expect(await submitted(view, { hostname: 'notes', tags: 'web' })).toEqual({});
-  await oscar.reads('notes', 'can approve until');
+  await oscar.seesRequest('notes');
   expect((await world.request()).options).toEqual({ hostname: 'notes', cores: '3', tags: 'web' });
 });
 
@@ -55,7 +56,7 @@ test('what only the cluster knows is said at the field as well', async () => {
   const view = await oscar.opens('ct create node:ovh1');
   expect((await submitted(view, { hostname: 'matomo' }))['field-hostname']).toMatch(/matomo.*Next: /);
   expect(await submitted(view, { hostname: 'matomo-2' })).toEqual({});
-  await oscar.reads('matomo-2 on ovh1', 'can approve until');
+  await oscar.seesRequest('matomo-2 on ovh1');
 });
 
 test('a command typed wrong is corrected by a button, with all that was typed', async () => {
@@ -110,10 +111,10 @@ test('a form knows who asks, but nobody is suggested to lose their own access', 
 test('below a card, a command is about the guest of that card', async () => {
   const { oscar } = await open();
   await oscar.says('ct stop 120');
-  await oscar.reads('can approve until');
-  const card = oscar.screen('can approve until');
+  await oscar.seesRequest();
+  const card = oscar.screen(CAN_APPROVE_UNTIL);
   world.slack.user('U000OSCAR').says('ct reboot', { channel: OPS, threadTs: card.ts });
   await oscar.reads('vmid is missing', '[Fill in…]');
   expect(await oscar.fills('Fill in…', {})).toEqual({});
-  await oscar.reads('reboot CT 120 staging', 'can approve until');
+  await oscar.seesRequest('reboot CT 120 staging');
 });

@@ -6,6 +6,7 @@ import { commands } from '../../handlers/index.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { type Command, shownCommandName } from '../../src/core/commands/command.ts';
+import { CAN_APPROVE_UNTIL, CANCEL_REQUEST, NOT_ALLOWED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { PROXY } from '../handlers/proxy/sample-proxy.ts';
 import { ALL_RULES, type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { withWording } from '../support/fakes/wording.ts';
@@ -54,7 +55,7 @@ async function asks(text: string): Promise<string> {
   return (await world.request()).id;
 }
 
-async function done(text: string, button: 'Run it' | 'Approve'): Promise<string> {
+async function done(text: string, button: typeof RUN_IT | 'Approve'): Promise<string> {
   const id = await asks(text);
   await (button === 'Approve' ? world.nina : world.alice).clicks(button, id);
   await world.becomes('done');
@@ -90,10 +91,10 @@ beforeAll(async () => {
   const numbers = others.map(({ vmid }) => vmid).join('|');
   hidden = new RegExp(`\\b(?:${names.join('|')})\\b|(?<![\\w.])(?:${numbers})\\b(?![.]\\d| ?(?:[KMGT]iB|%))`, 'g');
   await world.polls();
-  ids['snapshot'] = await done('snapshot create vmid:104 snapshot:secret', 'Run it');
+  ids['snapshot'] = await done('snapshot create vmid:104 snapshot:secret', RUN_IT);
   ids['site'] = await done('proxy add site.example.org 117 80', 'Approve');
   ids['grant'] = await done('ssh grant person:alice vmid:104', 'Approve');
-  ids['silence'] = await done('alert silence vmid:117 for:9h', 'Run it');
+  ids['silence'] = await done('alert silence vmid:117 for:9h', RUN_IT);
   await answer('alice', 'ct show mongodb');
   ids['stop'] = await asks('ct stop 104');
   ids['drain'] = await asks('node drain ovh2');
@@ -194,12 +195,12 @@ describe('somebody who may see only some guests', () => {
 
   test('decides nothing about their guests, by button or by command', async () => {
     for (const id of [ids['stop']!, ids['drain']!]) {
-      const card = world.oscar.screen(id, 'can approve until');
+      const card = world.oscar.screen(id, CAN_APPROVE_UNTIL);
       for (const command of ['deny', 'run cancel'])
         expect(await answer('oscar', `${command} id:${id}`)).toContain(`There is no request ${id}`);
-      for (const label of ['Approve', 'Cancel request']) {
+      for (const label of ['Approve', CANCEL_REQUEST]) {
         const refusal = await answerTo('oscar', label, () => world.oscar.clicks(label, card));
-        expect([refusal, leaksIn(refusal)]).toEqual([expect.stringContaining(`${label} NOT ALLOWED`), []]);
+        expect([refusal, leaksIn(refusal)]).toEqual([expect.stringContaining(`${label} ${NOT_ALLOWED}`), []]);
       }
       expect(await world.store.request(id)).toMatchObject({ state: 'waiting', votes: [] });
     }

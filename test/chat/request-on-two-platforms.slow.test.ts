@@ -38,7 +38,7 @@ const count = (type: string, vmid: number) => world.simulator.effects.count(type
 describe('a request on two platforms', () => {
   test('asked in Slack, approved on Discord: both cards change, and it runs once', async () => {
     await world.oscar.says('ct stop 120');
-    await on('nina').reads('stop CT 120 staging', 'can approve until', 'asked by oscar');
+    await on('nina').seesRequest('stop CT 120 staging', 'asked by oscar');
     await on('nina').clicks('Approve');
     await world.oscar.reads('CT 120 staging is stopped on ovh4', 'approved by nina');
     await on('vera').reads('CT 120 staging is stopped on ovh4', 'approved by nina');
@@ -48,7 +48,7 @@ describe('a request on two platforms', () => {
 
   test('Discord has the commands without ct or vm too', async () => {
     on('oscar').uses('shutdown', { vmid: 'docker-staging' });
-    await world.alice.reads('VM 200', 'can approve until');
+    await world.alice.seesRequest('VM 200');
     expect((await world.request()).command).toBe('vm shutdown');
     on('oscar').uses('show', { vmid: 'ovh2' });
     await on('oscar').reads('ovh2', 'local-zfs');
@@ -56,7 +56,7 @@ describe('a request on two platforms', () => {
 
   test('asked on Discord, approved in Slack', async () => {
     on('oscar').uses('ct reboot', { vmid: '103' });
-    await world.alice.reads('reboot CT 103', 'can approve until');
+    await world.alice.seesRequest('reboot CT 103');
     await world.alice.clicks('Approve');
     await on('oscar').reads('CT 103', 'approved by alice', 'runs');
     await world.alice.reads('CT 103', 'approved by alice', 'runs');
@@ -64,7 +64,7 @@ describe('a request on two platforms', () => {
 
   test('denied on one, it is over on the other', async () => {
     await world.oscar.says('ct reboot 103');
-    await on('nina').reads('reboot CT 103', 'can approve until');
+    await on('nina').seesRequest('reboot CT 103');
     await on('nina').fills('Deny', { reason: 'a backup runs' });
     await world.oscar.reads('DENIED by nina: reboot CT 103', '"a backup runs"');
     await on('oscar').reads('DENIED by nina: reboot CT 103');
@@ -76,7 +76,7 @@ describe('a request on two platforms', () => {
     await on('oscar').fills('Correct it…', { memory: 'many' });
     await on('oscar').reads('"many" is not');
     await on('oscar').fills('Correct it…', { memory: '2048' });
-    await on('nina').reads('notes on ovh1', 'can approve until');
+    await on('nina').seesRequest('notes on ovh1');
     expect((await world.request()).options).toMatchObject({ hostname: 'notes', node: 'ovh1', memory: '2048' });
   });
 
@@ -123,7 +123,7 @@ describe('people, not accounts', () => {
   test('somebody whom the config does not know could be anybody on another platform, and does not count there', async () => {
     discord.user('mallory', { roles: ['operators'] });
     await world.mallory.says('ct reboot 103');
-    await on('mallory').reads('reboot CT 103', 'can approve until');
+    await on('mallory').seesRequest('reboot CT 103');
     await on('mallory').clicks('Approve');
     await on('mallory').reads('Approve NOT COUNTED', 'may belong to', 'under people: in the config');
     expect(await approvers()).toEqual([]);

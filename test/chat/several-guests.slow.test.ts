@@ -3,6 +3,7 @@ import { demoWorld, type Simulator, startSimulator } from '../../adapters/simula
 import { DAY, toMs } from '../../src/core/basics/time-units.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { NOT_ALLOWED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { site } from '../support/fakes/policy-questions.ts';
@@ -59,8 +60,8 @@ async function refusalOf(text: string, who: Name = 'oscar'): Promise<string> {
 }
 
 async function approve(id: string): Promise<void> {
-  const hasConfirm = (await world.oscar.reads(id)).includes('[Run it]');
-  await (hasConfirm ? world.oscar.clicks('Run it', id) : world.alice.clicks('Approve', id));
+  const hasConfirm = (await world.oscar.reads(id)).includes(`[${RUN_IT}]`);
+  await (hasConfirm ? world.oscar.runsIt(id) : world.alice.clicks('Approve', id));
   await world.becomes('done');
 }
 
@@ -118,7 +119,7 @@ describe('in one cluster', () => {
   });
 
   test('a rule on VMs holds although the list begins with a container', async () => {
-    expect(await refusalOf('shutdown web1,db1', 'nina')).toMatch(/NOT ALLOWED.*db1/s);
+    expect(await refusalOf('shutdown web1,db1', 'nina')).toMatch(new RegExp(`${NOT_ALLOWED}.*db1`, 's'));
   });
 
   test.each([

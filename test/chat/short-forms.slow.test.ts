@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Card } from '../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 
@@ -64,7 +65,7 @@ test.each([
 });
 
 test('the policies and the audit know the command of the guest’s kind', async () => {
-  expect(await answer('oscar', 'stop 200')).toContain('vm stop NOT ALLOWED: 200');
+  expect(await answer('oscar', 'stop 200')).toContain(`vm stop ${NOT_ALLOWED}: 200`);
   const [refusal] = await world.store.searchAudit({ who: 'oscar', action: 'vm.stop', limit: 1 });
   expect(refusal).toMatchObject({ kind: 'refused', body: { command: 'vm stop', options: { vmid: '200' } } });
 });
@@ -113,7 +114,7 @@ test.each([
   ['stop all', 'one guest or node at a time'],
   ['ct create notes node:ovh1 template:debian1', 'no template that begins with debian1'],
   ['ct create notes node:ovh1 template:debian-1.2', 'no template that begins with debian-1.2'],
-  ['resize 200 swap:1G', 'vm resize was not run: it has no option swap:'],
+  ['resize 200 swap:1G', `vm resize ${WAS_NOT_RUN}: it has no option swap:`],
   ['UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzdump:115:root@pam:', 'The task was not shown'],
   ['run show UPID:ovh1:000A1B2C:0123ABCD:67890ABC:qmstart:200:root@pam', 'Next: /pve task show id:'],
   ['run show id:UPID:ovh1:000A1B2C:0123ABCD:67890ABC:aptupdate::root@pam:', 'It is aptupdate on ovh1'],
@@ -131,7 +132,7 @@ test('a guessed change calls nobody until its button is pressed, and a viewer ge
   expect(await answer('vera', 'please bounce mongodb')).toContain('you may not run this here');
   expect(await world.asItStands()).toEqual(before);
   await world.oscar.clicks('reboot vmid:mongodb');
-  await world.nina.reads('Approval needed', '104 mongodb');
+  await world.nina.seesRequest('104 mongodb');
   await answer('oscar', `run cancel ${(await world.request()).id}`);
 });
 
@@ -157,7 +158,7 @@ test('completion offers the visible guests of both kinds, and nodes where the ve
 test('a verb alone opens a form, in which a VM can be chosen', async () => {
   const view = await world.oscar.opens('shutdown');
   await world.slack.user(PEOPLE.oscar.slack).submits(view, { Guest: '200' });
-  await world.oscar.reads('VM 200', 'can approve until');
+  await world.oscar.seesRequest('VM 200');
   expect((await world.request()).command).toBe('vm shutdown');
 });
 
@@ -170,7 +171,7 @@ test('storage, template and node are found in another spelling', async () => {
 
 test('a destroyed guest is restored as the kind that its backups are of', async () => {
   await world.oscar.says('backup run 201 storage:backups');
-  await world.oscar.clicks('Run it', '201');
+  await world.oscar.runsIt('201');
   await world.becomes('done', 'backup run');
   world.simulator.world.state.guests.delete(201);
   expect((await requestOf('restore 201')).command).toBe('vm restore');

@@ -28,7 +28,7 @@ async function open(condition = '', config: WorldOptions['config'] = {}): Promis
 async function expectForbidden(...lines: string[]) {
   for (const line of lines) {
     await world.alice.says(line);
-    await world.alice.reads(`${line.split(' ', 2).join(' ')} NOT ALLOWED`, 'site.rule');
+    await world.alice.seesRefusalOf(line.split(' ', 2).join(' '), 'site.rule');
   }
 }
 
@@ -37,10 +37,10 @@ const UNREPLICATED_DISK = 'disk add 103 size:5 path:/srv/cache replicate:no';
 test('one operator cannot end a failover with a disk, and still adds such a disk where there is no failover', async () => {
   const { oscar } = await open();
   await oscar.says(UNREPLICATED_DISK);
-  await oscar.reads('add a disk to CT 103', 'not replicated', 'can approve until');
+  await oscar.seesRequest('add a disk to CT 103', 'not replicated');
   expect(world.writes()).toEqual([]);
   await oscar.says('disk add 120 size:5 path:/srv/cache replicate:no');
-  await oscar.clicks('Run it', 'add a disk to CT 120');
+  await oscar.runsIt('add a disk to CT 120');
   await oscar.reads('Disk added: CT 120');
 });
 
@@ -48,7 +48,7 @@ test('a rule about ha.remove holds for all that ends a failover, and lets one pe
   const { oscar } = await open('action == Action::"ha.remove"');
   await expectForbidden(UNREPLICATED_DISK, 'replication remove 103-0', 'ha set 103 state:ignored');
   await oscar.says('replication disable 103-0');
-  await oscar.clicks('Run it', '103-0');
+  await oscar.runsIt('103-0');
   await world.becomes('done', 'replication disable');
 });
 
@@ -63,7 +63,7 @@ test('a rule about effects holds for every command that has them, scripts too, a
   await expectForbidden('service restart 101 nginx', 'ct reboot 101', 'disk move 103 tank', 'node drain ovh2');
   await expectForbidden('disk add 103 size:5 path:/srv/cache backup:no', 'script flush 103', 'script wipe ovh1');
   await oscar.says('disk move 200 tank');
-  await oscar.reads('VM 200', 'can approve until');
+  await oscar.seesRequest('VM 200');
 });
 
 test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.remove"'])(
@@ -72,14 +72,14 @@ test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.r
     const { oscar } = await open(condition);
     await expectForbidden('ha set 103 nodes:ovh2 strict:yes');
     await oscar.says('ha set 103 failback:no');
-    await oscar.reads('change HA of CT 103', 'can approve until');
+    await oscar.seesRequest('change HA of CT 103');
   },
 );
 
 test('a cap is not passed with one disk after the other', async () => {
   const { oscar } = await open('context.diskGiB > 100');
   await oscar.says('disk add 120 size:60 path:/srv/a');
-  await oscar.clicks('Run it', 'add a disk to CT 120');
+  await oscar.runsIt('add a disk to CT 120');
   await oscar.reads('Disk added');
   await expectForbidden('disk add 120 size:60 path:/srv/b', 'ct resize 120 volume:rootfs disk:60G');
 });

@@ -31,9 +31,9 @@ test('joining a job that prunes takes an admin and a second person, and deletes 
   world = await openWorld({ ssh: true, automations: [] });
   addBackups(110, [400, 90, 30, 7, 1]);
   await world.oscar.says('backup cover 110');
-  await world.oscar.reads('NOT ALLOWED', 'it counts as backup retention');
+  await world.oscar.seesRefusal('it counts as backup retention');
   await world.alice.says('backup cover 110');
-  const card = await world.alice.reads('Approval needed', 'will delete 5 backups of CT 110 metabase');
+  const card = await world.alice.seesRequest('will delete 5 backups of CT 110 metabase');
   expect(/With its next run: (.*)\. Over/.exec(card)?.[1]?.split(', ')).toHaveLength(3);
   await world.alice.confirms('110');
   await world.oscar.clicks('Approve', 'will delete 5 backups');
@@ -47,7 +47,7 @@ test('an operator is told for which guests a job deletes backups, and how to add
   addBackups(110, [400, 90, 30]);
   addBackups(120, [90]);
   await world.oscar.says('backup cover vmid:110,115,120');
-  const card = await world.oscar.reads('NOT ALLOWED', 'For 2 guests it counts as backup retention');
+  const card = await world.oscar.seesRefusal('For 2 guests it counts as backup retention');
   expect(card).toMatch(/^Backup job .* will delete 3 backups of CT 110 metabase on backups\.$/m);
   expect(card).toContain('backup cover job:backup-nightly vmid:115');
   expect(card.match(/operator/g)).toHaveLength(1);
@@ -56,11 +56,11 @@ test('an operator is told for which guests a job deletes backups, and how to add
 test('an operator backs a guest up, and then adds it to the job alone', async () => {
   world = await openWorld({ ssh: true, automations: [] });
   await world.oscar.says('backup run 110 storage:backups');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done', 'backup run');
   await world.oscar.says('backup cover vmid:110');
   await world.oscar.reads('will eventually delete 1 backup of CT 110 metabase');
-  await world.oscar.clicks('Run it', 'will eventually delete');
+  await world.oscar.runsIt('will eventually delete');
   await world.becomes('done', 'backup cover');
 });
 
@@ -96,7 +96,7 @@ test('after a recovery, nobody alone deletes what only the node that failed has'
   state.jobs.get('104-0')!.disable = true;
   world.simulator.replicationRound();
   await world.oscar.says('replication enable 104-0');
-  await world.oscar.reads('Approval needed', 'ovh2 may have the only copy of the last changes of CT 104');
+  await world.oscar.seesRequest('ovh2 may have the only copy of the last changes of CT 104');
   expect(world.writes()).toEqual([]);
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
 import { GIB } from '../../src/core/basics/byte-units.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** What the guests of one request cause together, although each would be fine alone. */
@@ -128,7 +129,7 @@ test.each<[string, Guest, string]>([
 test('backups from different nodes are added up on the storage that they share', async () => {
   await open([{}, { node: 'ovh2' }]);
   await ask('backup run a,b storage:backups', 'back up 2 guests to backups');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done');
   for (const volume of world.simulator.world.volumes) if (volume.volid.startsWith('backups:')) volume.size = 3000 * GIB;
   await ask('backup run a,b storage:backups', 'Refused: 302 b: Together', 'storage backups has');
@@ -152,7 +153,7 @@ test('without a target, guests go where there is still room after those before t
 test('two guests with one address are no routine start, and the approved danger does not stop the second', async () => {
   const twin = { running: false, config: card('10.1.0.9') };
   await open([twin, twin]);
-  await ask('start a,b', 'Approval needed', 'is part of this plan too');
+  await ask('start a,b', APPROVAL_NEEDED, 'is part of this plan too');
   await approve();
 });
 
@@ -167,7 +168,7 @@ test('the gateway and the bot’s own guest come last, also if that danger has g
 
 test('a danger that appears during the run stops it before that guest', async () => {
   await open([{}, {}]);
-  await ask('reboot a,b', 'Approval needed');
+  await ask('reboot a,b', APPROVAL_NEEDED);
   world.tasks.hold();
   await world.nina.clicks('Approve');
   await expect.poll(() => world.writes(), { timeout: 20_000 }).toHaveLength(1);

@@ -14,7 +14,7 @@ test('a backup storage that comes and goes is named, and voids an approval only 
   world = await openWorld({ ssh: true, automations: [] });
   const create = async (hostname: string, ...reads: string[]) => {
     await world.oscar.says(`ct create hostname:${hostname} node:ovh1 start:no`);
-    await world.nina.reads('Approval needed', hostname, ...reads);
+    await world.nina.seesRequest(hostname, ...reads);
   };
   for (const [hostname, answersAtFirst] of [
     ['first', true],
@@ -44,7 +44,7 @@ test('a reboot shows what is pending, and asks again for what was added after th
   const guest = world.guest(200)!;
   guest.pending = { cores: 3 };
   await world.oscar.says('vm reboot 200');
-  await world.nina.reads('Approval needed', 'pending settings of VM 200', '→ 3');
+  await world.nina.seesRequest('pending settings of VM 200', '→ 3');
   guest.pending = { cores: 3, cpu: 'host' };
   await world.nina.clicks('Approve', 'pending');
   await world.nina.reads('Asked again', 'cpu ');
@@ -59,7 +59,7 @@ test('a drain asks for the pending settings only of a guest that has some', asyn
   world.guest(104)!.pending = { features: 'nesting=1,keyctl=1' };
   const before = world.simulator.requests.length;
   await world.alice.says('node drain ovh2');
-  await world.alice.reads('Approval needed', 'pending settings of CT 104 mongodb: features');
+  await world.alice.seesRequest('pending settings of CT 104 mongodb: features');
   const paths = world.simulator.requests.slice(before).map(({ path }) => path);
   expect(paths.filter((path) => path.endsWith('/pending'))).toEqual([expect.stringContaining('/104/')]);
 });

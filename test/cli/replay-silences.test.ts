@@ -8,6 +8,7 @@ import { readSilences } from '../../src/cli/replay-silences.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { SILENCE_RECORDS } from '../../src/core/alerts/incident.ts';
 import { fail } from '../../src/core/failure.ts';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'replay-silences-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -97,6 +98,6 @@ test('a replay prints all warnings of a backup, also after an earlier alert abou
   ];
   const silences = await readSilences(() => ({ file: join(folder, 'none.sqlite') }), NOW);
   const { text } = await replayed(silences, JSON.stringify({ meta: { cluster: 'home', t0 }, timeline }));
-  expect(text).toContain('Backup FAILED');
+  expect(text).toContain(BACKUP_FAILED);
   expect(text).toMatch(/done with warnings.*(\n.*skipped file [a-d]){4}\n.*only in the daily report/);
 });

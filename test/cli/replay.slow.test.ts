@@ -8,6 +8,7 @@ import { replayMessages } from '../../src/cli/replay-messages.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { NewsKind } from '../../src/core/alerts/news.ts';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { gist, told } from '../monitoring/timeline.ts';
 
 /** The recorded answers of test/recordings/events, replayed against what is true of them. */
@@ -221,7 +222,7 @@ describe('bascule replay', () => {
     const print = (text: string) => out.push(text);
     await replayMessages([failover], undefined, { line: print, complain: print });
     const text = out.join('\n');
-    expect(text).toMatch(/^11-12 10:39:\d\d {2}\S+:alerts\n {4}Node UNREACHABLE: ovh2/);
+    expect(text).toMatch(new RegExp(String.raw`^11-12 10:39:\d\d {2}\S+:alerts\n {4}${NODE_UNREACHABLE}: ovh2`));
     expect(text).toMatch(/\(edited\)\n {4}Failover from ovh2: 103 robotoff and 110 metabase run on ovh3\n/);
     expect(text).toContain('[Acknowledge] [Snooze 1 h…]');
   });
@@ -248,7 +249,7 @@ describe('bascule replay', () => {
     const out: string[] = [];
     const line = (text: string) => void out.push(text);
     await replayMessages([file], undefined, { line, complain: line });
-    expect(out.join('\n')).toContain('Node UNREACHABLE: ovh2');
+    expect(out.join('\n')).toContain(`${NODE_UNREACHABLE}: ovh2`);
   });
 
   test('takes a folder, without what is expected of it', () => {

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { GuideView } from '../../adapters/web/index.ts';
 import { startDemo } from '../../src/cli/demo.ts';
+import { BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK, RUN_IT } from '../../src/core/text/common-words.ts';
 import { listen, openSession, post } from '../contract/web-client.ts';
 
 /** What people read in the chat after each step of the demo's guide, in its order. */
@@ -10,13 +11,13 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Approve the container as Oscar', 'CT 100 hello runs on ovh1'],
   ['Ask for access to wiki', 'SSH access'],
   ['Approve the access as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.117'],
-  ['Replicate off-query, then press Run it', '102 off-query'],
-  ['See how many nodes may fail', 'Quorum OK'],
+  [`Replicate off-query, then press ${RUN_IT}`, '102 off-query'],
+  ['See how many nodes may fail', QUORUM_OK],
   ['Find its older versions', 'manual-by-admin'],
-  ['Restore one, then press Run it', 'Copy saved, /etc/nginx/nginx.conf unchanged'],
-  ['Lock container 117 wiki', 'Backup FAILED: 117 wiki (1 of 4 on ovh1)'],
+  [`Restore one, then press ${RUN_IT}`, 'Copy saved, /etc/nginx/nginx.conf unchanged'],
+  ['Lock container 117 wiki', `${BACKUP_FAILED}: 117 wiki (1 of 4 on ovh1)`],
   ['Unlock it'],
-  ['Press Retry 117, then Run it', 'Resolved: 117 wiki is backed up again'],
+  [`Press Retry 117, then ${RUN_IT}`, 'Resolved: 117 wiki is backed up again'],
   ['Let a log fill the disk of container 102', 'Run prune-logs in 102'],
   ['Press Run prune-logs in 102', 'run script prune-logs in CT 102 off-query'],
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
@@ -61,7 +62,9 @@ test('every step of the guide works in the demo, and is ticked off when it has r
     };
     // What breaks before that existed when monitoring started, and is no news.
     const started = async () => (await cards('alice')).map(({ card }) => card!.title);
-    await expect.poll(started, { timeout: 20_000 }).toEqual([expect.stringMatching(/^Monitoring started/)]);
+    await expect
+      .poll(started, { timeout: 20_000 })
+      .toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
     let person = 'alice';
     for (const [index, step] of steps.entries()) {
       expect(done(), `before: ${step.title}`).toBe(index);
@@ -69,7 +72,7 @@ test('every step of the guide works in the demo, and is ticked off when it has r
       if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
       if (step.fill) await deliver('/api/say', { person, channel: 'ops', input: { text: step.fill } });
       if (step.press) await press(person, step.press);
-      if (step.title.endsWith('Run it')) await press(person, 'Run it');
+      if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);
       if (step.about.endsWith('Approve it as Oscar.')) await press('oscar', 'Approve', 'lost changes');
       const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
       await expect.poll(shown, { timeout: 20_000, message: step.title }).toContain(COMES_TO[index]![1] ?? '');

@@ -11,6 +11,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { vmDefaultsSchema } from '../../src/config/schema-vms.ts';
 import { withPrivilegesOfSite } from '../../src/core/operations/privileges.ts';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { read } from './pages.ts';
 
@@ -102,7 +103,7 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
     const word = /by typing (\d+)/.exec(card)?.[1];
     if (word) await alice.confirms(word);
     const own = !word && card.includes('who must confirm');
-    await (own ? alice : oscar).clicks(own ? 'Run it' : 'Approve', holds);
+    await (own ? alice : oscar).clicks(own ? RUN_IT : 'Approve', holds);
     await becomes('done', command);
     await settled();
   };

@@ -23,7 +23,7 @@ test('a guest on a vnet moves within its zone, which takes no right, but is not 
   await world.oscar.reads('Moved: 102 off-query runs on ovh3');
 
   await world.oscar.says('backup run 102');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done', 'backup run');
   await world.oscar.says('ct restore 102');
   await world.oscar.reads('lacks SDN.Use on /sdn/zones/z1/vnet1', 'pveum acl modify /sdn/zones/z1/vnet1');
@@ -49,7 +49,7 @@ test('a VM with a mapped device is shut down by a drain, unless its mapping can 
   await world.alice.reads('ovh4 was not emptied', 'cannot move while it runs', 'down:yes');
   await world.alice.says('node drain ovh4 down:yes');
   await world.alice.reads('empty node ovh4', 'These guests will be offline until the node returns: 200 docker-staging');
-  await world.alice.clicks('Cancel request', 'empty node ovh4');
+  await world.alice.cancels('empty node ovh4');
 
   mapping.live = true;
   await world.alice.says('vm migrate 200');
@@ -61,7 +61,7 @@ test('the raw lines of a container are read through the API, and from another no
   config(104, { lxc: 'lxc.environment: TOKEN=secret\nlxc.mount.entry: /srv/dumps dumps none bind' });
   await world.oscar.says('ct migrate 104');
   await world.oscar.reads('move CT 104', 'The container uses /srv/dumps of ovh2');
-  await world.oscar.clicks('Cancel request', 'move CT 104');
+  await world.oscar.cancels('move CT 104');
   await world.simulator.unplug('ovh2');
   await world.oscar.says('ct recover 104 seen:"power is off in the panel"');
   await world.oscar.reads('instead of ovh2', 'The container uses /srv/dumps of ovh2');

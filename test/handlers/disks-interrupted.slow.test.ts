@@ -48,7 +48,7 @@ async function killAt(moment: string, start: () => Promise<void>, meanwhile: () 
 
 async function addDisk() {
   await world.oscar.says('disk add 117 5 /srv/new');
-  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.oscar.runsIt('add a disk to CT 117');
 }
 
 async function moveDisk() {

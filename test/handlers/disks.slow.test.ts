@@ -25,7 +25,7 @@ const config = (vmid: number) => world.guest(vmid)!.config;
 async function run(line: string, title: string, end: 'done' | 'failed' = 'done') {
   await world.oscar.says(line);
   const asked = await world.oscar.reads(title);
-  await world.oscar.clicks('Run it', title);
+  await world.oscar.runsIt(title);
   await world.becomes(end, line.split(' ', 2).join(' '));
   return asked;
 }
@@ -86,7 +86,7 @@ test('protection is set again when the disk is refused, even if the answer to li
   await world.oscar.says('disk add 117 size:5 path:/srv/new');
   expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is not known');
   world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh1/lxc/117/config' });
-  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.oscar.runsIt('add a disk to CT 117');
   await expect.poll(() => config(117)['protection'], { interval: 1 }).toBe(0);
   world.simulator.world.state.storages.get('local-zfs')!.content = ['images'];
   await world.becomes('failed', 'disk add');
@@ -168,7 +168,7 @@ test('protection is lifted for good only with approvals, and a button sets it ag
   await world.alice.reads('Protection lifted: CT 117 wiki');
   expect(config(117)['protection']).toBe(0);
   await world.alice.clicks('Protect 117 again', 'Protection lifted');
-  await world.alice.clicks('Run it', ' protect CT 117');
+  await world.alice.runsIt(' protect CT 117');
   await world.becomes('done', 'ct protect');
   expect(config(117)['protection']).toBe(1);
 });
@@ -188,7 +188,7 @@ test('a disk whose call is lost on the way is not asked for twice, and protectio
   world.simulator.faults.onRequest(put, { kind: 'delay', ms: 1 });
   world.simulator.faults.onRequest(put, { kind: 'drop' });
   await world.oscar.says('disk add 117 size:5 path:/srv/new');
-  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.oscar.runsIt('add a disk to CT 117');
   await world.becomes('in-doubt', 'disk add');
   await world.oscar.reads('UNKNOWN', 'Setting the protection of CT 117 wiki: done');
   expect(config(117)['protection']).toBe(1);
@@ -203,7 +203,7 @@ async function addsDiskDisturbed(step: number, meanwhile: () => void): Promise<v
     if (row.n === step && row.state === 'done') meanwhile();
   };
   await world.oscar.says('disk add 117 size:5 path:/srv/new');
-  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.oscar.runsIt('add a disk to CT 117');
 }
 
 test.each([

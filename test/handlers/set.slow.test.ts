@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 import { PROXY, SITE } from './proxy/sample-proxy.ts';
@@ -48,7 +49,7 @@ test('removing a tag takes the approval that a site policy asks for destroying t
     when { resource.tags.contains("web") } unless { context.approvals.admin >= 1 };`;
   world = await openWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
   await world.oscar.says('set 117 tags:-web');
-  expect(await world.alice.reads('tags of CT 117')).toContain('. alice can approve until');
+  expect(await world.alice.reads('tags of CT 117')).toContain(`. alice ${CAN_APPROVE_UNTIL}`);
   await world.oscar.clicks('Confirm', 'tags of CT 117');
   await world.settled();
   expect(world.writes()).toEqual([]);

@@ -3,6 +3,7 @@ import { checks } from '../../handlers/checks/index.ts';
 import { makeCheckedPlan } from '../../src/core/changes/checked-plan.ts';
 import type { ClusterReader } from '../../src/core/cluster/cluster.ts';
 import type { ChangeCommand, ReadCommand, ReadContext } from '../../src/core/commands/command.ts';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { changeGuest } from '../checks/danger.ts';
 import { failure } from '../checks/tables/given.ts';
 import { answerOf, commandNamed, parse, planContext } from '../support/views/call-command.ts';
@@ -59,5 +60,5 @@ test('two nodes are not said to need each other while corosync has not told its 
   const world = fourNodes();
   world.nodes = world.nodes.slice(0, 2);
   const nodes = fakeNodes(['ovh1'], { quorumFacts: async () => failure() });
-  expect((await answerOf('quorum', {}, world, { nodes })).title).toBe('Quorum OK, may need both nodes: cluster off');
+  expect((await answerOf('quorum', {}, world, { nodes })).title).toBe(`${QUORUM_OK}, may need both nodes: cluster off`);
 });

@@ -5,6 +5,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscord } from '../../adapters/discord/index.ts';
 import type { ChatListener } from '../../src/core/chat/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { monitoringGapCard } from '../../src/incidents/monitoring-gap.ts';
 import { DowntimeTracker } from '../../src/runs/downtime.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -168,7 +169,7 @@ test.each([false, true])(
     simulator.fillStorage('ovh4', 'local');
     await goesOn(world, 4);
     await world.settled();
-    const own = oscar.sees().filter((text) => !text.includes('Monitoring started'));
+    const own = oscar.sees().filter((text) => !text.includes(MONITORING_STARTED));
     expect(own).toContainEqual(expect.stringMatching(/FULL.*ovh4/s));
   },
 );

@@ -40,7 +40,7 @@ describe('over HTTP', () => {
     world.simulator.notifyTo(hook, secret);
     world.simulator.notifyTo(`${hook}"}\nbascule_leading 7`, 'wrong');
     await world.oscar.says('backup run 102');
-    await world.oscar.clicks('Run it', 'back up CT 102');
+    await world.oscar.runsIt('back up CT 102');
     await world.becomes('done', 'backup run');
     await world.settled();
     await world.bot.poller.poll('off');

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { listen } from '../support/platforms/loopback.ts';
 
@@ -24,7 +25,7 @@ const hears = (node: string, phase: News['phase']) =>
       at: toSeconds(world.clock.now()),
       ...(phase === 'ends'
         ? { kind: 'node-back', severity: 'info', ...worded(`${node} is back`) }
-        : { kind: 'node-lost', severity: 'critical', ...worded(`Node UNREACHABLE: ${node}`) }),
+        : { kind: 'node-lost', severity: 'critical', ...worded(`${NODE_UNREACHABLE}: ${node}`) }),
     },
   ]);
 

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { close, lost, MINUTE, news, open, take, world } from './news-world.ts';
 
 afterEach(close);
@@ -13,6 +14,6 @@ test('alert list begins with the worst and points to it, also behind more than f
   const all = await world.bot.incidents.list({ states: ['open'] });
   await world.vera.says('alert list');
   const list = await world.vera.reads('56 open problems');
-  expect(list.split('\n')[1]).toContain('Node UNREACHABLE: ovh2');
+  expect(list.split('\n')[1]).toContain(`${NODE_UNREACHABLE}: ovh2`);
   expect(list).toContain(`alert show id:${all.find(({ kind }) => kind === 'node-lost')!.id}`);
 });

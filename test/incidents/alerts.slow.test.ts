@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { News } from '../../src/core/alerts/news.ts';
+import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import {
   at,
@@ -27,7 +28,7 @@ describe('one incident is one message', () => {
   beforeEach(() => open());
 
   test('the first look is one card, and nothing on it is told again', async () => {
-    await world.oscar.reads('Monitoring started: no problems on cluster off', 'only changes are posted');
+    await world.oscar.reads(`${MONITORING_STARTED}: no problems on cluster off`, 'only changes are posted');
     expect(cards()).toEqual([]);
   });
 
@@ -39,11 +40,11 @@ describe('one incident is one message', () => {
     const { simulator, oscar } = world;
     const guests = simulator.world.state.guests.size;
     await oscar.reads(
-      'Monitoring started',
+      MONITORING_STARTED,
       `The bot sees ${simulator.nodes.length} nodes and ${guests} guests.`,
       'Try: /pve quorum, /pve backup list, /pve help',
     );
-    expect(oscar.sees().filter((text) => text.includes('Monitoring started'))).toHaveLength(1);
+    expect(oscar.sees().filter((text) => text.includes(MONITORING_STARTED))).toHaveLength(1);
   });
 
   test('what was found there stays quiet until one more guest is in it', async () => {
@@ -59,7 +60,7 @@ describe('one incident is one message', () => {
         text: `Backup TOO OLD: ${vmids.join()}`,
       });
     await take(old('opens', 115, 120));
-    await world.oscar.reads('Monitoring started: 1 existing problem', 'Backup TOO OLD: 115,120');
+    await world.oscar.reads(`${MONITORING_STARTED}: 1 existing problem`, 'Backup TOO OLD: 115,120');
     world.clock.passes(HOUR);
     await take(old('goes-on', 115));
     expect(cards()).toEqual([]);
@@ -97,17 +98,17 @@ describe('one incident is one message', () => {
     const failed = (name: string, hoursAgo: number, phase: News['phase'] = 'opens') =>
       news({
         phase,
-        text: `Backup FAILED: ${name}`,
+        text: `${BACKUP_FAILED}: ${name}`,
         endedAt: Math.floor((world.clock.now() - hoursAgo * HOUR) / 1000) + 5,
       });
     await take(failed('117 wiki', 5), failed('120 staging', 0, 'goes-on'));
-    await world.oscar.reads('Backup FAILED: 120 staging', 'error');
+    await world.oscar.seesAlert('backup-failed', '120 staging', 'error');
     expect(cards()).toHaveLength(1);
   });
 
   test('it is edited as it goes on, and over in place', async () => {
     await take(lost());
-    await world.oscar.reads('Node UNREACHABLE: ovh2', 'critical');
+    await world.oscar.seesAlert('node-lost', 'ovh2', 'critical');
     await take(lost({ phase: 'goes-on', kind: 'node-fenced', text: 'Node FENCED: ovh2' }));
     await world.oscar.reads('Node FENCED: ovh2');
     await take(back());
@@ -133,12 +134,12 @@ describe('one incident is one message', () => {
         news({
           incident: `backup/${100 + n}`,
           guest: { vmid: 100 + n },
-          text: `Backup FAILED: ${100 + n}`,
+          text: `${BACKUP_FAILED}: ${100 + n}`,
           facts: { error: 'No space left on device' },
         }),
       ),
     );
-    await world.oscar.reads('Backup FAILED: 100, 101 and 48 more', 'No space left on device', '… 10 more');
+    await world.oscar.seesAlert('backup-failed', '100, 101 and 48 more', 'No space left on device', '… 10 more');
     expect(cards()).toHaveLength(1);
   });
 
@@ -162,9 +163,9 @@ describe('the failover thread', () => {
   test('unfolds in one card, notifies when it is worse and of the order, and ends with who moved where and how much was lost', async () => {
     await open();
     const down = [{ vmid: 117, name: 'wiki' }];
-    await take(lost({ severity: 'warning', text: 'Node UNREACHABLE: ovh2, for 45 s' }));
-    await world.oscar.reads('Node UNREACHABLE: ovh2, for 45 s');
-    await take(lost({ phase: 'goes-on', text: 'Node UNREACHABLE: ovh2, for 2 min', facts: { stillDown: down } }));
+    await take(lost({ severity: 'warning', text: `${NODE_UNREACHABLE}: ovh2, for 45 s` }));
+    await world.oscar.seesAlert('node-lost', 'ovh2, for 45 s');
+    await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 2 min`, facts: { stillDown: down } }));
     await take(failover(103, 'robotoff'), failover(110, 'metabase'));
     await world.oscar.reads(
       'Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase start on ovh3',
@@ -186,7 +187,7 @@ describe('the failover thread', () => {
     );
     const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
     expect(top.slice(2).map((one) => world.slack.visibleText(one))).toEqual([
-      expect.stringContaining('WORSE: Node UNREACHABLE: ovh2, for 2 min'),
+      expect.stringContaining(`WORSE: ${NODE_UNREACHABLE}: ovh2, for 2 min`),
       expect.stringContaining('Do not start or reconnect ovh2. Failover from ovh2'),
     ]);
     const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === top[1]!.ts);
@@ -212,15 +213,15 @@ describe('acknowledge, snooze, silence', () => {
     await world.oscar.reads('STILL OPEN after 16 min', 'Nobody has acknowledged it', 'Details: alert ');
     const posted = world.slack.messages(OPS).map(({ blocks, ts }) => ({ text: JSON.stringify(blocks), ts }));
     const reminder = posted.find(({ text }) => text.includes('STILL OPEN'))!;
-    const alert = posted.find(({ text }) => text.includes('Node UNREACHABLE') && text !== reminder.text)!;
+    const alert = posted.find(({ text }) => text.includes(NODE_UNREACHABLE) && text !== reminder.text)!;
     expect(reminder.text).toMatch(
       new RegExp(`"type":"link","url":"[^"]*/archives/${OPS}/p${alert.ts.replace('.', '')}"`),
     );
     await world.vera.clicks('Acknowledge', 'STILL OPEN');
-    await world.vera.reads('alert ack NOT ALLOWED');
+    await world.vera.seesRefusalOf('alert ack');
     await world.oscar.clicks('Acknowledge', 'STILL OPEN');
     await world.oscar.reads('Acknowledged: you take care of');
-    await world.nina.reads('Node UNREACHABLE: ovh2', 'Acknowledged by oscar');
+    await world.nina.seesAlert('node-lost', 'ovh2', 'Acknowledged by oscar');
     world.clock.passes(5 * HOUR);
     await tick();
     expect((await openOne()).reminders).toBe(1);
@@ -264,7 +265,7 @@ describe('acknowledge, snooze, silence', () => {
     const { id } = await openOne();
     await world.oscar.types('Snooze until morning…', ' disk ordered ', 'reason');
     await world.oscar.reads('Snoozed until', '08:00');
-    await world.nina.reads('Node UNREACHABLE: ovh2', 'Snoozed by oscar until', ': disk ordered');
+    await world.nina.seesAlert('node-lost', 'ovh2', 'Snoozed by oscar until', ': disk ordered');
     await world.vera.says(`alert show ${id}`);
     await world.vera.reads('Snoozed by oscar until', 'disk ordered', 'Kind: node-lost');
     expect((await world.store.auditOf(id)).at(-1)).toMatchObject({
@@ -275,30 +276,30 @@ describe('acknowledge, snooze, silence', () => {
     await tick();
     // Whoever has no words at night leaves it empty.
     await world.nina.types('Snooze 1 h…', '', 'reason');
-    await world.oscar.reads('Node UNREACHABLE: ovh2', 'Snoozed by nina until');
+    await world.oscar.seesAlert('node-lost', 'ovh2', 'Snoozed by nina until');
   });
 
   test('a silence is confirmed, holds for its time, and what is still open then is told', async () => {
     await world.oscar.says('alert silence node:ovh2 for:2h reason:"new RAM"');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done', 'alert silence');
     await take(lost());
     await tick();
-    expect(cards().join()).not.toContain('Node UNREACHABLE: ovh2');
+    expect(cards().join()).not.toContain(`${NODE_UNREACHABLE}: ovh2`);
     await world.oscar.says('alert list');
     const list = await world.oscar.reads('1 open problem', 'silenced: node ovh2', 'new RAM');
     // On a phone the first words are seen: what it is, and how bad.
-    expect(list).toContain('\nNode UNREACHABLE: ovh2: critical, silenced: node ovh2');
+    expect(list).toContain(`\n${NODE_UNREACHABLE}: ovh2: critical, silenced: node ovh2`);
     world.clock.passes(2 * HOUR + MINUTE);
     await tick();
-    await world.oscar.reads('Node UNREACHABLE: ovh2', 'critical ·');
+    await world.oscar.seesAlert('node-lost', 'ovh2', 'critical ·');
   });
 
   test('with no end it needs a reason, stays in the daily report, and can be ended', async () => {
     await world.oscar.says('alert silence kind:backup-not-covered');
     await world.oscar.reads('Nothing was silenced', 'Without an end, a reason is needed');
     await world.oscar.says('alert silence kind:backup-not-covered reason:scratch');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done', 'alert silence');
     await tick();
     world.clock.passes(25 * HOUR);
@@ -309,7 +310,7 @@ describe('acknowledge, snooze, silence', () => {
     );
     const id = /\((s[a-z0-9]+)\)/.exec(digest)![1]!;
     await world.oscar.says(`alert unsilence ${id}`);
-    await world.oscar.clicks('Run it', 'end the silence');
+    await world.oscar.runsIt('end the silence');
     await world.becomes('done', 'alert unsilence');
     expect(await world.bot.incidents.silences('off')).toEqual([]);
   });
@@ -318,7 +319,7 @@ describe('acknowledge, snooze, silence', () => {
     const text = 'Storage NOT AVAILABLE: backups on every node';
     await take(news({ kind: 'storage-offline', incident: 'storage/backups', facts: { storage: 'backups' }, text }));
     await world.oscar.types('Silence backups…', 'only on at night', 'reason');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done', 'alert silence');
     expect(await world.bot.incidents.silences('off')).toMatchObject([
       { storage: 'backups', reason: 'only on at night' },
@@ -333,6 +334,6 @@ test('every line of a thread bears the name of what began the alert', async () =
   await take(back());
   const replies = queued.mock.calls.flatMap(([{ place, card }]) => (place.thread ? [card] : []));
   expect(replies).toMatchObject([
-    { title: expect.stringContaining('ovh2 is back'), threadName: 'Node UNREACHABLE: ovh2' },
+    { title: expect.stringContaining('ovh2 is back'), threadName: `${NODE_UNREACHABLE}: ovh2` },
   ]);
 });

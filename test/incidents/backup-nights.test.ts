@@ -2,6 +2,7 @@ import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { lastBackupNights } from '../../src/core/backups/backup-calendar.ts';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { BackupNightRecorder } from '../../src/incidents/backup-nights.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
@@ -16,7 +17,7 @@ import { close, open, take, world } from './news-world.ts';
 afterEach(close);
 
 const run = (startedAt: number, guests: News['guests'], kind: News['kind'] = 'backup-partial') =>
-  news({ kind, incident: 'backup/nightly', startedAt, endedAt: startedAt + 60, guests, text: 'Backup FAILED' });
+  news({ kind, incident: 'backup/nightly', startedAt, endedAt: startedAt + 60, guests, text: BACKUP_FAILED });
 
 test('the calendar tells of a run that monitoring saw, and of an archive that lies on a storage', async () => {
   await open();
@@ -33,11 +34,11 @@ test('the calendar tells of a run that monitoring saw, and of an archive that li
     ctime: now - 90,
   });
   await world.vera.says('backup calendar');
-  expect(await world.vera.reads('Backup FAILED last night')).not.toContain('Retry');
+  expect(await world.vera.reads(`${BACKUP_FAILED} last night`)).not.toContain('Retry');
   await world.oscar.says('backup calendar');
   const said = await world.oscar.reads(
     '[Retry 102]',
-    'Backup FAILED last night, 102 off-query: cluster off',
+    `${BACKUP_FAILED} last night, 102 off-query: cluster off`,
     'Next: /pve backup list',
   );
   expect(said).toContain('[Retry 102]');

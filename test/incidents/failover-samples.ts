@@ -1,5 +1,6 @@
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
@@ -21,7 +22,7 @@ export const news = (more: Partial<News>): News =>
     cluster: 'off',
     incident: 'node/ovh2',
     phase: 'goes-on',
-    text: 'Node UNREACHABLE: ovh2, for 1 min 3 s',
+    text: `${NODE_UNREACHABLE}: ovh2, for 1 min 3 s`,
     ...more,
   });
 

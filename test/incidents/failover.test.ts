@@ -52,7 +52,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await world.simulator.unplug('ovh2');
   await goesOn(10);
   await goesOn(50);
-  await vera.reads('Node UNREACHABLE: ovh2');
+  await vera.seesAlert('node-lost', 'ovh2');
   await goesOn(120);
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
@@ -87,9 +87,9 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await vera.reads('open problems', 'Failover from ovh2', 'alert show id:');
 
   await vera.clicks('Keep lost changes');
-  await vera.reads('replication keep NOT ALLOWED');
+  await vera.seesRefusalOf('replication keep');
   await oscar.says('replication disable 103-0');
-  await oscar.clicks('Run it');
+  await oscar.runsIt();
   await world.becomes('done', 'replication disable');
   expect(world.simulator.world.state.jobs.get('103-0')?.disable).toBeTruthy();
   await goesOn(10);

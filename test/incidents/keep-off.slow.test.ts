@@ -39,7 +39,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await simulator.unplug('ovh2');
   await goesOn(70);
   expect(await answerTo('quorum')).toContain('do not start or reconnect ovh2 yet');
-  await world.alice.reads('Node UNREACHABLE: ovh2', 'but do not start or reconnect ovh2 yet');
+  await world.alice.seesAlert('node-lost', 'ovh2', 'but do not start or reconnect ovh2 yet');
 
   await goesOn(160);
   await world.oscar.clicks('Start 104 elsewhere');

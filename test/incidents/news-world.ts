@@ -1,4 +1,5 @@
 import type { News } from '../../src/core/alerts/news.ts';
+import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
@@ -40,7 +41,7 @@ export const news = (more: Partial<News>): News =>
     cluster: 'off',
     incident: 'backup/nightly',
     phase: 'opens',
-    text: 'Backup FAILED: 117 wiki on ovh1',
+    text: `${BACKUP_FAILED}: 117 wiki on ovh1`,
     ...more,
   });
 export const lost = (more: Partial<News> = {}): News =>
@@ -49,7 +50,7 @@ export const lost = (more: Partial<News> = {}): News =>
     severity: 'critical',
     incident: 'node/ovh2',
     node: 'ovh2',
-    text: 'Node UNREACHABLE: ovh2',
+    text: `${NODE_UNREACHABLE}: ovh2`,
     startedAt: seconds() - 60,
     ...more,
   });
@@ -74,5 +75,5 @@ export const failover = (vmid: number, name: string, more: Partial<News> = {}): 
   });
 export const back = (more: Partial<News> = {}): News =>
   lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back', endedAt: seconds(), ...more });
-export const cards = () => world.oscar.sees().filter((text) => !text.includes('Monitoring started'));
+export const cards = () => world.oscar.sees().filter((text) => !text.includes(MONITORING_STARTED));
 export const openOne = async () => (await world.store.incidents({ states: ['open'] }))[0]!;

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import type { News } from '../../src/core/alerts/news.ts';
+import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withWording } from '../support/fakes/wording.ts';
 import { type Loopback, listen } from '../support/platforms/loopback.ts';
@@ -58,7 +59,7 @@ const lost = (more: Partial<News> = {}): News =>
     phase: 'opens',
     node: 'ovh2',
     at: world.clock.now() / 1000,
-    text: 'Node UNREACHABLE: ovh2\nIts guests may still run: do not start them elsewhere.',
+    text: `${NODE_UNREACHABLE}: ovh2\nIts guests may still run: do not start them elsewhere.`,
     ...more,
   });
 async function take(...news: News[]) {
@@ -73,7 +74,7 @@ test('a critical alert calls once, and the service hears that somebody took it u
   expect(got).toEqual([
     expect.objectContaining({
       state: 'alerting',
-      title: expect.stringContaining('Node UNREACHABLE: ovh2'),
+      title: expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`),
       message: expect.stringContaining('do not start them elsewhere'),
       severity: 'critical',
       cluster: 'off',
@@ -95,7 +96,7 @@ test('a critical alert calls once, and the service hears that somebody took it u
 test('what is only an error, silenced or snoozed wakes nobody', async () => {
   await open();
   await take(
-    lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', text: 'Backup FAILED: 117' }),
+    lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', text: `${BACKUP_FAILED}: 117` }),
   );
   answers = 500;
   await take(lost());
@@ -159,7 +160,7 @@ test('a critical test alert rings too, and says so', async () => {
 });
 
 const back = () => lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' });
-const failedBackup = (text = 'Backup FAILED: 117') =>
+const failedBackup = (text = `${BACKUP_FAILED}: 117`) =>
   lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', node: undefined, text });
 async function waitFor(ms: number) {
   world.clock.passes(ms);
@@ -180,7 +181,7 @@ test('every service gets the alarm with a link, and its acknowledgement and end 
     expect(
       delivered.map(({ text }) => text.split('\n')[0]),
       name,
-    ).toEqual(['Node UNREACHABLE: ovh2', 'Acknowledged: Node UNREACHABLE: ovh2', 'Resolved: ovh2 is back']);
+    ).toEqual([`${NODE_UNREACHABLE}: ovh2`, `Acknowledged: ${NODE_UNREACHABLE}: ovh2`, 'Resolved: ovh2 is back']);
     expect(delivered[0]?.text, name).toContain(`elsewhere.\nNext: /pve quorum\nAlert ${incident!.id} · cluster off`);
     expect(delivered.at(-1)?.link, name).toMatch(/^https:.*slack/);
     if (name === 'mattermost' || name === 'teams') continue;
@@ -201,13 +202,17 @@ test('a chat gets errors too, worse news as a new message, and only the kinds an
   const titles = ({ delivered }: typeof all) => delivered.map(({ text }) => text.split('\n')[0]);
   await take(failedBackup());
   await waitFor(60_000);
-  await take({ ...failedBackup('Backup FAILED again: 117'), severity: 'critical', phase: 'goes-on' });
+  await take({ ...failedBackup(`${BACKUP_FAILED} again: 117`), severity: 'critical', phase: 'goes-on' });
   await take(lost());
-  expect(titles(all)).toEqual(['Backup FAILED: 117', 'WORSE: Backup FAILED again: 117', 'Node UNREACHABLE: ovh2']);
-  expect(titles(nodes)).toEqual(['Node UNREACHABLE: ovh2']);
+  expect(titles(all)).toEqual([
+    `${BACKUP_FAILED}: 117`,
+    `WORSE: ${BACKUP_FAILED} again: 117`,
+    `${NODE_UNREACHABLE}: ovh2`,
+  ]);
+  expect(titles(nodes)).toEqual([`${NODE_UNREACHABLE}: ovh2`]);
   expect(titles(asleep)).toEqual([]);
   await waitFor(4 * 3_600_000);
-  expect(titles(asleep)).toEqual(['Backup FAILED again: 117', 'Node UNREACHABLE: ovh2']);
+  expect(titles(asleep)).toEqual([`${BACKUP_FAILED} again: 117`, `${NODE_UNREACHABLE}: ovh2`]);
 });
 
 test('Matrix shows a repeated call once, and an alert that comes back twice', async () => {
@@ -239,9 +244,9 @@ test('a service that asks for a pause gets it, the channel hears of that at once
 
 test('an alert that the service refuses holds up no other', async () => {
   await open({ severity: 'error' });
-  await take(lost({ text: 'Node UNREACHABLE: unwelcome' }), failedBackup());
+  await take(lost({ text: `${NODE_UNREACHABLE}: unwelcome` }), failedBackup());
   await waitFor(60_000);
-  expect(got.map(({ title }) => title)).toEqual(['Backup FAILED: 117']);
+  expect(got.map(({ title }) => title)).toEqual([`${BACKUP_FAILED}: 117`]);
 });
 
 test('an address without TLS is refused: alerts name guests and nodes', () => {

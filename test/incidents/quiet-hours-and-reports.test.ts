@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { at, back, cards, close, failover, HOUR, lost, MINUTE, news, open, take, tick, world } from './news-world.ts';
 
@@ -26,7 +27,7 @@ describe('when and where', () => {
     await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
     world.clock.passes(2 * HOUR);
     await tick();
-    await world.oscar.reads('Node UNREACHABLE: ovh2');
+    await world.oscar.seesAlert('node-lost', 'ovh2');
     expect(cards().join()).not.toContain('Backup');
   });
 
@@ -35,10 +36,10 @@ describe('when and where', () => {
     await take(lost());
     world.clock.passes(2 * HOUR);
     for (let n = 0; n < 3; n += 1) await tick();
-    expect(cards()).toEqual([expect.stringContaining('Node UNREACHABLE: ovh2')]);
+    expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
     world.clock.passes(16 * MINUTE);
     await tick();
-    await world.oscar.reads('STILL OPEN', 'Node UNREACHABLE: ovh2');
+    await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
     await world.close();
 
     await open({ alerts: [{ slack: OPS, digest: false }] });
@@ -50,12 +51,12 @@ describe('when and where', () => {
     world.clock.passes(16 * MINUTE);
     await world.bot.incidents.tick();
     world.slack.heals();
-    await world.oscar.reads('Node UNREACHABLE: ovh2');
+    await world.oscar.seesAlert('node-lost', 'ovh2');
     await tick();
     expect(cards()).toHaveLength(1);
     world.clock.passes(16 * MINUTE);
     await tick();
-    await world.oscar.reads('STILL OPEN after 32 min', 'Node UNREACHABLE: ovh2');
+    await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
   });
 
   test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
@@ -63,7 +64,7 @@ describe('when and where', () => {
     world.slack.channel('C000CRIT');
     await take(lost({ severity: 'warning' }));
     world.clock.passes(MINUTE);
-    await take(lost({ phase: 'goes-on', text: 'Node UNREACHABLE: ovh2, for 1 min' }));
+    await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
     world.clock.passes(15 * MINUTE);
     await tick();
     const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
@@ -190,7 +191,7 @@ describe('when and where', () => {
     await world.oscar.reads('TEST ALERT, critical', 'Asked for by oscar');
     await world.oscar.reads('Test alert posted to 1 place');
     await world.vera.says('alert test');
-    await world.vera.reads('alert test NOT ALLOWED');
+    await world.vera.seesRefusalOf('alert test');
   });
 
   test('a test alert says where it did not arrive, and what is missing where it did', async () => {

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { Observation } from '../../src/core/alerts/news.ts';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
@@ -199,5 +200,5 @@ test.each([
     ),
     answer('/cluster/tasks', tasks),
   ];
-  expect(monitor(observations, [`TASK ERROR: ${status}`]).cards[0]?.title).toContain(`Backup FAILED: ${name}`);
+  expect(monitor(observations, [`TASK ERROR: ${status}`]).cards[0]?.title).toContain(`${BACKUP_FAILED}: ${name}`);
 });

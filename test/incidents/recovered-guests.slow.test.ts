@@ -25,7 +25,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await goesOn(20);
   await world.simulator.unplug('ovh2');
   await goesOn(240);
-  await world.oscar.reads('Node UNREACHABLE: ovh2', 'Start 104 elsewhere…');
+  await world.oscar.seesAlert('node-lost', 'ovh2', 'Start 104 elsewhere…');
   await world.oscar.fills('Start 104 elsewhere…', { seen: 'power is off in the panel' });
   await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { SqlStore } from '../../adapters/store/index.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { type FleetWorld, type FleetWorldOptions, type Heard, openFleetWorld } from '../support/fakes/fleet-world.ts';
@@ -46,7 +47,7 @@ test('a silent cluster is named on the first card and in the report, and holds u
     await world.startBot();
     await world.passes(6);
   });
-  const started = start.messages.filter(({ title }) => title.includes('Monitoring started'));
+  const started = start.messages.filter(({ title }) => title.includes(MONITORING_STARTED));
   expect(started.map(({ text }) => text)).toEqual([
     expect.stringContaining('State unknown so far: s2\nNo existing problems: s1, s3'),
   ]);
@@ -105,5 +106,5 @@ test('a cluster that is added later gets a first card of its own', async () => {
     watch.enabled = true;
     await world.startBot();
   });
-  expect(titles(heard)).toEqual(['s1', 's2'].map((name) => `✅ Monitoring started: no problems on cluster ${name}`));
+  expect(titles(heard)).toEqual(['s1', 's2'].map((name) => `✅ ${MONITORING_STARTED}: no problems on cluster ${name}`));
 });

@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph, setCephDisk } from '../../adapters/simulator/systems/ceph.ts';
 import { addBonds, setBondLeg } from '../../adapters/simulator/systems/network.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** The real detectors of several systems meet on one card. */
@@ -30,7 +31,9 @@ test('a switch that takes three legs and a Ceph disk is one message, and over wh
     setCephDisk(cluster, up ? 'ok' : 'down');
   };
   const cards = () =>
-    world.oscar.sees().filter((text) => /bond0|Ceph/.test(text) && !/Daily report|Monitoring started/.test(text));
+    world.oscar
+      .sees()
+      .filter((text) => /bond0|Ceph/.test(text) && !new RegExp(`Daily report|${MONITORING_STARTED}`).test(text));
   for (const add of [addBonds, addCeph]) add(cluster);
   await goesOn(4);
   switchIs(false);

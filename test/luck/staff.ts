@@ -1,3 +1,4 @@
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { isWaitingNote, type Name, OPS, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import type { SlackMessage } from '../support/platforms/slack.ts';
 import type { Deed } from './promises.ts';
@@ -79,7 +80,7 @@ export class Staff {
     };
     const { target } = (await store.request(id))!.plan;
     const own = this.#world[asker];
-    for (const label of ['Confirm', 'Run it']) {
+    for (const label of ['Confirm', RUN_IT]) {
       await clicks(asker, label, () => own.clicks(label, this.card(id, asker)!.message));
       await clicks(asker, `${label}…`, () => own.fills(`${label}…`, { typed: target.id }));
     }

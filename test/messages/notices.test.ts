@@ -3,6 +3,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { Notice } from '../../src/core/commands/schedule.ts';
 import { defineSchedule } from '../../src/core/commands/schedule.ts';
+import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { noticePlaces } from '../../src/messages/places.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
@@ -48,7 +49,7 @@ test('a press is as if the person who pressed had typed it: planned, confirmed a
   const request = await world.request('ct start');
   expect(request).toMatchObject({ requester: 'oscar', options: { vmid: '115' }, state: 'waiting' });
   expect(request.place.channel).toBe(OPS);
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done', 'ct start');
   expect(world.guest(115)?.running).toBe(true);
   const audit = await world.store.auditOf(request.id);
@@ -57,10 +58,10 @@ test('a press is as if the person who pressed had typed it: planned, confirmed a
 
 test('who may not type it may not press it either, and is told alone', async () => {
   await world.vera.clicks('Start it');
-  await world.vera.reads('ct start NOT ALLOWED');
+  await world.vera.seesRefusalOf('ct start');
   await world.mallory.clicks('Show it');
-  await world.mallory.reads('ct show NOT ALLOWED');
-  expect(world.oscar.sees().join('\n')).not.toContain('NOT ALLOWED');
+  await world.mallory.seesRefusalOf('ct show');
+  expect(world.oscar.sees().join('\n')).not.toContain(NOT_ALLOWED);
   await expect(world.request('ct start')).rejects.toThrow('there is no request');
 });
 

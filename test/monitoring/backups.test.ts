@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';
@@ -44,7 +45,7 @@ describe('a backup run', () => {
       kind: 'backup-partial',
       phase: 'opens',
       incident: 'backup/ovh1',
-      text: 'Backup FAILED: 110 (1 of 3 on ovh1)\ngot timeout',
+      text: `${BACKUP_FAILED}: 110 (1 of 3 on ovh1)\ngot timeout`,
       facts: { okCount: 2, failedCount: 1 },
     });
     for (let at = START + 400; at < START + 4000; at += 600) {
@@ -90,7 +91,7 @@ describe('a backup run', () => {
       'job errors',
       {
         kind: 'backup-failed',
-        text: 'Backup FAILED on ovh1\nThe task log could not be read.\nNext: {root}task list node:ovh1 type:backup',
+        text: `${BACKUP_FAILED} on ovh1\nThe task log could not be read.\nNext: {root}task list node:ovh1 type:backup`,
       },
     ],
     ['OK', { kind: 'backup-succeeded', text: 'Backup OK on ovh1, in 5 min\nThe task log could not be read.' }],

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { News } from '../../src/core/alerts/news.ts';
 import { LostLead } from '../../src/core/store/store.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
@@ -66,7 +67,7 @@ describe('the poller', () => {
     await world.polls();
     await goesOn(world, 60);
     expect(kinds().filter((kind) => /lost|failover|quorum|blind/.test(kind))).toEqual([]);
-    await world.alice.reads('Monitoring started', 'cluster off');
+    await world.alice.reads(MONITORING_STARTED, 'cluster off');
   });
 
   test('a pulled plug becomes a failover that is told once, also over a restart in the middle of it', async () => {
@@ -122,7 +123,7 @@ describe('the poller', () => {
     for (const node of world.simulator.nodes) await world.simulator.silence(node);
     await goesOn(world, 300);
     await world.alice.reads('NO ANSWER from cluster off', 'Last seen there', '103 nutrition');
-    await world.alice.reads('Monitoring started').then((card) => expect(card).not.toContain('no problems'));
+    await world.alice.reads(MONITORING_STARTED).then((card) => expect(card).not.toContain('no problems'));
     const alert = async () => (await world.store.incidents({ cluster: 'off' })).find(({ key }) => key === 'blind');
     expect(await alert()).toMatchObject({ severity: 'critical', reminders: 0 });
     await goesOn(world, 16 * 60);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { gistOf, Living } from './detector-driver.ts';
 import { saidOf } from './recorded-cases.ts';
@@ -43,7 +44,9 @@ describe('of a recorded trouble the channel says', () => {
   test('that a backup by hand failed, and that its guests are backed up again', () => {
     const said = saidOf('24');
     expect(said[0]).toMatch(
-      /^error opens backup-failed: Backup FAILED on pve1: no guest was backed up\nStorage 'nas' is not online/,
+      new RegExp(
+        String.raw`^error opens backup-failed: ${BACKUP_FAILED} on pve1: no guest was backed up\nStorage 'nas' is not online`,
+      ),
     );
     expect(said.filter((one) => one.startsWith('info ends'))).toEqual([
       'info ends backup-succeeded: Backed up again: 101 mail, 102 files',

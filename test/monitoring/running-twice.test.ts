@@ -140,7 +140,7 @@ describe('the whole bot', () => {
     const { strays } = world.simulator.world.node('ovh2');
     strays.clear();
     await world.alice.says('replication renew 104-0');
-    await world.alice.reads('Approval needed', '104-0');
+    await world.alice.seesRequest('104-0');
     strays.add(104);
     await world.oscar.clicks('Approve');
     await world.becomes('failed', 'replication renew');

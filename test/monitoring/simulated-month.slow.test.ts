@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { IS_FULL_RUN } from '../setup/extent.ts';
 import { detailsBehind } from '../support/platforms/opened-details.ts';
 import { type Message, titleOf, woke } from './month/channel.ts';
@@ -20,7 +21,7 @@ const KEEP_OFF =
   'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 /** The bot tries the addresses in turn, so it may reach any node first. */
 const ANSWERS_AGAIN = expect.stringMatching(/^Resolved: Cluster off answers again, through pve[123]$/);
-const STARTED = 'Monitoring started: no problems on cluster off';
+const STARTED = `${MONITORING_STARTED}: no problems on cluster off`;
 
 describe.runIf(IS_FULL_RUN)('in a month', () => {
   let month: Month;
@@ -42,12 +43,12 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
       ['NOT monitored: cluster off', 'NOT monitored: cluster off'],
       ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'No longer seen: errors of disk /dev/sdb on pve2'],
       ['ZFS disk FAULTED: ata-ST4000-pve2-B in pool tank on pve2', 'Resolved: ZFS pool tank on pve2 is ONLINE again'],
-      ['Backup FAILED: 104 mail (1 of 4 on pve2)', 'Resolved: 104 mail is backed up again'],
+      [`${BACKUP_FAILED}: 104 mail (1 of 4 on pve2)`, 'Resolved: 104 mail is backed up again'],
       ['Guest LOCKED: 104 mail on pve2 (snapshot)', 'Resolved: 104 mail is no longer locked'],
       ['Site DOWN: monitor.example.org', 'Resolved: monitor.example.org, 108 monitor'],
       ['Copies STALLED to pve2: 2 guests, for over 3 h', 'Resolved: Copies to pve2 arrive again'],
-      ['Node UNREACHABLE: pve2', 'Resolved: pve2 is back after its failover'],
-      ['WORSE: Node UNREACHABLE: pve2', 'WORSE: Node UNREACHABLE: pve2'],
+      [`${NODE_UNREACHABLE}: pve2`, 'Resolved: pve2 is back after its failover'],
+      [`WORSE: ${NODE_UNREACHABLE}: pve2`, `WORSE: ${NODE_UNREACHABLE}: pve2`],
       [KEEP_OFF, 'Resolved: pve2 is back after its failover'],
       ['NO ANSWER from cluster off', ANSWERS_AGAIN],
       ['WORSE: NO ANSWER from cluster off', ANSWERS_AGAIN],
@@ -76,7 +77,7 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
       posted(month, ONCALL)
         .filter(woke)
         .map((one) => titleOf(one, 0)),
-    ).toEqual(['Node UNREACHABLE: pve2', KEEP_OFF, 'NO ANSWER from cluster off']);
+    ).toEqual([`${NODE_UNREACHABLE}: pve2`, KEEP_OFF, 'NO ANSWER from cluster off']);
   });
 
   test('every morning has its report, which tells of reboots, moves and updates that were no alarm', () => {

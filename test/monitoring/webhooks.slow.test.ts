@@ -251,7 +251,7 @@ describe('from the node to the card', () => {
     await simulator.unplug('ovh2');
     for (const each of [clock, tasks]) each.passes(3000);
     await polls();
-    await alice.reads('Node UNREACHABLE: ovh2');
+    await alice.seesAlert('node-lost', 'ovh2');
     expect((await store.incidents({ states: ['open'] })).map(({ key }) => key)).toContain('node/ovh2');
     expect(cards('NO ANSWER')).toEqual([]);
   });

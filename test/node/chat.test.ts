@@ -68,7 +68,7 @@ test.each(['stopped', 'running'])(
     expect(await texts()).toBe('root now\ndata then\n');
 
     await oscar.says(`file undo run:${id}`);
-    await oscar.clicks('Run it', 'undo');
+    await oscar.runsIt('undo');
     await world.becomes('done', 'file undo');
     expect(await texts()).toBe('root now\ndata now\n');
   },
@@ -77,7 +77,7 @@ test.each(['stopped', 'running'])(
 test('a disk is made smaller, and its namesake is not', async () => {
   const { oscar } = await open();
   await oscar.says('ct resize 104 volume:mp0 disk:512M');
-  await oscar.clicks('Run it', 'resize CT 104');
+  await oscar.runsIt('resize CT 104');
   await world.becomes('done', 'ct resize');
   expect(await machine.sh(`zfs get -H -o value refquota ${ct.dataset} ${DATA}`)).toBe('1G\n512M\n');
 });

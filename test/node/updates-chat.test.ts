@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../src/core/basics/time-units.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { openStage, until } from '../system/crash-world.ts';
 import { machine, NODE } from './machine.ts';
 import { PREPARE_PACKAGES, removePackagesAfterAll, withRepository } from './repository.ts';
@@ -46,7 +47,7 @@ test('the bot is killed while dpkg runs, and the next one installs, reboots and 
 
   const first = await stage.bot(store);
   await stage.says('oscar', `node update ${NODE}`);
-  expect(await reads(`Approval needed: update node ${NODE}`)).toContain(
+  expect(await reads(`${APPROVAL_NEEDED}: update node ${NODE}`)).toContain(
     `${NODE}: 2 updates, reboot for intel-microcode, moves 2 guests away and back.`,
   );
   await stage.clicks('nina', 'Approve', `update node ${NODE}`);

@@ -81,7 +81,7 @@ describe('until its time, an approved request', () => {
   test('can be cancelled on the seventh day', async () => {
     await approve({}, 'ct shutdown 120', 167 * HOUR);
     timeComes(-2 * MINUTE);
-    await world.alice.clicks('Cancel request');
+    await world.alice.cancels();
     await expect.poll(mentions).toHaveLength(1);
     expect(await state()).toBe('withdrawn');
   });
@@ -105,7 +105,7 @@ describe('until its time, an approved request', () => {
     await world.restart();
     await expectToWait();
     await world.oscar.says('snapshot create 120 before');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done');
     timeComes();
     await expect.poll(state).toBe('done');
@@ -268,8 +268,8 @@ describe('a copy of the store', () => {
   }
 
   test.each([
-    ['on its card', ['chat.postMessage'], () => world.oscar.clicks('Cancel request')],
-    ['in a new message', ['chat.update'], () => world.oscar.clicks('Cancel request')],
+    ['on its card', ['chat.postMessage'], () => world.oscar.cancels()],
+    ['in a new message', ['chat.update'], () => world.oscar.cancels()],
     [
       'in the answer to the command',
       ['chat.update', 'chat.postMessage'],

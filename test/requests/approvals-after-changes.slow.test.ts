@@ -9,6 +9,7 @@ import { auditSealer, openSecondFactors } from '../../src/app.ts';
 import { rotateAuditKey } from '../../src/cli/audit/rotate.ts';
 import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { guesses } from '../support/fakes/guessed-button.ts';
@@ -39,7 +40,7 @@ describe('a rule about where people approve', () => {
       cluster: { approvals: { shownIn: [{ slack: OPS }] } },
     });
     await world.slack.user(PEOPLE.oscar.slack).says('/pve ct stop 120', { channel: 'C000DEV' }).acked();
-    await world.nina.reads('stop CT 120 staging', 'can approve until');
+    await world.nina.seesRequest('stop CT 120 staging');
     await world.nina.clicks('Approve');
     await world.nina.reads('CT 120 staging is stopped', 'approved by nina');
   });
@@ -151,7 +152,7 @@ describe('a Slack group that somebody deleted', () => {
     world.slack.group('S0000OPS', [PEOPLE.mallory.slack]);
     for (const vmid of [103, 110, 120]) {
       await oscar.says(`ct reboot ${vmid}`);
-      await oscar.reads(`reboot CT ${vmid}`, 'can approve until');
+      await oscar.seesRequest(`reboot CT ${vmid}`);
     }
     world.slack.world.groups.delete('S0000SRE');
     world.clock.passes(11_000);
@@ -160,7 +161,7 @@ describe('a Slack group that somebody deleted', () => {
     // An operator by the other group, which Slack knows of.
     await mallory.denies(undefined, 'reboot CT 120');
     await mallory.reads('DENIED by', 'reboot CT 120');
-    await oscar.clicks('Cancel request', 'reboot CT 110');
+    await oscar.cancels('reboot CT 110');
     await oscar.reads('reboot CT 110', 'Cancelled by oscar');
     const [waiting] = await world.store.requests({ states: ['waiting'] });
     await nina.says(`run cancel id:${waiting!.id}`);
@@ -168,7 +169,7 @@ describe('a Slack group that somebody deleted', () => {
     await nina.says('readonly on reason:"who is who?"');
     await nina.reads('Read-only mode ON: off', 'who is who?');
     await alice.says('readonly off');
-    await alice.reads('readonly off was not run', 'group roles are unknown (sre)');
+    await alice.reads(`readonly off ${WAS_NOT_RUN}`, 'group roles are unknown (sre)');
   });
 
   test('takes nothing from whoever holds its role by the config', async () => {
@@ -177,7 +178,7 @@ describe('a Slack group that somebody deleted', () => {
     await world.alice.clicks('Approve');
     await world.oscar.reads('CT 120 staging is stopped', 'approved by alice');
     await world.mallory.says('ct stop 120');
-    await world.mallory.reads('ct stop was not run', 'group roles are unknown (operator)');
+    await world.mallory.reads(`ct stop ${WAS_NOT_RUN}`, 'group roles are unknown (operator)');
   });
 });
 
@@ -190,7 +191,7 @@ describe('broken glass', () => {
     await alice.reads('remove the second factor of nina', 'This needs 2 approvals');
     expect(await alice.reads('This needs 2 approvals')).not.toContain('Emergency override');
     const told = await guesses(world, 'alice', 'break-glass');
-    expect(told).toContain('Emergency override NOT ALLOWED');
+    expect(told).toContain(`Emergency override ${NOT_ALLOWED}`);
     expect(told).toContain('bascule enrol');
     await world.settled();
     expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });

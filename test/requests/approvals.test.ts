@@ -44,7 +44,7 @@ describe('nobody approves their own request', () => {
   test('another display name makes nobody another person', async () => {
     const { oscar } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     const { id } = await world.request();
     const ref = `${id}.approve.${(await world.request()).fingerprint.slice(0, 8)}`;
     const said: string[] = [];
@@ -187,7 +187,7 @@ describe('clicks that come more than once', () => {
   test('two people at once where one is enough: it runs once, and the other is told', async () => {
     const { oscar, nina, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     await Promise.all([alice.clicks('Approve'), nina.clicks('Approve')]);
     await oscar.reads('CT 120 staging is stopped');
     await world.settled();
@@ -230,7 +230,7 @@ describe('saying no', () => {
   test('deny ends it for everybody and names who', async () => {
     const { oscar, nina, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     const old = alice.screen('can approve until');
     await nina.denies('an import runs\nuntil 15:00');
     await oscar.reads(
@@ -261,7 +261,7 @@ describe('saying no', () => {
   test('deny typed as a command says why as well, and only to what still waits', async () => {
     const { oscar, nina, vera } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     const { id } = await world.request();
     await vera.says(`deny ${id} no`);
     await vera.reads('deny NOT ALLOWED');
@@ -280,7 +280,7 @@ describe('saying no', () => {
     );
     const { oscar, nina } = await open({ config: { policy: { directory } } });
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     const { id } = await world.request();
     await nina.says(`deny ${id}`);
     await nina.reads('deny was not run: it needs a reason', 'A policy requires a reason for this command');
@@ -299,7 +299,7 @@ describe('saying no', () => {
     await oscar.reads('Cancelled by oscar');
     expect((await world.store.reserved('off')).size).toBe(0);
     await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('fresh', 'can approve until');
+    await oscar.seesRequest('fresh');
   });
 
   test('in read-only mode nothing can be asked or approved, but denied and withdrawn', async () => {
@@ -314,7 +314,7 @@ describe('saying no', () => {
   test('what nobody decides within the hour expires, and its buttons do nothing', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     const old = alice.screen('can approve until');
     world.clock.passes(59 * 60_000);
     await world.bot.requests.expire();

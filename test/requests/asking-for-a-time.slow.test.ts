@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Each story begins on Wednesday 13 January at 10:10. */
@@ -43,7 +44,7 @@ test.each([
   await open();
   await world.oscar.says(`${line} at 22:00`);
   const card = await world.oscar.reads('needed: on Wed 13 Jan 22:00');
-  expect(card).not.toMatch(/Run it|Emergency override|from the approval/);
+  expect(card).not.toMatch(new RegExp(`${RUN_IT}|Emergency override|from the approval`));
   expect((await world.request()).options['at']).toMatch(/^2027-01-13T22:00\+/);
   await approveAndRun();
 });
@@ -145,7 +146,7 @@ describe('with maintenance windows', () => {
   ])('%s is offered for %s, approved by day, and runs then', async (line, start) => {
     await open({ config });
     await world.oscar.says(line);
-    const refusal = await world.oscar.reads('NOT ALLOWED', `[Request for ${start}`);
+    const refusal = await world.oscar.seesRefusal(`[Request for ${start}`);
     await world.oscar.clicks(/\[(Request for .*?)\]/.exec(refusal)![1]!);
     await world.oscar.reads(`needed: on ${start}`);
     await approveAndRun();
@@ -158,7 +159,7 @@ describe('with maintenance windows', () => {
   ] as const)('%s gets no offer for %s, which would be refused too', async (who, line) => {
     await open({ config });
     await world[who].says(line);
-    expect(await world[who].reads('NOT ALLOWED')).not.toMatch(/request (it )?for/i);
+    expect(await world[who].seesRefusal()).not.toMatch(/request (it )?for/i);
   });
 
   test('a rule on approving goes by the time of the click, unless it is the window of the change too', async () => {
@@ -172,6 +173,6 @@ describe('with maintenance windows', () => {
     await world.nina.reads('needed: on Fri 15 Jan 13:00');
     world.clock.passes(HOUR / 2);
     await world.nina.clicks('Approve');
-    await world.nina.reads('Approve NOT ALLOWED');
+    await world.nina.seesRefusalOf('Approve');
   });
 });

@@ -1,5 +1,6 @@
 import { DateTime } from 'luxon';
 import { afterEach, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { inFields } from '../contract/slack-driver.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
@@ -30,7 +31,7 @@ test('an admin uses the emergency override with a reason: all are notified, it r
   const { alice, oscar, nina } = await open({ config: { policy: { preset: 'strict' } } });
   turnTo(3, 0);
   await alice.says('ct stop 120');
-  await alice.reads('stop CT 120 staging', 'can approve until');
+  await alice.seesRequest('stop CT 120 staging');
   expect(await alice.fills('Emergency override…', { reason: ' ' })).toEqual({
     'field-reason': 'Fill in: What is the emergency?',
   });
@@ -96,9 +97,9 @@ test('with one it does; what destroys data is typed all the same, by who asked',
 test('where no channel would hear of it there is no override; asked for in a direct message, the alarm is heard all the same', async () => {
   world = await openWorld();
   await world.alice.says('ct stop 120');
-  expect(await world.alice.reads('Approval needed')).not.toContain('Emergency override');
+  expect(await world.alice.seesRequest()).not.toContain('Emergency override');
   const told = await guesses(world, 'alice', 'break-glass');
-  expect(told).toContain('Emergency override NOT ALLOWED: nobody else would see it');
+  expect(told).toContain(`Emergency override ${NOT_ALLOWED}: nobody else would see it`);
   expect(told).toContain('alerts:');
   await world.settled();
   expect(world.writes()).toEqual([]);
@@ -118,12 +119,12 @@ test('an operator may not, and a plan that changed meanwhile is not run', async 
   const { alice, oscar } = await open();
   await alice.says('ct stop 120');
   await oscar.clicks('Emergency override…');
-  await oscar.reads('Emergency override NOT ALLOWED');
+  await oscar.seesRefusalOf('Emergency override');
   expect((await world.request()).votes).toEqual([]);
   world.simulator.world.state.ha.resources.delete('ct:120');
   world.guest(120)!.node = 'ovh3';
   await alice.fills('Emergency override…', { reason: 'now' });
-  await alice.reads('stop CT 120 staging on ovh3', 'must be approved again', 'can approve until');
+  await alice.seesRequest('stop CT 120 staging on ovh3', 'must be approved again');
   await world.settled();
   expect(stopped()).toBe(0);
 });
@@ -159,12 +160,12 @@ test('who has a second factor shows it, or the glass stays whole: a chat account
 test('not in read-only mode', async () => {
   const { alice } = await open();
   await alice.says('ct stop 120');
-  await alice.reads('can approve until');
-  const old = alice.screen('can approve until');
+  await alice.seesRequest();
+  const old = alice.screen(CAN_APPROVE_UNTIL);
   await alice.says('readonly on reason:"storage moves"');
   await alice.reads('Read-only mode ON: off');
   await alice.clicks('Emergency override…', old);
-  await alice.reads('Emergency override NOT ALLOWED', 'read-only mode', 'storage moves');
+  await alice.seesRefusalOf('Emergency override', 'read-only mode', 'storage moves');
   await world.settled();
   expect(world.writes()).toEqual([]);
 });

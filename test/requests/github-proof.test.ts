@@ -71,7 +71,7 @@ test('nobody proves for somebody else, and nothing is proved about anybody else'
   const own = await asks('oscar');
   expect(await proves(own, nina, as.nina)).toContain('only oscar can prove it');
   const others = await asks('nina');
-  await world.nina.reads('link nina to GitHub', 'can approve until');
+  await world.nina.seesRequest('link nina to GitHub');
   expect(world.nina.sees().find((text) => text.includes('link nina'))).not.toContain('by a signature');
   expect(await proves(others)).toContain('something else');
   expect(await proves('00000000')).toContain('there is no request 00000000');

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 
@@ -14,7 +15,7 @@ beforeAll(async () => {
     ['backup run', 'storage:backups'],
   ] as const) {
     await world.oscar.says(`${command} 115 ${more}`);
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done', command);
   }
   const { simulator } = world;
@@ -32,18 +33,18 @@ test.each([
 ])('%s names the policy, and the admin who asks waits for another', async (line, change) => {
   await world.alice.says(line);
   const { id } = await world.becomes('waiting', line.split(' ', 2).join(' '));
-  const card = await world.alice.reads(id, 'Approval needed');
+  const card = await world.alice.reads(id, APPROVAL_NEEDED);
   expect(card).toContain(`${change}. That affects the site policy site.frozen.`);
   expect(card).toContain('There is no other admin to approve this.');
-  expect(card).not.toContain('can approve');
+  expect(card).not.toContain(CAN_APPROVE_UNTIL);
   expect(card.includes('let an operator request it')).toBe(!/replace|rollback/.test(line));
-  await world.alice.clicks('Cancel request', id);
+  await world.alice.cancels(id);
   await world.settled();
 });
 
 test('a name that a policy reads changes only with the approval of an admin', async () => {
   await world.oscar.says('ct rename 110 prod-db');
-  expect(await world.oscar.reads('prod-db', 'alice can approve')).not.toContain('no other admin');
+  expect(await world.oscar.reads('prod-db', `alice ${CAN_APPROVE_UNTIL}`)).not.toContain('no other admin');
   await world.oscar.clicks('Confirm', 'prod-db');
   await world.settled();
   expect(world.guest(110)?.config.hostname).toBe('metabase');

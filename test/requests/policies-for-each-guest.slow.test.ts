@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
+import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 
@@ -32,14 +33,9 @@ describe('a command that changes several guests', () => {
   test('is refused for the rule of one of them, and says which', async () => {
     const { oscar } = await open(forbid(CHANGES, IN_DATA), { ssh: true });
     await oscar.says('backup cover vmid:120,110');
-    await oscar.reads(
-      'backup cover NOT ALLOWED',
-      'The plan also changes CT 110 metabase.',
-      'Not that one.',
-      'site.rule',
-    );
+    await oscar.seesRefusalOf('backup cover', 'The plan also changes CT 110 metabase.', 'Not that one.', 'site.rule');
     await oscar.says('node shutdown ovh3 down:yes');
-    await oscar.reads('node shutdown NOT ALLOWED', 'CT 110 metabase');
+    await oscar.seesRefusalOf('node shutdown', 'CT 110 metabase');
     expect(await world.store.requests({ limit: 5 })).toEqual([]);
   });
 
@@ -47,9 +43,9 @@ describe('a command that changes several guests', () => {
     const head = 'principal, action == Action::"ct.migrate", resource == Guest::"off/104"';
     const { oscar, alice } = await open(forbid(head, 'unless { context.approvals.sre >= 1 }'), { ssh: true });
     await oscar.says('node drain ovh2');
-    await oscar.reads('. nina can approve until');
+    await oscar.reads(`. nina ${CAN_APPROVE_UNTIL}`);
     await alice.clicks('Approve');
-    await oscar.reads('alice approved. nina can approve until');
+    await oscar.reads(`alice approved. nina ${CAN_APPROVE_UNTIL}`);
     expect(world.writes()).toEqual([]);
   });
 
@@ -57,13 +53,13 @@ describe('a command that changes several guests', () => {
     const head = 'principal in Role::"sre", action == Action::"approve", resource';
     const { alice, oscar, nina } = await open(hidden + forbid(head, 'unless { resource.pools == ["data"] }'));
     await alice.says('ct stop 120');
-    await alice.reads('CT 120', '. oscar can approve until');
+    await alice.reads('CT 120', `. oscar ${CAN_APPROVE_UNTIL}`);
     await nina.clicks('Approve', 'CT 120');
-    await nina.reads('Approve NOT ALLOWED', 'Not that one.');
+    await nina.seesRefusalOf('Approve', 'Not that one.');
     await alice.says('ct stop 110');
-    await alice.reads('CT 110', '. nina can approve until');
+    await alice.reads('CT 110', `. nina ${CAN_APPROVE_UNTIL}`);
     await oscar.clicks('Approve', 'CT 110');
-    await oscar.reads('Approve NOT ALLOWED', 'you may not see');
+    await oscar.seesRefusalOf('Approve', 'you may not see');
     await nina.clicks('Approve', 'CT 110');
     expect((await world.becomes('done')).votes.map(({ person }) => person)).toEqual(['nina']);
     expect(world.guest(120)!.running).toBe(true);
@@ -75,7 +71,7 @@ test('a guest whose pool the token cannot see is held to the rules of that pool'
   const roles = cluster.roles?.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'Pool.Audit') }));
   const { oscar } = await open(forbid(CHANGES, IN_DATA), { simulator: { world: { ...cluster, roles } } });
   await oscar.says('ct stop 110');
-  await oscar.reads('ct stop NOT ALLOWED', 'Not that one.', 'ask an admin (alice) about that rule');
+  await oscar.seesRefusalOf('ct stop', 'Not that one.', 'ask an admin (alice) about that rule');
 });
 
 describe('whether a guest is protected', () => {
@@ -83,16 +79,16 @@ describe('whether a guest is protected', () => {
     const { oscar, simulator } = await open(forbid(CHANGES, 'when { resource.protected }'), { ssh: true });
     for (const command of ['ct stop 104', 'ct migrate 104 target:ovh1', 'replication disable 104-0', 'vm stop 201']) {
       await oscar.says(command);
-      await oscar.reads(`${command.split(' ', 2).join(' ')} NOT ALLOWED`, 'Not that one.');
+      await oscar.seesRefusalOf(command.split(' ', 2).join(' '), 'Not that one.');
     }
     await oscar.says('ct stop 120');
-    await oscar.reads('Approval needed: stop CT 120');
+    await oscar.seesRequest('stop CT 120');
     world.guest(104)!.config['protection'] = 0;
     simulator.unplug('ovh2');
     world.clock.passes(60_000);
     await oscar.says('replication disable 104-0');
     await expect
-      .poll(() => oscar.sees().filter((text) => /replication disable NOT ALLOWED/.test(text)))
+      .poll(() => oscar.sees().filter((text) => new RegExp(`replication disable ${NOT_ALLOWED}`).test(text)))
       .toHaveLength(2);
   });
 
@@ -114,13 +110,13 @@ describe('an effect', () => {
     );
     const { alice, oscar, vera } = await open(restores + rule);
     await oscar.says('backup run 115 storage:backups');
-    await oscar.clicks('Run it');
+    await oscar.runsIt();
     await world.becomes('done');
     world.clock.passes(60_000);
     await vera.says('ct restore 115 replace:yes');
-    await vera.reads('NOT ALLOWED', 'For CT 115 matomo it counts as ct destroy (destructive).');
+    await vera.seesRefusal('For CT 115 matomo it counts as ct destroy (destructive).');
     await alice.says('ct restore 115 replace:yes');
-    await alice.reads('. nina can approve until', 'alice must also confirm by typing 115');
+    await alice.reads(`. nina ${CAN_APPROVE_UNTIL}`, 'alice must also confirm by typing 115');
     expect((await world.request()).risk).toBe('destructive');
   });
 
@@ -128,26 +124,26 @@ describe('an effect', () => {
     const head = 'principal, action in [Action::"ct.shutdown", Action::"ssh.grant"], resource';
     const { oscar } = await open(forbid(head), { ssh: true });
     await oscar.says('ha set vmid:103 state:stopped');
-    await oscar.reads('ha set NOT ALLOWED', 'it counts as ct shutdown');
+    await oscar.seesRefusalOf('ha set', 'it counts as ct shutdown');
     await oscar.says('ct create hostname:shop node:ovh1 person:alice');
-    await oscar.reads('ct create NOT ALLOWED', 'it counts as ssh grant');
+    await oscar.seesRefusalOf('ct create', 'it counts as ssh grant');
   });
 });
 
 test('a cap on sizes holds for create, resize and restore', async () => {
   const { oscar } = await open(forbid(CHANGES, 'when { context.cores > 4 || context.diskGiB > 50 }'));
   await oscar.says('ct create hostname:big node:ovh1 disk:60');
-  await oscar.reads('ct create NOT ALLOWED');
+  await oscar.seesRefusalOf('ct create');
   await oscar.says('ct resize 120 cores:6');
-  await oscar.reads('ct resize NOT ALLOWED');
+  await oscar.seesRefusalOf('ct resize');
   await oscar.says('backup run 200 storage:backups');
-  await oscar.clicks('Run it');
+  await oscar.runsIt();
   await world.becomes('done');
   world.clock.passes(60_000);
   await oscar.says('vm restore 200');
-  await oscar.reads('vm restore NOT ALLOWED');
+  await oscar.seesRefusalOf('vm restore');
   await oscar.says('ct create hostname:small node:ovh1 cores:4 disk:50');
-  await oscar.reads('Approval needed: create CT');
+  await oscar.seesRequest('create CT');
 });
 
 test('a guest that a rule keeps from the schedule does not cost the others their snapshots', async () => {
@@ -162,7 +158,7 @@ test('a guest that a rule keeps from the schedule does not cost the others their
 test('a guest that was made anew under its number is not stopped on the old approval', async () => {
   const { oscar, nina } = await open('');
   await oscar.says('ct stop 120');
-  await nina.reads('Approval needed');
+  await nina.seesRequest();
   const { config } = world.guest(120)!;
   config['net0'] = String(config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:00:77:77');
   await nina.clicks('Approve');

@@ -73,7 +73,7 @@ describe('a reason', () => {
   test('can be given with the command, and with any command', async () => {
     const { oscar, nina } = await open();
     await oscar.says('ct stop 120 reason:"moves to ovh2"');
-    await nina.reads('stop CT 120 staging', 'Reason: moves to ovh2', 'can approve until');
+    await nina.seesRequest('stop CT 120 staging', 'Reason: moves to ovh2');
     await nina.clicks('Approve');
     await oscar.reads('CT 120 staging is stopped');
     await oscar.says('ct start matomo reason:"was off by mistake"');
@@ -86,17 +86,17 @@ describe('a time and a place', () => {
     const { oscar } = await open();
     turnTo(6, 12, 0);
     await oscar.says('ct reboot 120');
-    await oscar.reads('ct reboot NOT ALLOWED', 'Reboots are for Monday to Friday, 08:00 to 18:00.');
+    await oscar.seesRefusalOf('ct reboot', 'Reboots are for Monday to Friday, 08:00 to 18:00.');
     turnTo(1, 9, 0);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120 staging', 'can approve until');
+    await oscar.seesRequest('reboot CT 120 staging');
   });
 
   test('what was asked in time is not done after it, and its card says why', async () => {
     const { oscar, alice } = await open();
     turnTo(5, 17, 50);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120 staging', 'can approve until');
+    await oscar.seesRequest('reboot CT 120 staging');
     world.clock.passes(15 * 60_000);
     await alice.clicks('Approve');
     await oscar.reads(
@@ -119,6 +119,6 @@ describe('a time and a place', () => {
       'the refusal',
     );
     await world.oscar.says('ct shutdown 120');
-    await world.oscar.reads('shut down CT 120 staging', 'can approve until');
+    await world.oscar.seesRequest('shut down CT 120 staging');
   });
 });

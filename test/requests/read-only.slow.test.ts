@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The brake: who pulls it, what it stops, what goes on, and who releases it. */
@@ -15,10 +16,10 @@ describe('readonly on', () => {
   test('stops what is asked, what waits and what was approved; each refusal says who, why and until when', async () => {
     const { oscar, nina, alice, vera } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
-    const old = alice.screen('can approve until');
+    await oscar.seesRequest('stop CT 120');
+    const old = alice.screen(CAN_APPROVE_UNTIL);
     await vera.says('readonly on reason:"for fun"');
-    await vera.reads('readonly on NOT ALLOWED');
+    await vera.seesRefusalOf('readonly on');
     await nina.says('readonly on reason:"storage moves" for:2h');
     await oscar.reads('Read-only mode ON: off', 'nina switched it on', 'storage moves', 'readonly off');
 
@@ -29,9 +30,9 @@ describe('readonly on', () => {
       'storage moves',
     );
     await alice.clicks('Approve', old);
-    await alice.reads('approve', 'NOT ALLOWED', 'nina switched it on', 'until', 'storage moves');
+    await alice.seesRefusal('approve', 'nina switched it on', 'until', 'storage moves');
     await oscar.says('ct start 115');
-    await oscar.reads('ct start NOT ALLOWED', 'nina switched it on', 'storage moves');
+    await oscar.seesRefusalOf('ct start', 'nina switched it on', 'storage moves');
     await oscar.says('ct list');
     await oscar.reads('staging');
     await vera.says('readonly show');
@@ -39,11 +40,11 @@ describe('readonly on', () => {
 
     await world.restart();
     await oscar.says('ct start 110');
-    await oscar.reads('ct start NOT ALLOWED', 'storage moves');
+    await oscar.seesRefusalOf('ct start', 'storage moves');
     expect(world.writes()).toEqual([]);
 
     await nina.says('readonly off');
-    await nina.reads('readonly off NOT ALLOWED');
+    await nina.seesRefusalOf('readonly off');
     await alice.says('readonly off');
     await alice.reads('Read-only mode OFF: off can be changed again');
     await alice.clicks('Approve');
@@ -81,9 +82,9 @@ describe('readonly on', () => {
   test('ends by itself, and what waited can be approved again; denying and withdrawing never stopped', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     await oscar.says('ct reboot 103');
-    await oscar.reads('reboot CT 103', 'can approve until');
+    await oscar.seesRequest('reboot CT 103');
     await alice.says('readonly on reason:"a look at the night" for:20min');
     await oscar.reads('stop CT 120', 'This cannot run now');
     await nina.denies(undefined, 'reboot CT 103');
@@ -102,7 +103,7 @@ describe('readonly on', () => {
   test('without a reason, or with an end that is over or said twice, it is refused', async () => {
     const { alice } = await open();
     await alice.says('readonly on reason:" "');
-    await alice.reads('readonly on was not run', 'reason is empty');
+    await alice.reads(`readonly on ${WAS_NOT_RUN}`, 'reason is empty');
     await alice.says('readonly on reason:x until:"2020-01-01 10:00"');
     await alice.reads('Read-only mode was not turned on', 'is in the past');
     await alice.says('readonly on reason:x for:1h until:18:00');
@@ -134,7 +135,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     opened.slack.group('S0000OPS', [PEOPLE.oscar.slack, PEOPLE.nina.slack]);
     opened.slack.group('S00ADMINS', [PEOPLE.alice.slack]);
     await opened.oscar.says('ct stop 120');
-    await opened.oscar.reads('stop CT 120 staging', 'can approve until');
+    await opened.oscar.seesRequest('stop CT 120 staging');
     return opened;
   };
   const fails = () => {
@@ -149,29 +150,29 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await nina.clicks('Approve');
     await nina.reads('Not counted: your roles are unknown', 'group roles are unknown');
     await vera.says('readonly on reason:"for fun"');
-    await vera.reads('readonly on was not run', 'group roles are unknown');
+    await vera.reads(`readonly on ${WAS_NOT_RUN}`, 'group roles are unknown');
     await nina.denies();
     await oscar.reads(`DENIED by nina: stop CT 120 staging`);
     await alice.says('readonly on reason:"stolen account"');
     await alice.reads('Read-only mode ON: off', 'stolen account');
     await alice.says('readonly off');
-    await alice.reads('readonly off was not run', 'group roles are unknown');
+    await alice.reads(`readonly off ${WAS_NOT_RUN}`, 'group roles are unknown');
   });
 
   test('who asked takes it back even when nobody remembers their groups, by button or by command', async () => {
     const { nina, oscar } = await asked();
     const { id } = await world.request();
     await oscar.says('ct stop 110');
-    await oscar.reads('stop CT 110', 'can approve until');
+    await oscar.seesRequest('stop CT 110');
     fails();
     await world.restart();
     await oscar.reads('stop CT 110', 'This cannot run now: group roles are unknown');
     await nina.clicks('Deny', 'stop CT 110');
     await nina.reads('Not counted: your roles are unknown', 'group roles are unknown');
-    await oscar.clicks('Cancel request', 'stop CT 110');
+    await oscar.cancels('stop CT 110');
     await oscar.reads('Cancelled by', 'stop CT 110');
     await nina.says(`run cancel id:${id}`);
-    await nina.reads('run cancel was not run', 'group roles are unknown');
+    await nina.reads(`run cancel ${WAS_NOT_RUN}`, 'group roles are unknown');
     await oscar.says(`run cancel id:${id}`);
     await oscar.reads('Cancelled by', 'stop CT 120 staging');
   });
@@ -182,7 +183,7 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await world.restart();
     await oscar.reads('stop CT 120', 'This cannot run now: group roles are unknown');
     world.slack.heals();
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     await nina.clicks('Approve');
     await oscar.reads('CT 120 staging is stopped');
   });
@@ -192,6 +193,6 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     fails();
     world.clock.passes(8 * 24 * 60 * MINUTES);
     await alice.says('readonly on reason:"too late"');
-    await alice.reads('readonly on was not run', 'group roles are unknown');
+    await alice.reads(`readonly on ${WAS_NOT_RUN}`, 'group roles are unknown');
   });
 });

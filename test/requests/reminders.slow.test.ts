@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /** Nobody answers: who is called when, and how often. */
@@ -15,17 +16,17 @@ test('after ten minutes those who could approve are called once, after thirty th
   world = await openWorld({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
   const { oscar, nina } = world;
   await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120 staging', 'can approve until');
+  await oscar.seesRequest('stop CT 120 staging');
   world.clock.passes(9 * MINUTES);
   await world.restart();
   await world.settled();
   expect(messages('nobody answered')).toEqual([]);
 
   world.clock.passes(2 * MINUTES);
-  await nina.reads('Still waiting, nobody answered: stop CT 120 staging', 'can approve until');
+  await nina.reads('Still waiting, nobody answered: stop CT 120 staging', CAN_APPROVE_UNTIL);
   expect(called('nobody answered')).toEqual([['@U000ALICE', '@U0000NINA']]);
   const [reminder] = messages('nobody answered');
-  expect(reminder!.threadTs).toBe(messages('can approve until', 'Approve')[0]!.ts);
+  expect(reminder!.threadTs).toBe(messages(CAN_APPROVE_UNTIL, 'Approve')[0]!.ts);
   await world.restart();
   await world.settled();
   expect(messages('nobody answered')).toHaveLength(1);
@@ -53,7 +54,7 @@ test('where a role comes from a group of the platform, the group is called: for 
   world.slack.group('S00ADMINS', [PEOPLE.alice.slack]);
   world.slack.group('S00000ALL', [PEOPLE.vera.slack]);
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('stop CT 120 staging', 'can approve until');
+  await world.oscar.seesRequest('stop CT 120 staging');
   world.clock.passes(11 * MINUTES);
   await world.nina.reads('Still waiting, nobody answered: stop CT 120 staging');
   world.clock.passes(20 * MINUTES);
@@ -95,7 +96,7 @@ describe('what is asked in a direct message with the bot', () => {
   ])('is shown at once in %s, and those who could approve are called there', async (_, cluster) => {
     world = await openWorld({ cluster });
     await asks();
-    await world.nina.reads('stop CT 120 staging', 'asked by oscar', 'can approve until');
+    await world.nina.seesRequest('stop CT 120 staging', 'asked by oscar');
     expect(world.slack.messages(ELSEWHERE)).toEqual([]);
     world.clock.passes(11 * MINUTES);
     await world.nina.reads('Still waiting, nobody answered: stop CT 120 staging');

@@ -102,7 +102,7 @@ describe('the plan changed before it ran', () => {
     world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
     world.simulator.haRound();
     await alice.clicks('Approve');
-    await oscar.reads('stop CT 120 staging', 'HA keeps the guest off', 'new since the last plan', 'can approve until');
+    await oscar.seesRequest('stop CT 120 staging', 'HA keeps the guest off', 'new since the last plan');
     await world.settled();
     expect(world.writes()).toEqual([]);
   });
@@ -126,7 +126,7 @@ describe('the plan changed before it ran', () => {
     const { alice, oscar } = await open();
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('DESTROY CT 115 matomo', 'can approve until');
+    await alice.seesRequest('DESTROY CT 115 matomo');
     const guest = world.guest(115)!;
     guest.config['net0'] = String(guest.config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:AA:BB:CC');
     await oscar.clicks('Approve');
@@ -142,7 +142,7 @@ describe('one run per guest at a time', () => {
   async function rebooting() {
     const { oscar, alice } = world;
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'can approve until');
+    await oscar.seesRequest('reboot CT 120');
     world.tasks.hold();
     await alice.clicks('Approve', 'reboot CT 120');
     return world.becomes('running', 'ct reboot');
@@ -176,7 +176,7 @@ describe('one run per guest at a time', () => {
     await oscar.reads('shut down CT 120', 'Waits for run');
     world.clock.passes(6 * MINUTES);
     world.tasks.release();
-    await oscar.reads('shut down CT 120', 'could not start within 5 min', 'can approve until');
+    await oscar.seesRequest('shut down CT 120', 'could not start within 5 min');
     expect(world.writes()).toEqual(['POST /nodes/ovh4/lxc/120/status/reboot']);
     await nina.clicks('Approve', 'shut down CT 120');
     await oscar.reads('CT 120 staging is shut down on ovh4', 'approved by nina');
@@ -203,7 +203,7 @@ describe('one run per guest at a time', () => {
   test('withdrawn in the very moment its run takes the guest: the guest is not held for ever', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'can approve until');
+    await oscar.seesRequest('reboot CT 120');
     const { store } = world;
     const lock = store.lock.bind(store);
     let withdrawn = false;
@@ -235,10 +235,10 @@ describe('names that two requests want', () => {
     await nina.says(second);
     await nina.reads('was not created', why, 'Next:');
     expect(await world.store.requests({})).toHaveLength(1);
-    await oscar.clicks('Cancel request');
+    await oscar.cancels();
     await oscar.reads('Cancelled by oscar');
     await nina.says(second);
-    await nina.reads('create CT', 'can approve until');
+    await nina.seesRequest('create CT');
   });
 
   test('the next free number and address of one request are not given to another', async () => {
@@ -282,7 +282,7 @@ describe('votes that no longer qualify', () => {
     expect(world.writes()).toEqual([]);
     expect((await world.request()).votes.map((vote) => vote.person)).toEqual(['alice', 'oscar']);
     await mallory.clicks('Approve');
-    await mallory.reads('approve', 'NOT ALLOWED');
+    await mallory.seesRefusal('approve');
     await nina.clicks('Approve');
     await alice.reads('CT 115 matomo is destroyed', 'approved by oscar, nina');
   });
@@ -304,7 +304,7 @@ describe('votes that no longer qualify', () => {
     const { alice, oscar } = await open();
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('can approve until');
+    await alice.seesRequest();
     (world.config.people['alice']!.roles as string[]).splice(0, 1, 'operator');
     await oscar.clicks('Approve');
     await oscar.reads('DENIED by policy: destroy CT 115 matomo');
@@ -318,7 +318,7 @@ describe('votes that no longer qualify', () => {
     world.slack.group(GROUP, ['U0MALLORY']);
     await alice.says('ct destroy 115');
     await alice.confirms('115');
-    await alice.reads('can approve until');
+    await alice.seesRequest();
     world.clock.passes(11_000);
     const faults = Array.from({ length: 50 }, () => ({ kind: 'error', error: 'internal_error' }) as const);
     world.slack.failNext('usergroups.users.list', ...faults);
@@ -335,7 +335,7 @@ describe('votes that no longer qualify', () => {
     const { oscar, alice } = await open({ config: { roles: { sre: { slackGroups: [GROUP] } } } });
     world.slack.group(GROUP, []);
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'can approve until');
+    await oscar.seesRequest('reboot CT 120');
     world.tasks.hold();
     await alice.clicks('Approve', 'reboot CT 120');
     await world.becomes('running', 'ct reboot');

@@ -5,6 +5,7 @@ import { Secret } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openSecondFactors } from '../../src/app.ts';
 import { removeEnrolment } from '../../src/cli/enrol.ts';
+import { CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
 import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
 import { openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
@@ -56,14 +57,14 @@ async function asked(vmid: number): Promise<string> {
   await world.alice.reads(
     id,
     `CT ${vmid}`,
-    '. oscar, nina or vera can approve until',
+    `. oscar, nina or vera ${CAN_APPROVE_UNTIL}`,
     'Each approval needs a second factor',
   );
   return id;
 }
 
 async function withdrawn(id: string): Promise<void> {
-  await world.alice.clicks('Cancel request', id);
+  await world.alice.cancels(id);
   await world.becomes('withdrawn', 'ct reboot');
 }
 
@@ -122,7 +123,7 @@ test('where nobody else approves, who asked confirms with a code', async () => {
   await world.oscar.says('ct start 115');
   await world.oscar.reads('start CT 115', 'oscar, who must confirm and use the second factor');
   world.clock.passes(2 * HALF_MINUTE);
-  await world.oscar.types('Run it', phones['oscar']!.code(), 'code');
+  await world.oscar.types(RUN_IT, phones['oscar']!.code(), 'code');
   await world.becomes('done', 'ct start');
 });
 
@@ -191,7 +192,7 @@ describe('a vote given without one', () => {
     const vote = { person: 'oscar', kind: 'approve', actor, place, roles: ['operator'], fingerprint } as const;
     await world.store.vote(id, { ...vote, typed: false, factor: false, at: world.clock.now() }, []);
     await world.bot.requests.reassess(id);
-    await world.alice.reads(id, '. oscar, nina or vera can approve until', 'Each approval needs a second factor');
+    await world.alice.reads(id, `. oscar, nina or vera ${CAN_APPROVE_UNTIL}`, 'Each approval needs a second factor');
     const before = rebooted(120);
     await world.store.changeRequestState(id, ['waiting'], 'approved', { approvedAt: world.clock.now() }, []);
     await world.bot.runner.wake();

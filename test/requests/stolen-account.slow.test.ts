@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
 import { hurried } from '../support/fakes/bot-world.ts';
 import { openWired, type Wired } from '../support/fakes/chat-wires.ts';
@@ -37,7 +38,7 @@ describe.each(['Slack over Socket Mode', 'Discord'])('over %s', (name) => {
     const { bot, reads, simulator, store, wire } = world;
     const { driver } = wire;
     await driver.says('alice', 'ct reboot vmid:120');
-    await reads('bob', 'CT 120', '. Bob can approve until', 'Each approval needs a second factor');
+    await reads('bob', 'CT 120', `. Bob ${CAN_APPROVE_UNTIL}`, 'Each approval needs a second factor');
     for (const code of ['000000', phone.code(-600_000)]) {
       await driver.types('bob', 'Approve', { code });
       await reads('bob', 'the code is wrong');
@@ -45,7 +46,7 @@ describe.each(['Slack over Socket Mode', 'Discord'])('over %s', (name) => {
     await driver.says('bob', 'factor reset person:bob');
     await reads('bob', 'remove the second factor of Bob', 'This needs 2 approvals');
     await driver.clicks('bob', 'Approve');
-    await reads('bob', 'NOT ALLOWED');
+    await reads('bob', NOT_ALLOWED);
     await bot.runner.settled();
     expect(simulator.effects.all).toEqual([]);
     const requests = await store.requests({});

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Votes, denials and time: what a crash, a long night or a race must not turn into a run. */
@@ -26,7 +27,7 @@ describe('a vote that was stored right before the bot died', () => {
   test('is counted at the next start, while it is fresh', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     stopsCounting();
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
@@ -37,7 +38,7 @@ describe('a vote that was stored right before the bot died', () => {
   test('does not run hours later, when the request has long expired', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     stopsCounting();
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
@@ -50,12 +51,12 @@ describe('a vote that was stored right before the bot died', () => {
   test('asks again when it is older than five minutes', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     stopsCounting();
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
     await world.restart(() => world.clock.passes(20 * MINUTES));
-    await oscar.reads('stop CT 120', 'approved too long ago', 'can approve until');
+    await oscar.seesRequest('stop CT 120', 'approved too long ago');
     expect(world.writes()).toEqual([]);
     await nina.clicks('Approve');
     await oscar.reads('CT 120 staging is stopped', 'approved by nina');
@@ -66,7 +67,7 @@ describe('time', () => {
   test('a click after the hour is over counts for nothing, even before anybody has looked at the clock', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     world.bot.requests.expire = async () => undefined;
     world.clock.passes(61 * MINUTES);
     await alice.clicks('Approve');
@@ -79,7 +80,7 @@ describe('time', () => {
   test('approved, but its guest stays held: after five minutes it asks again, and in the end it expires', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct reboot 120');
-    await oscar.reads('reboot CT 120', 'can approve until');
+    await oscar.seesRequest('reboot CT 120');
     world.tasks.hold();
     await alice.clicks('Approve', 'reboot CT 120');
     await world.becomes('running', 'ct reboot');
@@ -87,7 +88,7 @@ describe('time', () => {
     await alice.clicks('Approve', 'shut down CT 120');
     await oscar.reads('shut down CT 120', 'Waits for run');
     world.clock.passes(6 * MINUTES);
-    await oscar.reads('shut down CT 120', 'approved too long ago', 'can approve until');
+    await oscar.seesRequest('shut down CT 120', 'approved too long ago');
     world.clock.passes(60 * MINUTES);
     await world.becomes('expired', 'ct shutdown');
   });
@@ -97,7 +98,7 @@ describe('a denial', () => {
   test('holds when the bot dies right after it was stored', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     const { store } = world;
     const vote = store.vote.bind(store);
     store.vote = async (...given) => {
@@ -116,7 +117,7 @@ describe('a denial', () => {
   test('that came first wins over an approval that is being counted', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     const { store } = world;
     const move = store.changeRequestState.bind(store);
     let approved: Promise<unknown> | undefined;
@@ -147,7 +148,7 @@ describe('roles that changed', () => {
     );
     const { oscar, alice } = await open({ config: { policy: { preset: 'team', directory } } });
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', '. alice can approve until');
+    await oscar.reads('stop CT 120', `. alice ${CAN_APPROVE_UNTIL}`);
     // Alice may still approve, but by the time of the last look her vote no longer counts as an admin's.
     const { bot } = world;
     const check = bot.recheck.check.bind(bot.recheck);
@@ -156,7 +157,7 @@ describe('roles that changed', () => {
       return check(request);
     };
     await alice.clicks('Approve');
-    await oscar.reads('alice may no longer approve this', 'An admin can approve until');
+    await oscar.reads('alice may no longer approve this', `An admin ${CAN_APPROVE_UNTIL}`);
     await bot.requests.recount();
     await world.settled();
     const { id, state, votes } = await world.request();
@@ -169,7 +170,7 @@ describe('roles that changed', () => {
   test('who asked under an account that is somebody else’s by now does not get it run', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     const { people } = world.config;
     people['alice']!.slack = 'U000OSCAR';
     delete people['oscar'];
@@ -186,11 +187,11 @@ describe('roles that changed', () => {
 test('the audit of a click names the policies that let it count', async () => {
   const { oscar, alice } = await open();
   await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120', 'can approve until');
+  await oscar.seesRequest('stop CT 120');
   await alice.clicks('Approve');
   await oscar.reads('CT 120 staging is stopped');
   await oscar.says('ct start 120');
-  await oscar.clicks('Cancel request', 'start CT 120');
+  await oscar.cancels('start CT 120');
   await oscar.reads('Cancelled by oscar');
   const entries = await world.store.auditFrom(0, 500);
   expect(entries.find(({ kind }) => kind === 'vote')?.body['policies']).toEqual(['common.operator.decides']);

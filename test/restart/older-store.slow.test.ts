@@ -1,6 +1,7 @@
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { readStoreDoubt } from '../../src/core/store/store-doubt.ts';
+import { CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { copyStoreOf } from '../support/fakes/store-copy.ts';
@@ -24,8 +25,8 @@ function passes(ms: number): void {
 async function denyAfterCopy() {
   world = await openWorld({ watch: true, automations: [] });
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('can approve until');
-  const oldScreen = world.nina.screen('can approve until');
+  await world.oscar.seesRequest();
+  const oldScreen = world.nina.screen(CAN_APPROVE_UNTIL);
   const startFromCopy = await copyStoreOf(world);
   await world.alice.denies('in use');
   await world.oscar.reads('DENIED');
@@ -36,7 +37,7 @@ async function expectDenialToStand(): Promise<void> {
   await world.becomes('expired');
   await world.settled();
   expect(world.oscar.sees()[0]).toContain('DENIED');
-  expect(world.oscar.sees().join()).not.toMatch(/can approve until|Expired/);
+  expect(world.oscar.sees().join()).not.toMatch(new RegExp(`${CAN_APPROVE_UNTIL}|Expired`));
   expect(world.writes()).toEqual([]);
 }
 
@@ -87,14 +88,14 @@ test('after a forgotten read-only mode, a snapshot runs and other changes wait f
   await world.restart();
 
   await oscar.says('snapshot create 120 before');
-  await oscar.clicks('Run it');
+  await oscar.runsIt();
   await world.becomes('done');
   await oscar.says('ct stop 120');
   await oscar.reads('On hold', 'until an admin allows them');
   await alice.clicks('Approve');
   await oscar.reads('Approved, not started yet', '/pve readonly off');
   await oscar.clicks('Allow changes');
-  await oscar.reads('NOT ALLOWED');
+  await oscar.seesRefusal();
   expect(world.guest(120)?.running).toBe(true);
 
   await alice.clicks('Allow changes');
@@ -113,7 +114,7 @@ test('a task alone proves the store older, and allowing changes leaves a read-on
   await alice.says('readonly off');
   await alice.reads('Read-only mode OFF');
   await alice.says('snapshot create 120 before');
-  await alice.clicks('Run it');
+  await alice.runsIt();
   await world.becomes('done');
   refuseHistory({ kind: 'error', error: 'missing_scope' });
   await startFromCopy();
@@ -130,7 +131,7 @@ test('on Discord an open card lets its request go on, and a denied or unknown on
   const at = atDiscord(discord, world);
   refuseHistory({ kind: 'error', error: 'missing_scope' });
   await world.oscar.says('ct stop 120');
-  await at('alice').reads('can approve until');
+  await at('alice').seesRequest();
   await world.settled();
   await world.restart(() => passes(6 * MINUTE));
   expect((await world.request()).state).toBe('waiting');
@@ -150,7 +151,7 @@ test('on Discord an open card lets its request go on, and a denied or unknown on
 test('without its card, a waiting request outlasts a short stop, but not what may be a replica', async () => {
   world = await openWorld({ watch: true, automations: [] });
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('can approve until');
+  await world.oscar.seesRequest();
   await world.settled();
   refuseHistory({ kind: 'error', error: 'missing_scope' });
   await world.restart();
@@ -176,7 +177,7 @@ test.each(['reads', 'cannot read'])(
     await world.settled();
     const startFromCopy = await copyStoreOf(world);
     await oscar.says('ssh revoke person:@oscar vmid:103');
-    await oscar.clicks('Run it');
+    await oscar.runsIt();
     await world.becomes('done', 'ssh revoke');
     if (reads !== 'reads') refuseHistory({ kind: 'error', error: 'missing_scope' });
     await startFromCopy();
@@ -198,9 +199,9 @@ test('a forgotten change that left no task holds changes on the other cluster to
   const others = { lab: { urls: lab.urls, token: lab.token('bascule@pve!operate'), fingerprints: [lab.fingerprint] } };
   world = await openWorld({ watch: true, automations: [], others });
   await world.oscar.says('ct resize 120 memory:512 cluster:off');
-  await world.oscar.reads('Run it');
+  await world.oscar.reads(RUN_IT);
   const startFromCopy = await copyStoreOf(world);
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done');
   await startFromCopy();
   await world.alice.reads(ALERT);

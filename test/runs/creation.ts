@@ -30,7 +30,7 @@ export function creationIn(world: () => World) {
     async approveCreate() {
       const { oscar, alice } = world();
       await oscar.says('ct create hostname:fresh node:ovh1');
-      await oscar.reads('create CT 100 fresh', 'can approve until');
+      await oscar.seesRequest('create CT 100 fresh');
       await alice.clicks('Approve');
     },
     nothingOfOursIsLeft() {

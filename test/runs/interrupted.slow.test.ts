@@ -158,7 +158,7 @@ describe('a restart in the middle', () => {
   test('with a card waiting: it can still be approved, and its buttons still count', async () => {
     world = await openWorld();
     await world.oscar.says('ct stop 120');
-    await world.oscar.reads('can approve until');
+    await world.oscar.seesRequest();
     await world.restart();
     await world.alice.clicks('Approve');
     await world.oscar.reads('CT 120 staging is stopped on ovh4', 'approved by alice');

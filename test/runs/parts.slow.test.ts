@@ -133,7 +133,7 @@ test('in a plan over many guests, one with a new danger is left out', async () =
     },
   });
   await world.oscar.says('rules fix rule:onboot');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.oscar.reads('Address conflict', '[Go on with the rest]');
   expect([101, 110, 120].map((vmid) => guest(vmid).config['onboot'])).toEqual([1, 0, 1]);
 });
@@ -147,10 +147,10 @@ describe('a maintenance window that ends at 10:40', () => {
   test('is named by a plan that would outlast it, and by no other', async () => {
     await open({ config });
     await world.oscar.says('node update all');
-    const [aboveButtons] = (await world.oscar.reads('Approval needed: update 4 nodes')).split('[Approve]');
+    const [aboveButtons] = (await world.oscar.seesRequest('update 4 nodes')).split('[Approve]');
     expect(aboveButtons).toMatch(/window ends: from 10:40 \S+, policy site.hours forbids this.*would stop/);
     await world.oscar.says('node drain ovh2');
-    expect(await world.oscar.reads('Approval needed: empty node ovh2')).not.toContain('window');
+    expect(await world.oscar.seesRequest('empty node ovh2')).not.toContain('window');
   });
 
   test('stops an update before its next part', async () => {

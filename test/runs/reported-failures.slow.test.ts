@@ -13,7 +13,7 @@ test('a replication to a full node ends its run with the line of the log, which 
   const full = demoTroubles.find(({ id }) => id === 'replica-space')!;
   full.begin(world.simulator);
   await world.oscar.says('replication run 103-0');
-  await world.oscar.clicks('Run it', '103-0');
+  await world.oscar.runsIt('103-0');
   await world.slack.waitFor(() => world.writes().length === 1, 'the call');
   world.simulator.replicationRound();
   const card = await world.oscar.reads('FAILED: run replication 103-0');
@@ -32,7 +32,7 @@ test('a start that HA gives up ends its run with the error of the start, which t
   await world.becomes('done', 'ct shutdown');
   world.simulator.onTask({ type: 'vzstart', id: '103', times: 20 }, { fail, stage: 'starting' });
   await world.oscar.says('ct start 103');
-  await world.oscar.clicks('Run it', 'start CT 103');
+  await world.oscar.runsIt('start CT 103');
   const card = await world.oscar.reads(
     'FAILED: start CT 103',
     'unknown iscsi provider',

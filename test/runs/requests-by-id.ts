@@ -1,4 +1,5 @@
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 const ENDS: readonly string[] = ['done', 'failed', 'in-doubt'];
@@ -29,8 +30,8 @@ export function requestsIn(world: () => World) {
   /** Gives the one yes that its card asks for. */
   async function approves(id: string): Promise<string> {
     const { nina, oscar } = world();
-    if (card(id).includes('Approval needed')) await nina.clicks('Approve', id);
-    else await oscar.clicks('Run it', id);
+    if (card(id).includes(APPROVAL_NEEDED)) await nina.clicks('Approve', id);
+    else await oscar.runsIt(id);
     return id;
   }
 

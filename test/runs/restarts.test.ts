@@ -22,7 +22,7 @@ const UNPROTECT = 'PUT /nodes/ovh1/lxc/100/config';
 
 async function approveCreate() {
   await world.oscar.says('ct create hostname:fresh node:ovh1');
-  await world.oscar.reads('create CT 100 fresh', 'can approve until');
+  await world.oscar.seesRequest('create CT 100 fresh');
   await world.alice.clicks('Approve');
 }
 
@@ -30,7 +30,7 @@ describe('what a process that died left untold', () => {
   test('a run that ended is shown as ended at the next start', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
     const { store } = world;
     const wish = store.queueMessage.bind(store);
     // Killed between the end of the run in the journal and the wish for its last card.
@@ -54,7 +54,7 @@ describe('what a process that died left untold', () => {
     await oscar.says('ct stop 120');
     await world.becomes('waiting');
     await world.restart();
-    await oscar.reads('stop CT 120', 'can approve until');
+    await oscar.seesRequest('stop CT 120');
   });
 });
 
@@ -99,7 +99,7 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
 test('a cluster that left the config while a run was under way stops that run in doubt, not the bot', async () => {
   const { oscar, alice } = await open();
   await oscar.says('ct reboot 120');
-  await oscar.reads('reboot CT 120', 'can approve until');
+  await oscar.seesRequest('reboot CT 120');
   world.tasks.hold();
   await alice.clicks('Approve');
   await world.slack.waitFor(async () => {
@@ -205,7 +205,7 @@ test('resumed in the middle of an undo, somebody else’s guest keeps its protec
 test('a request that is over by the time it would start is left alone', async () => {
   const { oscar, alice } = await open();
   await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120', 'can approve until');
+  await oscar.seesRequest('stop CT 120');
   const { store } = world;
   const requests = store.requests.bind(store);
   await alice.clicks('Approve');
@@ -225,7 +225,7 @@ test('a request that is over by the time it would start is left alone', async ()
 test('a bug in a command fails the request before anything runs, not the bot', async () => {
   const { oscar, alice } = await open();
   await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120', 'can approve until');
+  await oscar.seesRequest('stop CT 120');
   const { store } = world;
   store.reserved = async () => {
     throw new TypeError('cannot read properties of undefined');

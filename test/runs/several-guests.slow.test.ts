@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { RequestState } from '../../src/core/plans/request.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { withHeldLocksOnly } from '../../src/requests/under-way.ts';
 import { accessIn, openAccess, REFUSED } from '../stories/ssh-access.ts';
 import type { World } from '../support/fakes/bot-world.ts';
@@ -21,8 +22,8 @@ async function ask(how: string | (() => Promise<void>)): Promise<string> {
   await world.slack.waitFor(async () => (await count()) > before, 'a new request');
   const { id } = await world.request();
   const card = await world.oscar.reads(`${id} · `);
-  if (card.includes('Approval needed')) await world.nina.clicks('Approve', id);
-  else if ((await world.request()).state === 'waiting') await world.oscar.clicks('Run it', id);
+  if (card.includes(APPROVAL_NEEDED)) await world.nina.clicks('Approve', id);
+  else if ((await world.request()).state === 'waiting') await world.oscar.runsIt(id);
   return id;
 }
 

@@ -217,7 +217,7 @@ describe('what is not ours is never touched', () => {
     );
     const { guests } = world.simulator.world.state;
     await world.oscar.says('ct create hostname:fresh node:ovh1');
-    await world.oscar.reads('create CT 100 fresh', 'can approve until');
+    await world.oscar.seesRequest('create CT 100 fresh');
     const check = world.bot.recheck.check.bind(world.bot.recheck);
     world.bot.recheck.check = async (request) => {
       const answer = await check(request);
@@ -268,7 +268,7 @@ describe('in doubt', () => {
     await world.oscar.reads('Result UNKNOWN');
     const { id } = await world.request();
     await world.vera.says(`run cancel id:${id}`);
-    await world.vera.reads('run cancel NOT ALLOWED');
+    await world.vera.seesRefusalOf('run cancel');
     expect((await world.request()).state).toBe('in-doubt');
   });
 });

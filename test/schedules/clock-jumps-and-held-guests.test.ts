@@ -9,6 +9,7 @@ import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/sna
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { type Around, defaults, planOf, refusalOf } from '../support/views/call-command.ts';
 import { type FakeWorld, fakeView, fourNodes, NOW } from '../support/views/fake-cluster-reader.ts';
@@ -72,7 +73,7 @@ test('a schedule that was put off for years by a clock that jumped is due again 
 test('what a schedule asked for while its guest was held too long ends quietly, and is asked for anew when due', async () => {
   await open();
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('stop CT 120', 'can approve until');
+  await world.oscar.seesRequest('stop CT 120');
   world.tasks.hold();
   await world.alice.clicks('Approve');
   await world.becomes('running', 'ct stop');
@@ -112,7 +113,7 @@ test('a schedule that a rule asks for a reason offers nobody a button for it, an
     'This cannot run now: a policy asks this schedule',
     'principal is Person',
   );
-  expect(card).not.toContain('[Run it');
+  expect(card).not.toContain(`[${RUN_IT}`);
   await world.oscar.denies();
   await world.becomes('denied', 'ct start');
 });

@@ -6,6 +6,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { NOT_ALLOWED, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /**
@@ -119,7 +120,7 @@ test('what nobody permits it does not do, whatever it asks for; it hears why', a
     'No policy permits ct.create for Automation::"morning" here.',
     'No container with the number 999 was found',
     'The guest is already running',
-    'ct start was not run: it has no option force:',
+    `ct start ${WAS_NOT_RUN}: it has no option force:`,
   ]);
   expect(await world.asItStands()).toEqual(before);
   expect(world.oscar.sees()).toEqual([]);
@@ -147,10 +148,10 @@ test('where the site wants a person, its request waits for one, is told, and the
   );
   does = start;
   await world.runs('morning');
-  await world.oscar.reads('start CT 115 matomo', 'can approve until', 'asked by schedule morning');
+  await world.oscar.seesRequest('start CT 115 matomo', 'asked by schedule morning');
   expect(world.guest(115)?.running).toBe(false);
   await world.vera.clicks('Approve');
-  await world.vera.reads('approve', 'NOT ALLOWED');
+  await world.vera.seesRefusal('approve');
   await world.oscar.clicks('Approve');
   await world.becomes('done', 'ct start');
   await world.oscar.reads('approved by oscar');
@@ -320,6 +321,6 @@ test('no chat can pass for a schedule', async () => {
     input: { text: 'ct start 115' },
     reply,
   });
-  expect(said.at(-1)?.title).toBe('ct start NOT ALLOWED: 115');
+  expect(said.at(-1)?.title).toBe(`ct start ${NOT_ALLOWED}: 115`);
   expect(world.writes()).toEqual([]);
 });

@@ -83,7 +83,7 @@ export async function nextRequest(world: World): Promise<RequestRecord | undefin
 export async function agrees(world: World, request: RequestRecord): Promise<void> {
   const { id, plan, risk } = request;
   await world.alice.reads(id, 'needed');
-  if (risk === 'routine') await world.alice.clicks('Run it', id);
+  if (risk === 'routine') await world.alice.runsIt(id);
   if (risk === 'destructive') await world.alice.confirms(String(plan.target.vmid));
   if (risk !== 'routine') await world.oscar.clicks('Approve', id);
   await world.slack.waitFor(async () => (await world.store.request(id))?.state !== 'waiting', `${id} to be approved`);

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FleetClusterName } from '../../adapters/simulator/fleet/worlds.ts';
+import { APPROVAL_NEEDED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { OPS, PEOPLE, type Somebody, somebody } from '../support/fakes/bot-world.ts';
 import { type FleetWorld, openFleetWorld } from '../support/fakes/fleet-world.ts';
 
@@ -214,7 +215,7 @@ describe('addresses', () => {
 
 describe('a silence for all clusters', () => {
   async function confirms(who: Somebody, title: string, result: string): Promise<string> {
-    await who.clicks('Run it', title);
+    await who.clicks(RUN_IT, title);
     return who.reads(result);
   }
 
@@ -246,7 +247,7 @@ describe('a silence for all clusters', () => {
 
   test('leaves out a cluster in which the person may not silence, and needs the approval that another wants', async () => {
     const plan = await answer('oscar', 'alert silence kind:backup-too-old cluster:all for:1h');
-    expect(plan).toContain('Approval needed: silence backup-too-old on 2 clusters');
+    expect(plan).toContain(`${APPROVAL_NEEDED}: silence backup-too-old on 2 clusters`);
     expect(plan).toMatch(/Not silenced.*s6/);
     await alice.clicks('Approve', 'silence backup-too-old');
     await confirms(oscar, 'silence backup-too-old', 'Silenced: backup-too-old on 2 clusters');

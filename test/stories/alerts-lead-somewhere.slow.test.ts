@@ -31,7 +31,7 @@ async function goesOn(seconds: number, step = 20): Promise<void> {
 
 async function approve(command: string, end: 'done' | 'failed' = 'done'): Promise<void> {
   const { id } = await world.becomes('waiting', command);
-  if (command === 'vm start') await world.oscar.clicks('Run it', id);
+  if (command === 'vm start') await world.oscar.runsIt(id);
   else await world.nina.clicks('Approve', id);
   const stateAfterRound = async () => {
     world.simulator.haRound();
@@ -109,7 +109,7 @@ test('a node that stopped reporting before it failed still names the guests that
   await goesOn(120, 40);
   await world.simulator.unplug('ovh3');
   await goesOn(240, 40);
-  const card = await world.oscar.reads('Node UNREACHABLE: ovh3', '110 metabase', 'Start 110 elsewhere');
+  const card = await world.oscar.seesAlert('node-lost', 'ovh3', '110 metabase', 'Start 110 elsewhere');
   expect(card).not.toContain('115 matomo');
 });
 
@@ -222,7 +222,7 @@ test('on a silent cluster, a silence of a node or a guest names the line that qu
   const [, line = ''] =
     /\/pve (alert silence .*)/.exec(await world.oscar.reads('Nothing was silenced', 'power cut')) ?? [];
   await world.oscar.says(line);
-  await world.oscar.clicks('Run it', 'for 1 h 30 min');
+  await world.oscar.runsIt('for 1 h 30 min');
   await world.becomes('done', 'alert silence');
   await goesOn(240, 40);
   await world.oscar.says('alert list');

@@ -19,7 +19,7 @@ async function open(options: WorldOptions = {}): Promise<World> {
 
 async function asks(line: string, title: string): Promise<void> {
   await world.oscar.says(line);
-  await world.oscar.clicks('Run it', title);
+  await world.oscar.runsIt(title);
 }
 
 const backUp = () => asks('backup run 102', 'back up CT 102');
@@ -192,9 +192,9 @@ test('viewers look and make no backups', async () => {
   await open();
   const before = await world.asItStands();
   await world.vera.says('backup run 102');
-  await world.vera.reads('NOT ALLOWED');
+  await world.vera.seesRefusal();
   await world.vera.says('replication run 103');
-  await world.vera.reads('replication run NOT ALLOWED');
+  await world.vera.seesRefusalOf('replication run');
   expect(await world.asItStands()).toEqual(before);
 });
 

@@ -59,7 +59,7 @@ test('a file in a folder of a data set is listed, compared, restored and put bac
 
   await answer(`file undo ${id}`, 'ndo the restore', 'This also changes CT 104');
   await world.becomes('waiting', 'file undo');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done', 'file undo');
   expect(readFileSync(join(live, 'site/list.txt'), 'utf8')).toBe('the new words\n');
 });
@@ -134,9 +134,9 @@ test('a permit for one container does not change another that has the same data'
     { config: { policy: { preset: 'team', directory } } },
   );
   await world.vera.says(`file restore 103 /srv/site/keys/wg0.conf ${HOURLY}`);
-  await world.vera.reads('NOT ALLOWED', '104');
+  await world.vera.seesRefusal('104');
   await world.vera.says(RESTORE);
-  await world.vera.reads('This replaces', 'can approve until');
+  await world.vera.seesRequest('This replaces');
 });
 
 test('a container that gets the data after the request is not changed under the old approval', async () => {
@@ -192,6 +192,6 @@ test('every card about snapshots, backups, copies or sizes names the bind mounts
   ] as const)
     await answer(line, title, said);
   await world.becomes('waiting', 'backup run');
-  await world.oscar.clicks('Run it', 'Older backups are kept');
+  await world.oscar.runsIt('Older backups are kept');
   await world.oscar.reads('is backed up to', `Not backed up: ${own}`);
 });

@@ -29,7 +29,7 @@ async function goesOn(minutes: number): Promise<void> {
 
 async function setsNoout(): Promise<void> {
   await world.oscar.says('ceph noout for:1h reason:new RAM');
-  await world.oscar.clicks('Run it', 'noout for 1 h');
+  await world.oscar.runsIt('noout for 1 h');
   await world.becomes('done', 'ceph noout');
   expect(isSet()).toBe(true);
 }
@@ -98,7 +98,7 @@ test('with a disk still down it asks once; people extend it, and it ends when th
   await world.oscar.reads('NOT unset', '1 disk still down');
   expect(cards('NOT unset')).toHaveLength(1);
   await world.oscar.clicks('Keep for 2 h', 'NOT unset');
-  await world.oscar.clicks('Run it', 'noout for 2 h');
+  await world.oscar.runsIt('noout for 2 h');
   await world.oscar.reads('Ceph noout extended');
   await later(3 * HOUR);
   expect(isSet()).toBe(true);
@@ -137,7 +137,7 @@ test('where the flag cannot be set, its end is undone too', async () => {
   const failure = { kind: 'refused', what: 'noout was not changed', why: 'pvesh said: no', next: 'check it' };
   world.simulator.faults.onSsh({ verb: 'ceph.noout', mode: 'run', times: 9 }, { kind: 'fail', failure });
   await world.oscar.says('ceph noout 1h');
-  await world.oscar.clicks('Run it', 'noout for 1 h');
+  await world.oscar.runsIt('noout for 1 h');
   await world.oscar.reads('FAILED, undone: set Ceph noout');
   expect(await world.store.keptRecords('ceph-noout')).toEqual([]);
 });

@@ -247,7 +247,7 @@ describe('access with no end', () => {
     await refuses('ssh who 100', '1 account may log in', 'with no end');
     await refuses('ssh extend alice 100 2d', 'The access already lasts longer: with no end');
     await world.alice.says('ssh revoke alice 100');
-    await world.alice.clicks('Run it');
+    await world.alice.runsIt();
     await world.becomes('done', 'ssh revoke');
     expect([keysOf(100, 'alice-hub'), jump()]).toEqual(['', '']);
   });

@@ -14,7 +14,7 @@ async function ask(options: string, mount = PHOTOS) {
   world = await openWorld({ ssh: true });
   world.simulator.allowMount(mount);
   await world.oscar.says(`ct create gallery ovh1 mount:photos ${options}`);
-  await world.oscar.reads('create CT 100 gallery', 'in no snapshot, replica or backup', 'can approve until');
+  await world.oscar.seesRequest('create CT 100 gallery', 'in no snapshot, replica or backup');
 }
 
 async function endOfRun() {

@@ -47,7 +47,7 @@ async function over() {
 
 async function create() {
   await world.oscar.says('ct create hostname:fresh node:ovh1 person:@alice docker:yes setup:base');
-  await world.oscar.reads('create CT 100 fresh', 'alice (as alice-hub) will have SSH access for ', 'can approve until');
+  await world.oscar.seesRequest('create CT 100 fresh', 'alice (as alice-hub) will have SSH access for ');
   await world.alice.clicks('Approve');
   return over();
 }
@@ -185,7 +185,7 @@ describe('scheduled snapshots', () => {
     await open('#!/bin/sh\n', { snapshots: [{ vmids: [103, 115], keep: { hourly: '3h' } }] });
     world.simulator.failNext({ method: 'POST', path: /\/103\/snapshot$/ }, { status: 500, reason: 'pool is full' });
     await world.oscar.says('snapshot keep');
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.oscar.reads(
       '1 of 2 steps did not work',
       'CT 103',

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { listen, openSession, post } from '../contract/web-client.ts';
 
 test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it another, and restores a file of VM 200', async () => {
@@ -29,7 +30,7 @@ test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it anot
     await deliver('/api/flip', { switch: 'new-vm-disk', on: false });
     await expect.poll(() => demo.simulator.world.guest(202)?.filled).toHaveProperty('scsi0');
     await say('disk add 202 size:50');
-    await press('alice', 'Run it');
+    await press('alice', RUN_IT);
     await expect
       .poll(() => demo.simulator.world.guest(202)?.config['scsi2'], { timeout: 20_000 })
       .toContain('size=50G');

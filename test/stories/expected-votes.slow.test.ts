@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { openWorld } from '../support/fakes/bot-world.ts';
 
 test('after pvecm expected 1, monitoring and commands see the quorum, and a change runs', async () => {
@@ -15,10 +16,10 @@ test('after pvecm expected 1, monitoring and commands see the quorum, and a chan
   await world.polls();
   expect(world.bot.poller.nodesUp('off')).toEqual([node]);
   await world.oscar.says('quorum');
-  await world.oscar.reads('Quorum OK', 'after pvecm expected');
+  await world.oscar.reads(QUORUM_OK, 'after pvecm expected');
   await world.oscar.says('start 115');
   await world.oscar.reads('start CT 115');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.becomes('done');
   expect(world.guest(115)?.running).toBe(true);
 });

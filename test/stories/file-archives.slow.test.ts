@@ -55,7 +55,7 @@ async function over(): Promise<RequestRecord> {
 
 async function restores(line: string): Promise<RequestRecord> {
   await world.oscar.says(`file restore vmid:103 ${line}`);
-  await world.oscar.clicks('Run it', 'restore');
+  await world.oscar.runsIt('restore');
   return over();
 }
 
@@ -67,7 +67,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
     `from ovh3:${GONE}`,
     'Only root can read the copy. Before it is used, give it mode 0644',
   );
-  await world.oscar.clicks('Run it', 'restore');
+  await world.oscar.runsIt('restore');
   const run = await over();
   expect(run.state).toBe('done');
   const name = restored(NGINX);
@@ -77,7 +77,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
     new Set(['file.pack ovh3', 'file.unpack ovh2']),
   );
   await world.oscar.says(`file undo run:${run.id}`);
-  await world.oscar.clicks('Run it', 'undo the restore');
+  await world.oscar.runsIt('undo the restore');
   await world.oscar.reads(`The restore of ${CONF}`, 'is undone');
   rmSync(place(NGINX), { recursive: true });
 });
@@ -90,7 +90,7 @@ test('a folder comes out of a backup whole, and the plan says what Proxmox does 
     'Owner: uid 0, gid 0, mode 0755',
     'unpacked on its node',
   );
-  await world.oscar.clicks('Run it', `restore ${NGINX}`);
+  await world.oscar.runsIt(`restore ${NGINX}`);
   expect((await over()).state).toBe('done');
   expect(text(CONF)).toContain('worker_connections');
   expect(readlinkSync(place(`${NGINX}/sites-enabled/default`))).toBe('/etc/nginx/sites-available/default');
@@ -100,7 +100,7 @@ test('a folder comes out of a backup whole, and the plan says what Proxmox does 
 test('a file out of a backup is closed to others beside the current one, and that is said', async () => {
   await world.oscar.says(`file restore vmid:103 path:/srv/app/.env from:${backup}`);
   await world.oscar.reads('save a copy of /srv/app/.env', 'Only root can read the copy');
-  await world.oscar.clicks('Run it', 'save a copy of /srv/app/.env');
+  await world.oscar.runsIt('save a copy of /srv/app/.env');
   expect((await over()).state).toBe('done');
   expect(statSync(place(join('/srv/app', restored('/srv/app')))).mode & 0o777).toBe(0o600);
 });
@@ -126,7 +126,7 @@ test('a source that fails after it was approved changes nothing, and its reason 
   // Nobody reads a backup twice to plan it twice, so the next one who asks is the run.
   const reason = 'proxmox-file-restore failed: Error: datastore is in maintenance mode';
   world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason });
-  await world.oscar.clicks('Run it', 'restore /etc/hostname');
+  await world.oscar.runsIt('restore /etc/hostname');
   const run = await over();
   expect([run.state, existsSync(place('/etc/hostname'))]).toEqual(['failed', false]);
   await world.oscar.reads('what was to be sent broke off', 'maintenance mode');

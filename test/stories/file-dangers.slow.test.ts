@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { installReleased } from '../released/node-programs/install.ts';
 import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -71,7 +72,7 @@ test('a deleted key file takes a second person: by itself, in a folder, under an
   for (const path of [gone[0]!, '/srv/git', gone[2]!, ...ofDatabases, '/opt/admins', '/opt/keys/root']) {
     const { id, card, isGrant } = await restore(path);
     expect([path, isGrant]).toEqual([path, true]);
-    expect(card).toMatch(/This may give access[\s\S]*can approve until/);
+    expect(card).toMatch(new RegExp(String.raw`This may give access[\s\S]*${CAN_APPROVE_UNTIL}`));
     await world.oscar.says(`run cancel id:${id}`);
     await world.settled();
   }
@@ -96,7 +97,7 @@ test('an undo that brings a key back takes a second person too', async () => {
   await world.nina.clicks('Approve', 'restore');
   await ends(id);
   const undo = await asks(`file undo run:${id}`);
-  expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining('can approve until')]);
+  expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining(CAN_APPROVE_UNTIL)]);
 });
 
 test('only root can read what lies beside, and an undo opens the previous one again', async () => {
@@ -104,12 +105,12 @@ test('only root can read what lies beside, and an undo opens the previous one ag
   for (const place of [then(SECRET), live(SECRET)]) put(place);
   const copy = await restore(SECRET);
   expect(copy.card).toContain('Only root can read the copy');
-  await world.oscar.clicks('Run it', 'restore');
+  await world.oscar.runsIt('restore');
   await ends(copy.id);
   expect(modeOf(beside(SECRET, 'restored'))).toBe('600');
 
   const folder = await restore('/var/www/html');
-  await world.oscar.clicks('Run it', 'save a copy of /var/www/html of');
+  await world.oscar.runsIt('save a copy of /var/www/html of');
   await ends(folder.id);
   expect(modeOf(beside('/var/www/html', 'restored'))).toBe('700');
 
@@ -120,7 +121,7 @@ test('only root can read what lies beside, and an undo opens the previous one ag
   await ends(over.id);
   expect([live(other), beside(other, 'before-restore')].map(modeOf)).toEqual(['644', '600']);
   const undo = await asks(`file undo run:${over.id}`);
-  await world.oscar.clicks('Run it', 'undo');
+  await world.oscar.runsIt('undo');
   await ends(undo.id);
   expect([live(other), beside(other, 'undone')].map(modeOf)).toEqual(['644', '600']);
 });
@@ -173,7 +174,7 @@ test.runIf(hasHistory)(
     put(then('/opt/notes/2026/today'));
     mkdirSync(live('/opt'), { recursive: true });
     const { id } = await restore('/opt/notes');
-    await world.oscar.clicks('Run it', 'restore');
+    await world.oscar.runsIt('restore');
     await ends(id);
     const update = installReleased('1.2.0', agent);
     world.clock.passes(60_000);

@@ -50,7 +50,7 @@ describe('while a restore is under way', () => {
     const { oscar, nina, simulator } = await open();
     const before = text();
     await oscar.says(`file restore vmid:103 path:/${CONF} from:${OLD} overwrite:yes`);
-    await oscar.reads('This replaces the current', 'can approve until');
+    await oscar.seesRequest('This replaces the current');
     whenBegun(() => {
       const snapshot = simulator.disks.root(simulator.world.guest(103)!).snapshot(OLD)!;
       Object.assign(snapshot, { guid: '4711' });
@@ -68,7 +68,7 @@ describe('while a restore is under way', () => {
   test('a helper that is replaced is asked for nothing more, and the run says what it knows', async () => {
     const { oscar, nina, simulator } = await open();
     await oscar.says(`file restore vmid:103 path:/${CONF} from:${OLD} overwrite:yes`);
-    await oscar.reads('This replaces the current', 'can approve until');
+    await oscar.seesRequest('This replaces the current');
     simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'lose-answer' });
     whenBegun(() => {
       simulator.agent('ovh2').sha256 = 'f'.repeat(64);

@@ -239,7 +239,7 @@ test('on Discord a deleted file is listed, opened with progress, and put back fr
   await oscar.reads('has to read the whole backup');
   agent.vzdumpProgress = undefined;
   await oscar.clicks('Put back');
-  await oscar.clicks('Run it');
+  await oscar.runsIt();
   await oscar.reads(`Restored: ${CONF} in CT 136`);
   expect(textOf(136)).toContain('http {');
   expect(discord.violations).toEqual([]);

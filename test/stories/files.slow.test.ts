@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync,
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /**
@@ -54,7 +55,7 @@ async function over(command: string): Promise<RequestRecord> {
 
 async function restores(line = `file restore vmid:103 path:${CONF} from:${OLD}`): Promise<RequestRecord> {
   await world.oscar.says(line);
-  await world.oscar.clicks('Run it', 'restore');
+  await world.oscar.runsIt('restore');
   return over('file restore');
 }
 
@@ -112,9 +113,9 @@ test('who may only look is told what a file is and not what is in it', async () 
   expect(card).not.toContain('worker_connections');
   expect(world.simulator.sshCalls.map(({ request }) => request?.verb)).not.toContain('file.show');
   await world.vera.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
-  await world.vera.reads('file restore', 'NOT ALLOWED');
+  await world.vera.seesRefusal('file restore');
   await world.mallory.says(`file show vmid:103 path:${CONF}`);
-  await world.mallory.reads('NOT ALLOWED');
+  await world.mallory.seesRefusal();
 });
 
 test('a file comes back beside the one there now, and goes aside again', async () => {
@@ -130,7 +131,7 @@ test('a file comes back beside the one there now, and goes aside again', async (
     `file undo run:${run.id}`,
   );
   await world.oscar.clicks('Undo', 'Copy saved');
-  await world.oscar.clicks('Run it', 'undo the restore');
+  await world.oscar.runsIt('undo the restore');
   expect((await over('file undo')).state).toBe('done');
   expect([beside(BESIDE), beside(UNDONE).map((each) => text(join(dirname(CONF), each))), now()]).toEqual([
     [],
@@ -146,12 +147,7 @@ test('overwriting takes somebody else’s word, keeps the old one, and is taken 
   await open();
   const [before, old] = [now(), was()];
   await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD} overwrite:yes`);
-  await world.oscar.reads(
-    'This replaces the current',
-    'You can undo this for 24 hours.',
-    'Restart any service',
-    'can approve until',
-  );
+  await world.oscar.seesRequest('This replaces the current', 'You can undo this for 24 hours.', 'Restart any service');
   expect(now()).toBe(before);
   await world.nina.clicks('Approve', 'restore');
   const run = await over('file restore');
@@ -159,7 +155,7 @@ test('overwriting takes somebody else’s word, keeps the old one, and is taken 
   expect([now(), text(join(dirname(CONF), kept!))]).toEqual([old, before]);
   await world.oscar.reads(`The previous version is at ${dirname(CONF)}/${kept}`);
   await world.oscar.says(`file undo run:${run.id}`);
-  await world.oscar.clicks('Run it', 'undo the restore');
+  await world.oscar.runsIt('undo the restore');
   await over('file undo');
   expect([now(), beside(KEPT)]).toEqual([before, []]);
   await world.oscar.reads(`${CONF} is the previous version again`);
@@ -215,7 +211,7 @@ describe('a connection that is lost in the middle', () => {
       `file undo run:${run.id}`,
     );
     await world.oscar.says(`file undo run:${run.id}`);
-    await world.oscar.clicks('Run it', 'undo the restore');
+    await world.oscar.runsIt('undo the restore');
     expect((await over('file undo')).state).toBe('done');
     expect(beside(BESIDE)).toEqual([]);
   });
@@ -266,7 +262,7 @@ describe('a connection that is lost in the middle', () => {
     await world.oscar.says(`run cancel id:${run.id}`);
     await world.becomes('failed', 'file restore');
     await world.oscar.says(`file undo run:${run.id}`);
-    await world.oscar.clicks('Run it', 'undo the restore');
+    await world.oscar.runsIt('undo the restore');
     expect((await over('file undo')).state).toBe('done');
     expect([beside(BESIDE).length, beside(UNDONE).length]).toEqual([0, 1]);
   });
@@ -277,7 +273,7 @@ describe('a connection that is lost in the middle', () => {
     const run = await overwrites();
     world.simulator.onSsh({ verb: 'file.undo', mode: 'run' }, { kind: 'lose-answer' });
     await world.oscar.says(`file undo run:${run.id}`);
-    await world.oscar.clicks('Run it', 'undo the restore');
+    await world.oscar.runsIt('undo the restore');
     expect([(await over('file undo')).state, now(), beside(UNDONE).length]).toEqual(['done', before, 1]);
   });
 });
@@ -287,7 +283,7 @@ test('what changed between plan and approval asks again', async () => {
   await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
   await world.oscar.reads('The restored one is saved beside it');
   renameSync(place(CONF), place('/etc/nginx/elsewhere'));
-  await world.oscar.clicks('Run it', 'restore');
+  await world.oscar.runsIt('restore');
   await world.oscar.reads('does not exist now, and will be put back');
   await world.settled();
   expect([existsSync(place(CONF)), beside(BESIDE)]).toEqual([false, []]);
@@ -311,13 +307,13 @@ describe('bad input', () => {
 
   // biome-ignore format: this is a table
   const typed: readonly (readonly [string, string, ...string[]])[] = [
-    ['a path with ..',               `file restore vmid:103 path:/etc/../root/x from:${OLD}`,     'file restore was not run', '. or ..'],
-    ['a path that is not absolute',  'file show vmid:103 path:etc/passwd',                        'file show was not run', 'must begin with /'],
-    ['a path into .zfs',             'file show vmid:103 path:/.zfs/snapshot/x/etc',              'file show was not run', 'name the snapshot in from:'],
+    ['a path with ..',               `file restore vmid:103 path:/etc/../root/x from:${OLD}`,     `file restore ${WAS_NOT_RUN}`, '. or ..'],
+    ['a path that is not absolute',  'file show vmid:103 path:etc/passwd',                        `file show ${WAS_NOT_RUN}`, 'must begin with /'],
+    ['a path into .zfs',             'file show vmid:103 path:/.zfs/snapshot/x/etc',              `file show ${WAS_NOT_RUN}`, 'name the snapshot in from:'],
     ['a path that is nowhere',       'file versions vmid:103 path:/etc/nope',                     'No versions found', 'has no /etc/nope'],
     ['no such version',              `file restore vmid:103 path:${CONF} from:nope`,              'was not restored', 'no snapshot nope', 'file versions'],
     ['a version misspelt',           `file restore vmid:103 path:${CONF} from:manual-by-adm`,     'was not restored', 'did you mean from:manual-by-admin?'],
-    ['a version that cannot be one', `file restore vmid:103 path:${CONF} from:"a;b"`,             'file restore was not run', 'is not a version'],
+    ['a version that cannot be one', `file restore vmid:103 path:${CONF} from:"a;b"`,             `file restore ${WAS_NOT_RUN}`, 'is not a version'],
     ['live as the version',          `file restore vmid:103 path:${CONF} from:live`,              'was not restored', 'That is the current version'],
     ['a version without the file',   'file restore vmid:103 path:/etc/nope from:manual-by-admin', 'was not restored', 'There is no /etc/nope in manual-by-admin'],
     ['no such container',            `file show vmid:999 path:${CONF}`,                           'No guest with the number 999 was found'],

@@ -9,6 +9,7 @@ import {
   SITE_KINDS,
   type SiteKind,
 } from '../../bin/generate/five-jobs.ts';
+import { QUORUM_OK, RUN_IT } from '../../src/core/text/common-words.ts';
 import { everyNth } from '../setup/extent.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withRounds } from '../support/fakes/replication-rounds.ts';
@@ -62,8 +63,8 @@ async function answerTo(act: string | (() => Promise<void>)): Promise<string> {
 /** Resolves the card of the result. */
 async function carryOut(act: Parameters<typeof answerTo>[0]): Promise<string> {
   const plan = await answerTo(act);
-  expect(plan).toMatch(/\[Approve|\[Run it/);
-  await (plan.includes('[Approve') ? world.nina.clicks('Approve') : world.oscar.clicks('Run it'));
+  expect(plan).toMatch(new RegExp(String.raw`\[Approve|\[${RUN_IT}`));
+  await (plan.includes('[Approve') ? world.nina.clicks('Approve') : world.oscar.runsIt());
   const hasEnded = async () => ['done', 'failed', 'in-doubt'].includes((await world.request()).state) || undefined;
   await withRounds(world.simulator, world.slack.waitFor(hasEnded, 'the end of the run'));
   await world.settled();
@@ -93,7 +94,7 @@ describe.each(SITES)('$name', { retry: 0 }, (site) => {
 
   test('quorum says how many nodes may fail', async () => {
     expect(await answerTo('quorum')).toMatch(
-      site.replication === 'no second node' ? /host is alone/ : /Quorum OK.*3 of 3/s,
+      site.replication === 'no second node' ? /host is alone/ : new RegExp(`${QUORUM_OK}.*3 of 3`, 's'),
     );
   });
 

@@ -73,7 +73,7 @@ describe('while a node hangs that a command is not about', () => {
     await hangs('ovh4');
     await world.oscar.says('start 115');
     await world.oscar.reads('start CT 115', NOT_CHECKED);
-    await world.oscar.clicks('Run it');
+    await world.oscar.runsIt();
     await world.becomes('done');
     expect(world.guest(115)?.running).toBe(true);
   });
@@ -127,7 +127,7 @@ describe('between a plan and its approval', () => {
       await world.oscar.says('start 115');
       await world.oscar.reads('start CT 115', NOT_CHECKED);
       await answersAgain('ovh4');
-      await world.oscar.clicks('Run it');
+      await world.oscar.runsIt();
       if (state === 'waiting') await world.oscar.reads('Address conflict', 'CT 120 staging');
       await world.becomes(state);
       expect(await requestCount()).toBe(state === 'done' ? 1 : 2);
@@ -163,7 +163,7 @@ describe('a command waits', () => {
     world.simulator.onSsh({ node: 'ovh2', verb: 'node.maintenance', mode: 'dry-run' }, isSlow);
     world.simulator.onSsh({ node: 'ovh2', verb: 'hello', times: ALWAYS }, isSlow);
     await world.oscar.says('node update all');
-    expect(await world.nina.reads('Approval needed: update')).not.toContain('does not answer');
+    expect(await world.nina.seesRequest('update')).not.toContain('does not answer');
   });
 
   test('for every node of a site that is slow as a whole', async () => {

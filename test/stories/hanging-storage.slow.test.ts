@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { REAL_PROGRAM_START_MS } from '../../adapters/simulator/cluster/faults.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The NAS `backups` hangs, and Proxmox still lists it as available. The Backup Server `pbs` is healthy. */
@@ -41,10 +42,10 @@ test('cards come with what the other storages hold, and name the one that was no
     answer('show 103', 'nutrition', 'ago on pbs', 'backups could not be read'),
     answer('backup list', 'Not read', 'backups: '),
     answer('file versions 103 /etc/hosts', 'of /etc/hosts', 'pbs:', 'backups on backups'),
-    answer('ct create hostname:fresh node:ovh1', 'Approval needed', 'fresh', 'Not readable: storage backups'),
+    answer('ct create hostname:fresh node:ovh1', APPROVAL_NEEDED, 'fresh', 'Not readable: storage backups'),
     world.alice.says('ct destroy 115'),
     world.alice.reads('matomo', 'Whether there is a recent backup is unknown: backups could not be read'),
-    answer('ct migrate 120 ovh3', 'Approval needed', 'staging'),
+    answer('ct migrate 120 ovh3', APPROVAL_NEEDED, 'staging'),
     answer('storage space', '% full: backups', 'What fills it is unknown'),
   ]);
   expect(shown + list).not.toMatch(/overdue|none found/i);
@@ -52,7 +53,7 @@ test('cards come with what the other storages hold, and name the one that was no
 
 test('a restore takes a backup of another storage, and its approval holds when the storage answers again', async () => {
   await open();
-  await answer('ct restore 102', 'Approval needed', 'on pbs', 'A newer backup may be on');
+  await answer('ct restore 102', APPROVAL_NEEDED, 'on pbs', 'A newer backup may be on');
   world.simulator.switchStorage('backups', true);
   await world.nina.clicks('Approve');
   const { plan } = await world.becomes('done', 'ct restore');
@@ -64,7 +65,7 @@ test('a guest is recovered from its replica although the storage has stopped the
   for (const node of world.simulator.world.nodes.values()) node.hasNoReports = true;
   await world.simulator.unplug('ovh1');
   await world.alice.says('ct recover 117 seen:"its power light is off"');
-  await world.alice.reads('Approval needed: start CT 117 on ovh4', 'Not checked: storage backups, which');
+  await world.alice.seesRequest('start CT 117 on ovh4', 'Not checked: storage backups, which');
 });
 
 test('a command that needs the storage refuses, and blames that storage', async () => {

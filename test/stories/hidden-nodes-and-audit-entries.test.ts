@@ -5,6 +5,7 @@ import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../src/core/cluster/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { ApiCall } from '../../src/core/plans/plan.ts';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { hurried, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** What is believed, what is shown and what is written down. */
@@ -109,7 +110,7 @@ describe('the audit', () => {
     world = await openWorld({ config: { policy: { preset: 'solo' } } });
     await world.alice.says('ct stop 120');
     await world.alice.reads('stop CT 120');
-    await world.oscar.clicks('Run it…');
+    await world.oscar.clicks(`${RUN_IT}…`);
     await world.oscar.reads('Only the person who asked can confirm');
     const { id } = await world.request();
     expect((await world.store.auditOf(id)).find((entry) => entry.kind === 'refused')).toMatchObject({

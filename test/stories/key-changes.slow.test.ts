@@ -82,7 +82,7 @@ test('a changed key opens one card; a stranger’s click does nothing, Keep sile
   await world.settled();
   expect((await world.request()).command).toBe('ssh adopt');
   await world.alice.clicks('Keep old keys', 'GitHub keys CHANGED');
-  await world.alice.clicks('Run it', 'keep the old keys');
+  await world.alice.runsIt('keep the old keys');
   await world.becomes('done', 'ssh keep');
   await world.alice.reads('Resolved: GitHub keys of alice', 'alice decided that');
   expect(keysOf(103)).toBe(before);

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { IS_FULL_RUN } from '../setup/extent.ts';
 import { type FleetWorld, type FleetWorldOptions, type Heard, openFleetWorld } from '../support/fakes/fleet-world.ts';
 
@@ -30,7 +31,7 @@ test('the first hour is at most five messages, and a morning is one', async () =
     await world.passes(55, 11);
   });
   expect(firstHour.messages.length + firstHour.replies.length).toBeLessThanOrEqual(5);
-  const started = firstHour.messages.filter(({ title }) => title.includes('Monitoring started'));
+  const started = firstHour.messages.filter(({ title }) => title.includes(MONITORING_STARTED));
   expect(started).toHaveLength(1);
   for (const name of world.fleet.names) expect(started[0]!.text).toMatch(new RegExp(`\\b${name}\\b`));
 

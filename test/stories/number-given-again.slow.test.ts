@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { openWorld } from '../support/fakes/bot-world.ts';
 
 test('the failed backup of a destroyed guest is neither named after the next one with its number, nor resolved by it', async () => {
@@ -26,7 +27,7 @@ test('the failed backup of a destroyed guest is neither named after the next one
   await world.polls();
   await happens('vzstart', []);
   await happens('vzdump', [], 'missing program');
-  expect(await world.alice.reads('Backup FAILED', 'backup run vmid:120')).not.toContain('run the job');
+  expect(await world.alice.reads(BACKUP_FAILED, 'backup run vmid:120')).not.toContain('run the job');
   world.guest(120)!.config['hostname'] = 'successor';
   await happens('vzdestroy', []);
   await happens('vzdump', ['INFO: Starting Backup of VM 120 (lxc)', 'INFO: Finished Backup of VM 120 (00:00:01)']);

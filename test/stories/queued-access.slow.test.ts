@@ -131,7 +131,7 @@ test('what waits for a container is told as carried out only once somebody has a
   await granted(115, 'stopped:wait');
   runs(115, true);
   await world.runs('queued-grants');
-  await world.nina.reads('give SSH access: alice', 'which runs now', 'can approve until');
+  await world.nina.seesRequest('give SSH access: alice', 'which runs now');
   expect(world.nina.sees().join('\n')).not.toContain('SSH access granted');
   await world.nina.clicks('Approve', 'which runs now');
   await world.becomes('done', 'ssh grant');

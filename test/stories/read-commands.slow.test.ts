@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { QUORUM_OK, RUN_IT } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 
@@ -17,7 +18,7 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
   test('all up: votes, what is needed, how many more may fail', async () => {
     const { vera } = await open({ pve });
     await vera.says('quorum');
-    await vera.reads('Quorum OK, can lose 1 more node: cluster off', '4 of 4 votes, 3 needed', 'No QDevice.');
+    await vera.reads(`${QUORUM_OK}, can lose 1 more node: cluster off`, '4 of 4 votes, 3 needed', 'No QDevice.');
   });
 
   test('a node unplugged: who is missing, and that nothing may fail any more', async () => {
@@ -81,7 +82,7 @@ unless { principal in Role::"admin" };
       ['ct stop 104', 'No container with the number 104 was found'],
       ['replication list', '117-0'],
       ['replication disable 104', 'Next:'],
-      ['cluster status', 'Quorum OK'],
+      ['cluster status', QUORUM_OK],
       ['node show ovh2', 'ovh2'],
       ['ct create hostname:fresh node:ovh1 vmid:104', 'The number 104 is taken'],
     ] as const) {
@@ -217,7 +218,7 @@ describe('habits', () => {
     ['pct list', '8 containers'],
     ['qm list', '2 VMs'],
     ['ct 103', 'CT 103 nutrition: running on ovh2'],
-    ['pvecm status', 'Quorum OK'],
+    ['pvecm status', QUORUM_OK],
     ['pvesr list', '103-0'],
   ])('%s is understood', async (says, reads) => {
     const { oscar } = await open();
@@ -240,7 +241,7 @@ describe('changes end to end', () => {
   const FAST: WorldOptions = { simulator: { speed: 200 } };
   const ask = async (says: string, who: Name = 'oscar', by?: Name) => {
     await world[who].says(says);
-    await world[by ?? who].clicks(by ? 'Approve' : 'Run it');
+    await world[by ?? who].clicks(by ? 'Approve' : RUN_IT);
   };
 
   test('VM power: stop, start, reboot, shut down', async () => {
@@ -262,7 +263,7 @@ describe('changes end to end', () => {
     const { oscar, nina } = await open(FAST);
     await oscar.says('ct reboot 103');
     await oscar.reads('reboot CT 103 nutrition', 'HA manages this guest');
-    await oscar.clicks('Cancel request');
+    await oscar.cancels();
     await oscar.reads('Cancelled by oscar');
     await oscar.says('ct stop 103');
     await oscar.reads(
@@ -316,11 +317,10 @@ describe('changes end to end', () => {
     await alice.says('ct destroy 120 confirm:121');
     await alice.reads('was not destroyed', 'confirm:121 is not its number');
     await alice.says('ct destroy 120');
-    await alice.reads(
+    await alice.seesRequest(
       'DESTROY CT 120 staging on ovh4',
       'Only a backup can bring it back',
       'local-zfs:subvol-120-disk-0',
-      'can approve until',
     );
     await oscar.clicks('Approve');
     await alice.confirms('120');
@@ -357,7 +357,7 @@ describe('the audit', () => {
   test('one id joins the request, its verdicts, votes, steps and UPIDs', async () => {
     const { oscar, alice } = await open();
     await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('create CT 100 fresh', 'can approve until');
+    await oscar.seesRequest('create CT 100 fresh');
     await oscar.clicks('Approve');
     await oscar.reads('someone else has to approve');
     await alice.clicks('Approve');
@@ -382,9 +382,9 @@ describe('the audit', () => {
   test('only admins read it', async () => {
     const { oscar } = await open();
     await oscar.says('ct stop 120');
-    await oscar.reads('can approve until');
+    await oscar.seesRequest();
     await oscar.says(`audit show id:${(await world.request()).id}`);
-    await oscar.reads('audit show NOT ALLOWED');
+    await oscar.seesRefusalOf('audit show');
   });
 
   test('looks and refusals are in it too, and the chain holds', async () => {
@@ -392,7 +392,7 @@ describe('the audit', () => {
     await vera.says('ct list');
     await vera.reads('staging');
     await mallory.says('ct list');
-    await mallory.reads('NOT ALLOWED');
+    await mallory.seesRefusal();
     await world.slack.waitFor(async () => (await world.store.auditFrom(0, 10)).length === 2);
     const entries = await world.store.auditFrom(0, 10);
     // A look is written down after it was answered.

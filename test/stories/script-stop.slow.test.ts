@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { OPEN_CONFIG, openNode } from '../bascule-node/world.ts';
 import { hasHistory, releasedProgram } from '../released/node-programs/programs.ts';
 import { openWorld } from '../support/fakes/bot-world.ts';
@@ -49,7 +50,7 @@ async function startScript(program?: string) {
 test('a risky script is ended with its children once a second person stops it too', async () => {
   const { world, real, id, isAlive } = await startScript();
   await world.oscar.says(`run cancel id:${id}`);
-  await world.oscar.reads('Approval needed to stop', 'half done');
+  await world.oscar.reads(`${APPROVAL_NEEDED} to stop`, 'half done');
   await world.clock.wait(4000);
   expect(real.log().join()).not.toContain('mode=stop');
   expect(isAlive()).toBe(true);

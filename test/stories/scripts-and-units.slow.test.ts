@@ -8,6 +8,7 @@ import { containerServicesOf } from '../../adapters/simulator/systems/services.t
 import { addSites } from '../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
@@ -112,7 +113,7 @@ describe('a script of the site', () => {
     const suggested = await discord.user('oscar').types('script tidy', { vmid: 'nutr' });
     expect(suggested.map(({ value }) => value)).toEqual(['103', 'nutr']);
     on('oscar').uses('script tidy', { vmid: '103', site: 'a "b"', dry: 'false' });
-    expect(await world.nina.reads('Approval needed')).toMatch(/dry \(\$4\): false.*\[Approve\]/s);
+    expect(await world.nina.seesRequest()).toMatch(/dry \(\$4\): false.*\[Approve\]/s);
     await on('nina').clicks('Approve');
     await on('oscar').reads('Script OK: tidy in CT 103', 'tidied pages of a "b"');
     expect(world.slack.visibleText(await world.oscar.opens('script tidy'))).toContain('default: true');
@@ -152,7 +153,7 @@ describe('a script of the site', () => {
     await vera.says('script list');
     await vera.reads('2 scripts', 'in 102 off-query, 103 nutrition', 'on ovh1');
     await vera.says('script tidy 103 site:a');
-    await vera.reads('script tidy NOT ALLOWED');
+    await vera.seesRefusalOf('script tidy');
     expect(JSON.stringify(await oscar.opens('script tidy'))).toContain('Which site');
     expect(await suggest('oscar', 'script tidy', 'vmid')).toEqual(['102', '103', '200']);
     expect(await suggest('oscar', 'service log', 'unit', { vmid: 'mongodb' })).toEqual(['mongod', 'cron']);
@@ -187,11 +188,11 @@ describe('a script of the site', () => {
     const output = `${'filler\n'.repeat(400)}customer Dupont\npassword=${SECRET}\n`;
     simulatedScriptsOf(world.simulator.world).set('report', () => ({ output, exit: 3 }));
     await oscar.says('script report');
-    await oscar.clicks('Run it');
+    await oscar.runsIt();
     const { id } = await world.becomes('failed');
     await vera.reads('Script FAILED: report on ovh1', 'Exit code 3', 'half done');
     await vera.clicks('Show output');
-    await vera.reads('script output NOT ALLOWED');
+    await vera.seesRefusalOf('script output');
     await vera.says(`run show ${id}`);
     await vera.reads('exit code 3');
     await world.settled();
@@ -239,7 +240,7 @@ describe('a script of the site', () => {
     await world.restart(() => writeFileSync(file, '#!/bin/sh\necho something else\n'));
     allowOnNodes();
     await nina.clicks('Approve');
-    await oscar.reads('Approval needed', 'Version of the script', 'instead of', 'echo something else');
+    await oscar.seesRequest('Version of the script', 'instead of', 'echo something else');
     expect((await world.store.request(id))?.state).toBe('superseded');
     expect(runs()).toEqual([]);
   });
@@ -251,8 +252,8 @@ describe('a script of the site', () => {
     const done = await world.becomes('done');
     await oscar.says('script tidy 102 site:a');
     const waiting = await world.becomes('waiting');
-    await nina.reads('Approval needed', 'in CT 102');
-    const oldCard = nina.screen('Approval needed', 'in CT 102');
+    await nina.seesRequest('in CT 102');
+    const oldCard = nina.screen(APPROVAL_NEEDED, 'in CT 102');
     await world.restart(() => void delete world.config.scripts['tidy']);
     await oscar.says(`run show ${done.id}`);
     await oscar.reads('Done: run script tidy in CT 103');
@@ -270,7 +271,7 @@ describe('a script of the site', () => {
     const rule = 'forbid (principal, action == Action::"script.tidy", resource) unless { principal in Role::"admin" };';
     const { oscar } = await open({ config: sitePolicy(`@id("site.tidy") ${rule}`) });
     await oscar.says('script tidy 103 site:a');
-    await oscar.reads('script tidy NOT ALLOWED');
+    await oscar.seesRefusalOf('script tidy');
     await oscar.says('script report');
     await world.becomes('waiting', 'script report');
   });

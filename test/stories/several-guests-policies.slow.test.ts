@@ -16,11 +16,7 @@ test('somebody with a permit for one pool is told which guests are refused, and 
     when { context.early || (resource is Guest && resource has pool && resource.pool == "web") };
     @id("site.vms") @says("VMs are left alone.") forbid (principal, action == Action::"vm.reboot", resource is Guest);`);
   await world.vera.says('reboot 102,120,200,117');
-  await world.vera.reads(
-    'NOT ALLOWED',
-    '120 staging: No policy permits ct.reboot',
-    '200 docker-staging: VMs are left alone.',
-  );
+  await world.vera.seesRefusal('120 staging: No policy permits ct.reboot', '200 docker-staging: VMs are left alone.');
   await world.vera.clicks('Ask for the other 2');
   await world.nina.clicks('Approve', 'reboot 2 guests');
   await world.becomes('done');
@@ -49,7 +45,7 @@ test('somebody who sees only one of its guests can neither find nor approve a re
   await world.nina.says(`approval show ${id}`);
   await world.nina.reads(`There is no request ${id}`);
   await world.nina.clicks('Approve');
-  await world.nina.reads('Approve NOT ALLOWED', 'you may not see');
+  await world.nina.seesRefusalOf('Approve', 'you may not see');
   expect((await world.request()).votes).toEqual([]);
   await world.alice.says(`approval show ${id}`);
   await world.alice.reads(`${id}: reboot 2 guests`, '2. Reboot CT 120 staging');

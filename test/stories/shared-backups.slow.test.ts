@@ -152,7 +152,7 @@ describe('where another cluster backs up a guest with the same number', () => {
       'The owner of this backup is unknown',
     );
     await answer('backup run 100', 'back up CT 100 shop');
-    await world.alice.clicks('Run it', 'back up CT 100 shop');
+    await world.alice.runsIt('back up CT 100 shop');
     await world.becomes('done', 'backup run');
     await answer('backup list', 'Backups OK');
   });

@@ -9,7 +9,7 @@ test('a backup that skipped a folder is marked, and the parent of that folder re
   await world.polls();
   backups.skipFolders(103, ['etc/nginx']);
   await world.oscar.says('backup run vmid:103 storage:pbs');
-  await world.oscar.clicks('Run it', '103 ');
+  await world.oscar.runsIt('103 ');
   await world.oscar.reads('with WARNINGS');
   world.clock.passes(60_000);
   await world.polls();

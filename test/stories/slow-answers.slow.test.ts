@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { REAL_PROGRAM_START_MS } from '../../adapters/simulator/cluster/faults.ts';
 import { GIB } from '../../src/core/basics/byte-units.ts';
 import { HOUR } from '../../src/core/basics/time-units.ts';
+import { MONITORING_STARTED, QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** An answer that is late or missing must not be taken for an empty one. */
@@ -16,7 +17,7 @@ test("quorum has corosync's own answer from a node program as slow as a real one
   world = await openWorld({ ssh: true, automations: [] });
   world.simulator.faults.programStartMs = REAL_PROGRAM_START_MS;
   await world.oscar.says('quorum details:yes');
-  const card = await world.oscar.reads('Quorum OK');
+  const card = await world.oscar.reads(QUORUM_OK);
   expect(card).toContain('Corosync on ovh1: 4 of 4 votes');
   expect(card).not.toContain('UNKNOWN');
 });
@@ -49,5 +50,5 @@ test('monitoring does not start with "no problems" on a cluster that has given n
   const refusal = { kind: 'answer', status: 401, reason: 'Authentication failed!' } as const;
   world.simulator.onRequest({ times: Number.POSITIVE_INFINITY }, refusal);
   await world.polls();
-  expect(await world.oscar.reads('Monitoring started')).toContain('state of cluster off UNKNOWN');
+  expect(await world.oscar.reads(MONITORING_STARTED)).toContain('state of cluster off UNKNOWN');
 });

@@ -46,7 +46,7 @@ const names = (vmid: number) => world.guest(vmid)!.snapshots.map((each) => each.
 
 async function makes(line = 'snapshot create 120 before'): Promise<void> {
   await world.oscar.says(line);
-  await world.oscar.clicks('Run it', 'create snapshot');
+  await world.oscar.runsIt('create snapshot');
 }
 
 /** Alice asks for what takes another's approval, and Oscar gives it. */
@@ -71,10 +71,10 @@ test('what the schedule made since does not keep anybody from going back', async
   await open({ cluster: { house } });
   await world.oscar.says('snapshot create 120 before');
   await world.oscar.reads('create snapshot before', 'a rollback to this one deletes them');
-  await world.oscar.clicks('Run it', 'create snapshot');
+  await world.oscar.runsIt('create snapshot');
   await over('snapshot create');
   await world.oscar.says('snapshot keep');
-  await world.oscar.clicks('Run it', 'scheduled snapshots');
+  await world.oscar.runsIt('scheduled snapshots');
   await over('snapshot keep');
   expect(names(120)).toHaveLength(3);
   await world.alice.says('snapshot rollback 120 before');
@@ -105,11 +105,10 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
 
     world.guest(120)!.config['memory'] = 4096;
     await world.alice.says('snapshot rollback 120 before');
-    await world.alice.reads(
+    await world.alice.seesRequest(
       'roll CT 120 staging on ovh4 back',
       'will be lost. This cannot be undone.',
       'stopped by force first',
-      'can approve until',
     );
     await world.oscar.clicks('Approve', 'roll CT 120');
     await world.alice.confirms('120');

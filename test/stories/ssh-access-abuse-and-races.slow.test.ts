@@ -97,7 +97,7 @@ describe('a stolen chat account', () => {
     await world.nina.says('person add person:@nina github:evil');
     await world.nina.reads('link nina to evil');
     const first = await sentenceOf('nina', 'evil');
-    await world.nina.clicks('Cancel request', 'link nina to evil');
+    await world.nina.cancels('link nina to evil');
     await world.becomes('withdrawn', 'person add');
     await world.nina.says('person add person:@nina github:evil');
     await world.becomes('waiting', 'person add');
@@ -121,7 +121,7 @@ describe('a grant', () => {
     world.github.change('alice-hub', ed25519('alice'), ed25519('swapped'));
     await world.nina.clicks('Approve', 'give SSH access: alice');
     await world.becomes('waiting', 'ssh grant');
-    await world.oscar.reads('the plan changed', fingerprint(ed25519('swapped')), 'can approve until');
+    await world.oscar.seesRequest('the plan changed', fingerprint(ed25519('swapped')));
     await world.settled();
     expect(passwd(103)).not.toContain('alice-hub');
     expect(wayIn()).toBe('');
@@ -296,7 +296,7 @@ describe('a schedule', () => {
     world.github.change('alice-hub', ed25519('new'));
     await world.runs('key-drift');
     await world.vera.clicks('Apply', 'GitHub keys CHANGED');
-    await world.vera.reads('ssh sync NOT ALLOWED');
+    await world.vera.seesRefusalOf('ssh sync');
     await world.oscar.clicks('Remove all access', 'GitHub keys CHANGED');
     expect((await world.becomes('waiting', 'ssh revoke')).requester).toBe('oscar');
     expect(keysOf(103)).toContain(ed25519('alice'));
@@ -350,7 +350,7 @@ describe('somebody who was let in before the config listed them', () => {
     world.github.change('mallory-hub', ed25519('new'));
     await world.runs('key-drift');
     await world.oscar.clicks('Keep old keys', 'GitHub keys CHANGED');
-    await world.oscar.clicks('Run it', 'keep the old keys');
+    await world.oscar.runsIt('keep the old keys');
     await world.becomes('done', 'ssh keep');
     await world.oscar.reads('Resolved: GitHub keys', 'oscar decided that');
     Object.assign(world.config.people, { mallory: { slack: 'U0MALLORY', roles: [] } });

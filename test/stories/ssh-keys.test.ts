@@ -47,7 +47,7 @@ test('nobody by that name, nobody linked, nobody without a role', async () => {
   await world.oscar.says('ssh keys');
   await world.oscar.reads('oscar is not linked to a GitHub login', 'person add person:oscar github:');
   await world.mallory.says('ssh keys person:@alice');
-  await world.mallory.reads('ssh keys NOT ALLOWED');
+  await world.mallory.seesRefusalOf('ssh keys');
   expect(github.asked).toEqual([]);
 });
 

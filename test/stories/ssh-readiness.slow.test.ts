@@ -23,7 +23,7 @@ afterAll(() => world.close());
 
 async function approved(command: string, end: 'done' | 'failed' = 'done', ...onCard: string[]): Promise<void> {
   await world.oscar.says(command);
-  await world.nina.reads('Approval needed', ...onCard);
+  await world.nina.seesRequest(...onCard);
   await world.nina.clicks('Approve');
   await world.becomes(end);
   await world.settled();

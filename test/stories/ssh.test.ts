@@ -38,11 +38,10 @@ describe('a grant', () => {
   test('is in the container, on the jump node and in the book, with the end that sshd keeps; then longer; then over', async () => {
     await open();
     await world.oscar.says('ssh grant person:@alice vmid:103 expires:2h sudo:yes');
-    await world.oscar.reads(
+    await world.oscar.seesRequest(
       'give SSH access: alice to CT 103',
       fingerprint(ed25519('alice')),
       'alice-hub, with sudo',
-      'can approve until',
     );
     expect(passwd(103)).not.toContain('alice-hub');
     await world.nina.clicks('Approve');
@@ -63,7 +62,7 @@ describe('a grant', () => {
       fingerprint(ed25519('alice')),
     );
     await world.vera.says('ssh who 103');
-    await world.vera.reads('ssh who NOT ALLOWED');
+    await world.vera.seesRefusalOf('ssh who');
 
     const longer = await approved('ssh extend person:@alice vmid:103 expires:1d', 'for 1 d');
     expect(keysOf(103)).toBe(`expiry-time="${end(24, longer.approvedAt)}Z" ${ed25519('alice')} bascule:${id}\n`);
@@ -98,12 +97,12 @@ describe('a grant', () => {
     await open();
     await approved('ssh grant person:@oscar vmid:103', 'give SSH access: oscar');
     await world.alice.says('ssh revoke person:@oscar');
-    await world.alice.reads('alice is removing the access of oscar', 'Approval needed');
+    await world.alice.seesRequest('alice is removing the access of oscar');
     await world.alice.clicks('Approve', 'remove SSH access: oscar');
     await world.alice.reads('You asked for this yourself');
     expect(await book()).toHaveLength(1);
     await world.oscar.says('ssh revoke person:@oscar');
-    await world.oscar.clicks('Run it', 'remove SSH access: oscar');
+    await world.oscar.runsIt('remove SSH access: oscar');
     await world.becomes('done', 'ssh revoke');
     expect(await book()).toEqual([]);
   });
@@ -258,11 +257,10 @@ describe('a link', () => {
       'field-github': expect.stringContaining('nobody-hub'),
     });
     expect(await world.oscar.fills('Fill in…', { github: 'https://github.com/nina-hub' })).toEqual({});
-    await world.alice.reads(
+    await world.alice.seesRequest(
       'give SSH access: nina to CT 103',
       'and link them to nina-hub on GitHub',
       'Call nina to check that the GitHub account nina-hub is theirs',
-      'can approve until',
     );
     expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);
     await world.alice.clicks('Approve');
@@ -278,9 +276,9 @@ describe('a link', () => {
     writeFileSync(join(directory, 'site.cedar'), `@id("site.links") @says("Only admins link people.") ${rule}`);
     await open({ config: { policy: { directory } } });
     await world.oscar.says('ssh grant person:@nina vmid:103 github:nina-hub');
-    await world.oscar.reads('ssh grant NOT ALLOWED', 'Only admins link people.');
+    await world.oscar.seesRefusalOf('ssh grant', 'Only admins link people.');
     await world.oscar.says('ssh grant person:@alice vmid:103');
-    await world.oscar.reads('give SSH access: alice to CT 103', 'can approve until');
+    await world.oscar.seesRequest('give SSH access: alice to CT 103');
     rmSync(directory, { recursive: true });
   });
 

@@ -22,9 +22,9 @@ const fresh = (name: string) => join(folder, `${++n}-${name}`);
 async function busy(): Promise<World> {
   world = await openWorld();
   await world.oscar.says('ct stop 120');
-  await world.oscar.reads('stop CT 120', 'can approve until');
+  await world.oscar.seesRequest('stop CT 120');
   await world.oscar.says('ct create hostname:waiting node:ovh1');
-  await world.oscar.reads('waiting', 'can approve until');
+  await world.oscar.seesRequest('waiting');
   world.tasks.hold();
   await world.alice.clicks('Approve', 'stop CT 120');
   const { id } = await world.becomes('running', 'ct stop');

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
+import { APPROVAL_NEEDED, MONITORING_STARTED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { startProxy } from '../support/fakes/proxy.ts';
 import { type SiteLife, settleOnSite } from '../support/fakes/site-life.ts';
@@ -20,8 +21,8 @@ async function change(command: string, done: string, meanwhile = 10): Promise<st
   await alice.says(command);
   await slack.waitFor(() => newCards().some((card) => !card.startsWith('file ')));
   await site.bot.outbox.settled();
-  if (newCards().some((card) => card.includes('Approval needed'))) await oscar.clicks('Approve');
-  else if (newCards().some((card) => card.includes('[Run it'))) await alice.clicks('Run it');
+  if (newCards().some((card) => card.includes(APPROVAL_NEEDED))) await oscar.clicks('Approve');
+  else if (newCards().some((card) => card.includes(`[${RUN_IT}`))) await alice.runsIt();
   else throw new Error(`${command} was refused:\n${newCards().join('\n')}`);
   const result = () => newCards().find((card) => card.includes(done));
   // Each try is a whole round of the bot, which takes seconds on a busy machine.
@@ -61,6 +62,7 @@ const titles = (): string[] =>
       site.slack
         .visibleText(message)
         .replace(/\n.*/s, '')
+        .replace(MONITORING_STARTED, '<started>')
         .replace(/,? after \d.*/, ''),
     );
 
@@ -79,7 +81,7 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
     expect(site.simulator.urls.map((url) => proxy.countTo(url))).toEqual([0, 0, 0]);
     expect(titles()).toMatchInlineSnapshot(`
       [
-        "✅ Monitoring started: no problems on cluster office",
+        "✅ <started>: no problems on cluster office",
         "✅ Created: CT 104 hello runs on pve2, 10.30.0.100",
         "Recovery plan OUTDATED: cluster office",
         "✅ Daily report, cluster office: no open problems",
@@ -120,7 +122,7 @@ test('one node with LVM-thin and DHCP', async () => {
   expect(created).toMatch(/192\.168\.1\.1\d\d/);
   expect(titles()).toMatchInlineSnapshot(`
     [
-      "✅ Monitoring started: no problems on cluster pve",
+      "✅ <started>: no problems on cluster pve",
       "✅ Created: CT 106 hello runs on pve, 192.168.1.100",
       "✅ Daily report, cluster pve: no open problems",
       "✅ CT 106 hello is shut down on pve",
@@ -159,7 +161,7 @@ test('the cluster of the demo', async () => {
   expect(guest?.config['net0']).toMatch(/bridge=vmbr0,gw=10\.1\.0\.254,.*ip=10\.1\.0\.100\/24/);
   expect(titles()).toMatchInlineSnapshot(`
     [
-      "⚠️ Monitoring started: 1 existing problem on cluster off",
+      "⚠️ <started>: 1 existing problem on cluster off",
       "✅ Created: CT 100 hello runs on ovh1, 10.1.0.100",
       "Recovery plan OUTDATED: cluster off",
       "Daily report, cluster off: 1 open problem",

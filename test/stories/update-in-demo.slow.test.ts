@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { listen, openSession, post } from '../contract/web-client.ts';
 
 test('in the demo all four nodes are updated with one approval, the third fails once, and nothing alarms', async () => {
@@ -18,7 +19,9 @@ test('in the demo all four nodes are updated with one approval, the third fails 
     await deliver('/api/press', { person, channel, message: id, ref });
   };
   try {
-    await expect.poll(titles, { timeout: 20_000 }).toEqual([expect.stringMatching(/^Monitoring started/)]);
+    await expect
+      .poll(titles, { timeout: 20_000 })
+      .toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
     await deliver('/api/flip', { switch: 'update-fails', on: false });
     await deliver('/api/say', { person: 'alice', channel: 'ops', input: { text: 'node update all' } });
     await press('oscar', 'Approve');

@@ -30,7 +30,7 @@ test('a guest whose only backup is damaged has no usable one', async () => {
 test('a skipped folder is named on the result, and keeps a restore from replacing the guest', async () => {
   world.simulator.backups.skipFolders(110, ['srv/ledger']);
   await world.oscar.says('backup run vmid:110 storage:pbs');
-  await world.oscar.clicks('Run it', '110 ');
+  await world.oscar.runsIt('110 ');
   await world.oscar.reads('with WARNINGS', 'The backup is incomplete', 'ledger');
 
   const guest = world.guest(110)!;
@@ -45,6 +45,6 @@ test('a skipped folder is named on the result, and keeps a restore from replacin
 
 test.each(['stop', 'suspend'])('policies take a backup in %s mode for a reboot too', async (mode) => {
   await world.oscar.says(`backup run vmid:110 storage:pbs mode:${mode}`);
-  await world.oscar.reads('Approval needed: back up CT 110');
+  await world.oscar.seesRequest('back up CT 110');
   expect(JSON.stringify(await world.store.requests({ limit: 1 }))).toContain('ct.reboot');
 });

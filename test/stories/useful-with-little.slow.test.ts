@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { replicationMissingWeekly } from '../../handlers/schedules/replication-missing.ts';
+import { BACKUP_FAILED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import type { SlackMessage } from '../support/platforms/slack.ts';
 
@@ -140,10 +141,10 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(360, 60);
     trouble('guest-lock').end(world.simulator);
     await goesOn(360, 120);
-    if (setup !== 'watch') await world.oscar.reads('Backup FAILED', 'Retry 117');
+    if (setup !== 'watch') await world.oscar.reads(BACKUP_FAILED, 'Retry 117');
     if (setup === 'ssh')
       await expect.poll(() => world.oscar.sees().join()).not.toMatch(/\[Unlock|type \/pve ct unlock/);
-    const backup = await world.oscar.reads('Backup FAILED', 'pct unlock 117', 'Acknowledge');
+    const backup = await world.oscar.reads(BACKUP_FAILED, 'pct unlock 117', 'Acknowledge');
     expect(labelsOn(backup).includes('Retry 117')).toBe(setup !== 'watch');
     const vzdump = 'as root on ovh1:\nvzdump 117 --storage backups --mode snapshot --compress zstd --remove 0';
     expect(backup.includes(vzdump)).toBe(setup === 'watch');
@@ -207,7 +208,7 @@ describe('a typed command that the set-up cannot do', () => {
     expect(await typed('replication add 120 ovh1 schedule:*/5')).toContain("120-0 ovh1 --schedule '*/5'");
 
     await world.mallory.says('ct stop 120');
-    expect(await world.mallory.reads('NOT ALLOWED')).not.toContain('ovh4');
+    expect(await world.mallory.seesRefusal()).not.toContain('ovh4');
     expect(await world.store.requests({})).toEqual([]);
   });
 
@@ -225,6 +226,6 @@ describe('a typed command that the set-up cannot do', () => {
     role.privs = role.privs.filter((name) => name !== 'VM.PowerMgmt');
     expect(await typed('ct start 115')).toContain("The bot's token lacks VM.PowerMgmt on /vms");
     role.privs.push('VM.PowerMgmt');
-    expect(await typed('ct start 115')).toContain('Run it');
+    expect(await typed('ct start 115')).toContain(RUN_IT);
   });
 });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import type { SimulatedVolume } from '../../adapters/simulator/cluster/state.ts';
 import { MAX_VM_FILE_BYTES } from '../../src/core/backups/vm-backups.ts';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** Files of VM 200 from a Backup Server. test/system/vm-files.test.ts has the real program and a real guest agent. */
@@ -64,7 +65,7 @@ test('backups are listed unopened, one is opened with progress, and its file rep
   expect([text(path), statSync(now(path)).mode & 0o777]).toEqual(['good\n', 0o640]);
 
   await world.oscar.says(`file undo run:${(await world.request('file restore')).id}`);
-  await world.oscar.clicks('Run it', 'undo the restore');
+  await world.oscar.runsIt('undo the restore');
   await world.oscar.reads(`The restore of ${path}`, 'is undone');
   expect(text(path)).toBe('broken\n');
 });
@@ -79,7 +80,7 @@ test('a deleted file comes back from the logical volume of /var, with the owner 
   write(then('/www/html/été {1}.php'), 'another file\n');
   rmSync(now(path));
   await answers(`file restore 200 "${path}" ${from}`, 'scsi0.lvm.vg.var', 'uid 33, gid 33, mode 0640');
-  await world.oscar.clicks('Run it', 'été');
+  await world.oscar.runsIt('été');
   await world.oscar.reads(`Restored: ${path}`);
   expect(text(path)).toBe('good\n');
 });
@@ -94,7 +95,7 @@ test('where two file systems have the path and the VM cannot tell them apart, th
   await answers(`file restore 200 ${path} ${from}`, 'virtio0.part.1 and virtio1.part.1', `from:${from}:virtio1.part.1`);
   await world.oscar.clicks('Open virtio1.part.1', path);
   await world.oscar.clicks('Save a copy', 'from the old disk');
-  await world.oscar.clicks('Run it', path);
+  await world.oscar.runsIt(path);
   await world.oscar.reads(`Copy saved, ${path} unchanged`);
   expect(readdirSync(now('/twice')).map((name) => text(`/twice/${name}`))).toEqual(['broken\n', 'from the old disk\n']);
 });
@@ -131,8 +132,8 @@ test('a key file that only sshd names is approved as a grant is', async () => {
   write(now('/etc/ssh/sshd_config'), 'AuthorizedKeysFile /srv/keys/%u\n');
   rmSync(now(broken('/srv/keys/bob')));
   const card = await answers(`file restore 200 /srv/keys/bob ${from}`, 'This may give access');
-  expect(card).toContain('Approval needed');
-  await world.oscar.clicks('Cancel request', '/srv/keys/bob');
+  expect(card).toContain(APPROVAL_NEEDED);
+  await world.oscar.cancels('/srv/keys/bob');
 });
 
 test('until root allows the VM, not even its backups are read', async () => {
@@ -163,8 +164,8 @@ test('what cannot come back is refused with what works', async () => {
   vm().fileSystems = [{ at: 'scsi0/part/2' }];
   await answers(`file show 200 /etc/hosts ${from}`, 'cannot read scsi0.part.2', 'encryption');
   await world.oscar.clicks('Restore the VM as a copy', 'encryption');
-  await world.oscar.reads('Approval needed', 'restore a copy of VM 200');
-  await world.oscar.clicks('Cancel request', 'restore a copy of VM 200');
+  await world.oscar.seesRequest('restore a copy of VM 200');
+  await world.oscar.cancels('restore a copy of VM 200');
 });
 
 test('a download that breaks off is never shown, planned or written', async () => {
@@ -175,7 +176,7 @@ test('a download that breaks off is never shown, planned or written', async () =
   delete backup.breaksOffAt;
   await answers(`file restore 200 ${path} ${from}`, `save a copy of ${path}`);
   backup.breaksOffAt = 3;
-  await world.oscar.clicks('Run it', path);
+  await world.oscar.runsIt(path);
   await world.oscar.reads('FAILED', '3 of 5 bytes');
   expect(readdirSync(now('/cut'))).toEqual(['a']);
 });
@@ -184,11 +185,11 @@ test('an agent that stops while the file is written fails the restore; one that 
   const path = broken('/stops/a');
   vm().agentStopsAfter = 1;
   await world.oscar.says(`file restore 200 ${path} ${from}`);
-  await world.oscar.clicks('Run it', path);
+  await world.oscar.runsIt(path);
   await world.oscar.reads('FAILED: save a copy', `${path} is untouched`);
   Object.assign(vm(), { isAgentSilent: false, agentStopsAfter: 2 });
   await world.oscar.says(`file restore 200 ${path} ${from}`);
-  await world.oscar.clicks('Run it', path);
+  await world.oscar.runsIt(path);
   await expect.poll(() => vm().isAgentSilent).toBe(true);
   vm().isAgentSilent = false;
   await world.oscar.reads(`Copy saved, ${path} unchanged`);

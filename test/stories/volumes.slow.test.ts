@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { installReleased } from '../released/node-programs/install.ts';
 import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -66,7 +67,7 @@ test('of two volumes of one name, the one that holds the path is read and restor
   putNamesakes();
   await answer('snapshot list 104', OLD, 'hidden; rootfs, mp0');
   await answer('file versions 104 /srv/data/etc/x.conf', 'versions of /srv/data/etc/x.conf', `from:"${OLD}"`);
-  await answer(restore(OLD), 'Approval needed');
+  await answer(restore(OLD), APPROVAL_NEEDED);
   await world.nina.clicks('Approve');
   await world.becomes('done', 'file restore');
   expect(namesakes()).toEqual(['local-zfs now', 'tank then']);

@@ -1,6 +1,7 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
+import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { createScriptedDemo, type ScriptedDemo } from '../docs/web-chat-script.ts';
 import { useRealTime } from '../setup/time.ts';
 import { cards, hostile, hostileTexts, OUR_URL } from '../support/fakes/sample-cards.ts';
@@ -420,7 +421,7 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
 
       await step('Ask for a container');
       await page.keyboard.press('Enter');
-      await shows('can approve until');
+      await shows(CAN_APPROVE_UNTIL);
       await step('Approve the container as Oscar');
       await expect.poll(() => probe(page, 'focusedText')).toBe('Approve');
       await page.keyboard.press('Enter');

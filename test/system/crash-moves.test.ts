@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { openStage, type Stage, until } from './crash-world.ts';
 import { Killing } from './kill-at-each-write.ts';
 
@@ -96,7 +97,7 @@ test('a node is emptied and filled again, each guest moved once', LONG, async ()
 test('a copy out of a backup is made once, and the container beside it is not touched', LONG, async () => {
   const bot = await stage.bot({ file: join(stage.folder, 'backup.sqlite') });
   await stage.says('oscar', 'backup run vmid:110 storage:backups');
-  await stage.clicks('oscar', 'Run it', '110 metabase');
+  await stage.clicks('oscar', RUN_IT, '110 metabase');
   await until('110 is backed up', () => stage.seen('oscar').some((text) => text.includes('is backed up to')));
   await bot.kill();
   const before = structuredClone(stage.simulator.world.guest(110));

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { listMount, mountWish, type Wish } from '../luck/wishes.ts';
 import { Witness } from '../luck/witness.ts';
 import { IS_FULL_RUN, killPoints } from '../setup/extent.ts';
@@ -25,7 +26,7 @@ const calls = () => stage.simulator.requests.filter(({ method }) => method !== '
 
 async function resultOf(id: string): Promise<string> {
   const card = () => stage.seen('oscar').findLast((text) => text.includes(`${id} · `)) ?? '';
-  await expect.poll(card).toMatch(/^(✅|⚠)(?!.*(Approval needed|Confirm))/);
+  await expect.poll(card).toMatch(new RegExp(`^(✅|⚠)(?!.*(${APPROVAL_NEEDED}|Confirm))`));
   return card();
 }
 

@@ -2,6 +2,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import {
+  APPROVAL_NEEDED,
+  BACKUP_FAILED,
+  CAN_APPROVE_UNTIL,
+  CANCEL_REQUEST,
+  MONITORING_STARTED,
+  NOT_ALLOWED,
+  QUORUM_OK,
+  RUN_IT,
+} from '../../src/core/text/common-words.ts';
 import { root } from '../docs/pages.ts';
 import { everyNth } from '../setup/extent.ts';
 import { useRealTime } from '../setup/time.ts';
@@ -108,21 +118,21 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
 
     await say(page, 'ct create hostname:hello node:ovh1');
     const plan = await shows(page, 'create CT 100 hello on ovh1', 'Approve');
-    for (const told of ['10.1.0.100', 'is replicated to ovh3 every 5 min', '. Oscar or Nina can approve until'])
+    for (const told of ['10.1.0.100', 'is replicated to ovh3 every 5 min', `. Oscar or Nina ${CAN_APPROVE_UNTIL}`])
       expect(plan).toContain(told);
     await press(page, 'create CT 100', 'Details');
     const details = await shows(page, 'Details · ', 'create CT 100');
     for (const told of ['10.1.0.100/24', 'unprivileged', 'local-zfs']) expect(details).toContain(told);
 
-    await press(page, 'Cancel request', 'Approve');
+    await press(page, CANCEL_REQUEST, 'Approve');
     await shows(page, 'someone else has to approve it');
 
     await become(page, 'Vera');
-    await press(page, 'Cancel request', 'Approve');
-    await shows(page, 'NOT ALLOWED', 'You are a viewer');
+    await press(page, CANCEL_REQUEST, 'Approve');
+    await shows(page, NOT_ALLOWED, 'You are a viewer');
 
     await become(page, 'Oscar');
-    await press(page, 'Cancel request', 'Approve');
+    await press(page, CANCEL_REQUEST, 'Approve');
     await page.locator('.card:visible progress, .card:visible [role=progressbar]').first().waitFor();
     const result = await shows(page, 'CT 100 hello runs on ovh1');
     expect(result).toContain('asked by Alice');
@@ -133,7 +143,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'hello', 'running');
 
     await say(page, 'quorum');
-    expect(await shows(page, 'Quorum OK')).toContain('can lose 1 more node');
+    expect(await shows(page, QUORUM_OK)).toContain('can lose 1 more node');
 
     await page.getByRole('switch', { name: /^ovh2/ }).click();
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
@@ -162,7 +172,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       page.locator('#guide li[data-state=done]', { hasText: title }).waitFor({ timeout: 90_000 });
     const askAndApprove = async (ask: string, plan: string, approve: string) => {
       await take(ask);
-      await card(page, 'Approval needed', plan).locator('.action', { hasText: 'Approve' }).waitFor();
+      await card(page, APPROVAL_NEEDED, plan).locator('.action', { hasText: 'Approve' }).waitFor();
       await take(approve);
       await isDone(approve);
     };
@@ -172,24 +182,24 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await askAndApprove('Ask for access', '117 wiki', 'Approve the access');
     await shows(page, 'ssh -J bascule-jump@');
     await take('Replicate off-query');
-    await press(page, 'Run it', 'Run it');
+    await press(page, RUN_IT, RUN_IT);
     await isDone('Replicate off-query');
     await take('See how many nodes');
-    await shows(page, 'Quorum OK');
+    await shows(page, QUORUM_OK);
     await take('Find its older versions');
     await shows(page, 'older 2');
     await take('Restore one');
-    await press(page, 'Run it', 'Run it');
+    await press(page, RUN_IT, RUN_IT);
     await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
     await choose('Lock container');
-    await shows(page, 'Backup FAILED: 117 wiki');
+    await shows(page, `${BACKUP_FAILED}: 117 wiki`);
     // An alert shows a button until its check has answered. That first Retry could go away under the key that presses it.
     await page.locator('.action:visible', { hasText: 'Retry 117' }).waitFor({ state: 'hidden' });
     await choose('Unlock it');
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
-    await shows(page, 'Backup FAILED: 117 wiki', 'Retry 117');
+    await shows(page, `${BACKUP_FAILED}: 117 wiki`, 'Retry 117');
     await take('Press Retry');
-    await press(page, 'back up CT 117', 'Run it');
+    await press(page, 'back up CT 117', RUN_IT);
     await shows(page, 'Resolved: 117 wiki is backed up again');
     await choose('Let a log fill');
     await shows(page, 'Disk FULL', 'Run prune-logs in 102');
@@ -204,7 +214,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
   test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {
     const [page, phone] = [await open(), await open(PHONE)];
     page.setDefaultTimeout(90_000);
-    await shows(page, 'Monitoring started');
+    await shows(page, MONITORING_STARTED);
     // What breaks before its first answer existed when monitoring started, and is no news.
     const listed = async () => {
       await say(phone, 'system list');
@@ -242,7 +252,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       ['cluster status', 'ovh1'],
       ['help', 'What you can do, Nina'],
       ['whoami', 'You are Nina'],
-      ['quorum', 'Quorum OK'],
+      ['quorum', QUORUM_OK],
     ] as const) {
       await say(page, line);
       await shows(page, shown);

@@ -19,6 +19,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { root } from '../docs/pages.ts';
 import { useRealTime } from '../setup/time.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
@@ -239,7 +240,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
     const [alice] = Object.values(config.people);
     const person = slack.user(alice!.slack, { name: 'alice' });
     await person.says('/pve quorum', { channel: 'C000OPS' }).acked();
-    await slack.shows('C000OPS', 'Quorum OK, can lose 1 more node: cluster home', { as: alice!.slack });
+    await slack.shows('C000OPS', `${QUORUM_OK}, can lose 1 more node: cluster home`, { as: alice!.slack });
     await person.says('/pve ct start 115', { channel: 'C000OPS' }).acked();
     await slack.shows('C000OPS', 'The bot only watches this cluster', { as: alice!.slack });
     expect(simulator.effects.all).toEqual([]);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { killPoints } from '../setup/extent.ts';
 import { type BotProcess, lookInto, type Stage, until } from './crash-world.ts';
 
@@ -116,7 +117,7 @@ export class Killing {
   }
 
   #agrees(id: string): Promise<void> {
-    if (this.#extent.confirmed) return this.#stage.clicks('oscar', 'Run it', id);
+    if (this.#extent.confirmed) return this.#stage.clicks('oscar', RUN_IT, id);
     return this.#stage.clicks('alice', 'Approve', id);
   }
 
@@ -138,7 +139,9 @@ export class Killing {
     await this.#work(this.#look!).holds(left.round, request, effects, left.turn);
     // The footer of its card; lines of a log below may name it too.
     const cards = () => this.#stage.seen('oscar').filter((text) => text.includes(`${left.id} · `));
-    await until(`${left.told}: its card tells the end`, () => cards().some((text) => !/Approve|Run it/.test(text)));
+    await until(`${left.told}: its card tells the end`, () =>
+      cards().some((text) => !new RegExp(`Approve|${RUN_IT}`).test(text)),
+    );
     expect(cards(), `${left.told}: cards that tell of it`).toHaveLength(1);
   }
 }

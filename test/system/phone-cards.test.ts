@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { openScreen } from '../../bin/generate/pictures/screen.ts';
 import { type Capture, FAILOVER, openSite } from '../../bin/generate/pictures/site.ts';
+import { APPROVAL_NEEDED, BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { useRealTime } from '../setup/time.ts';
 import { CHROMIUM } from './chromium.ts';
 
@@ -11,16 +12,16 @@ const PLATFORMS = ['slack', 'discord'] as const;
 /** Each line has words of its answer, so that a short refusal cannot pass in its place. */
 const LINES = [
   ['help', 'What you can do'],
-  ['quorum', 'Quorum OK'],
+  ['quorum', QUORUM_OK],
   ['ct list', '117 wiki'],
   ['backup list', '117 wiki'],
   ['file versions nutrition /etc/nginx/nginx.conf', 'older 2'],
-  ['ct create robotoff', 'Approval needed'],
-  ['ssh grant @nina wiki github:nina sudo:yes', 'Approval needed'],
-  ['reboot wiki reason:"kernel settings changed"', 'Approval needed'],
+  ['ct create robotoff', APPROVAL_NEEDED],
+  ['ssh grant @nina wiki github:nina sudo:yes', APPROVAL_NEEDED],
+  ['reboot wiki reason:"kernel settings changed"', APPROVAL_NEEDED],
 ] as const;
 const ALERTS = [
-  ['guest-lock', /Backup FAILED/],
+  ['guest-lock', new RegExp(BACKUP_FAILED)],
   ['ovh2', FAILOVER],
 ] as const;
 
@@ -38,7 +39,7 @@ test.skipIf(!CHROMIUM)(
       expect.soft(overflow, `${what} on ${capture.platform} is cut off`).toBe(0);
     };
 
-    await site.alert('slack', /Monitoring started/);
+    await site.alert('slack', new RegExp(MONITORING_STARTED));
     for (const [line, words] of LINES)
       for (const platform of PLATFORMS) {
         const answer = await site.answerTo(platform, line);

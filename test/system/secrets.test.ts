@@ -9,6 +9,7 @@ import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
+import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { hurried, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { closedPort } from '../support/fakes/closed-port.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
@@ -76,7 +77,7 @@ async function broadSession(world: World): Promise<void> {
     await oscar.says(text);
   await mallory.says('ct list');
   await vera.says('ct start vmid:103');
-  await oscar.reads('Quorum OK');
+  await oscar.reads(QUORUM_OK);
   await oscar.says('ct create hostname:secretive node:ovh1');
   await alice.clicks('Approve', 'secretive');
   await world.becomes('done', 'ct create');

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { IS_FULL_RUN } from '../setup/extent.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
 import { openStage, type Stage, until } from './crash-world.ts';
@@ -33,7 +34,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     [second, third] = await Promise.all([estate.bot(), estate.bot()]);
     await shared(leader, second, third);
     await until('all are monitored', () =>
-      told('Monitoring started', ...CLUSTERS).some((text) => !text.includes('UNKNOWN')),
+      told(MONITORING_STARTED, ...CLUSTERS).some((text) => !text.includes('UNKNOWN')),
     );
   });
 
@@ -64,7 +65,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(await alerts(cluster, 'node/ovh2')).toHaveLength(1);
     expect(await alerts(cluster, 'storage/')).toHaveLength(1);
     await shared(leader, third, await estate.bot());
-    expect(told('Monitoring started')).toHaveLength(1);
+    expect(told(MONITORING_STARTED)).toHaveLength(1);
   });
 
   test('two hang: one is replaced and ends when it wakes, one with an open call keeps its cluster, and nothing happens twice', async () => {

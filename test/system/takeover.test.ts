@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { awaitedLater } from '../support/awaited-later.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
 import { type BotProcess, lookInto, openStage, type Stage, until } from './crash-world.ts';
@@ -83,7 +84,7 @@ test('a webhook that reaches the standby is answered at once, and told by the le
   } as const;
   expect(await stage.simulator.notify(hook, 'wrong-horse-battery', fencing)).toBe(403);
   expect(await stage.simulator.notify(hook, secret, fencing)).toBe(202);
-  const told = () => stage.seen().filter((text) => text.includes('Node UNREACHABLE: ovh2, HA is fencing it'));
+  const told = () => stage.seen().filter((text) => text.includes(`${NODE_UNREACHABLE}: ovh2, HA is fencing it`));
   await until('the leader tells it', () => (told().length > 0 ? true : undefined));
   expect(told()).toHaveLength(1);
   await leader.kill();

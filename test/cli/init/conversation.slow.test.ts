@@ -19,6 +19,7 @@ import { openStore } from '../../../adapters/store/index.ts';
 import { commands } from '../../../handlers/index.ts';
 import { sharedOptions } from '../../../handlers/options/index.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
+import { MONITORING_STARTED, QUORUM_OK } from '../../../src/core/text/common-words.ts';
 import { openTerminal } from '../../support/fakes/terminal.ts';
 import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 import { standInForSystemd } from '../systemd-stand-ins.ts';
@@ -112,25 +113,25 @@ test('eleven answers and one pasted script lead from nothing to a bot that says 
   await answers('Chat wakes nobody at night.', '');
   await person.sees('bascule is ready');
   await person.sees('Type there: /pve quorum');
-  await person.sees('Posted in #ops on Slack: Monitoring started');
+  await person.sees(`Posted in #ops on Slack: ${MONITORING_STARTED}`);
   await person.sees('\n');
   const screen = person.said();
   expect(screen).not.toContain('{"level"');
   for (const secret of [simulator.token('bascule@pve!watch').split('=')[1], slack.appToken, slack.botToken])
     expect(screen).not.toContain(secret);
   slack.user('U000ALICE').says('/pve quorum', { channel: 'C000OPS' });
-  const answer = slack.visibleText(await slack.shows('C000OPS', /Quorum OK/, { as: 'U000ALICE' }));
+  const answer = slack.visibleText(await slack.shows('C000OPS', QUORUM_OK, { as: 'U000ALICE' }));
   const empty = typed.filter((text) => text === '').length;
   // An empty folder has no config to keep; this one names the local Slack.
   const copied = 'Your config as it was is kept as bascule.yaml.old.\n';
   expect(plain(screen)).toContain(copied);
   await expect(`$ npm run --silent bascule -- init
-${plain(screen).replace(copied, '')}
+${plain(screen).replace(copied, '').replace(MONITORING_STARTED, '<started>')}
 In #ops on Slack:
 
 /pve quorum
 
-${plain(answer)}
+${plain(answer).replace(QUORUM_OK, '<quorum>')}
 
 Typed: the command, ${typed.length} answers (${empty} of them only Enter), and /pve quorum.
 `).toMatchFileSnapshot('../../golden/cli/init.txt');

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { QUORUM_OK } from '../../../src/core/text/common-words.ts';
 import { startSlack } from '../../support/platforms/slack.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -50,7 +51,7 @@ test('one command with all its answers ends with a bot that has said what it see
     await Promise.race([first, ended.then((code) => Promise.reject(new Error(`init ended with ${code}:\n${shown}`)))]);
     alice.says('/pve quorum', { channel: 'C00PUBLIC' });
     await slack.waitFor(
-      () => slack.messages('C00PUBLIC', { as: 'U00ALICE' }).find((one) => slack.visibleText(one).includes('Quorum OK')),
+      () => slack.messages('C00PUBLIC', { as: 'U00ALICE' }).find((one) => slack.visibleText(one).includes(QUORUM_OK)),
       'the answer',
       30_000,
     );

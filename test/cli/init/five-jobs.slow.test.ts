@@ -8,6 +8,7 @@ import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { read } from '../../docs/pages.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
 import { openTerminal } from '../../support/fakes/terminal.ts';
@@ -166,23 +167,23 @@ test.each([
     const screen = () => chat.seenBy('alice').map(({ text }) => text);
     const lineOf = (command: string) => new RegExp(`^/pve ${command}.*`, 'm').exec(PAGE)![0];
     const buttonFor = (who: Who, label: string) => chat.seenBy(who).findLast(({ text }) => text.includes(`[${label}]`));
-    const green = () => chat.seenBy('alice').find(({ text }) => text.includes('Quorum OK'))?.tone;
+    const green = () => chat.seenBy('alice').find(({ text }) => text.includes(QUORUM_OK))?.tone;
     const results = () => chat.seenBy('alice').filter(({ tone }) => tone === green()).length;
     /** The colleague approves, unless the plan needs only a confirmation. */
     async function carryOut(ask: () => void) {
       const before = results();
       ask();
-      const isAsked = () => ((buttonFor('oscar', 'Approve') ?? buttonFor('alice', 'Run it')) ? 'asked' : screen());
+      const isAsked = () => ((buttonFor('oscar', 'Approve') ?? buttonFor('alice', RUN_IT)) ? 'asked' : screen());
       await expect.poll(isAsked, PATIENCE).toBe('asked');
       const approval = buttonFor('oscar', 'Approve');
       if (approval) approval.press('Approve');
-      else buttonFor('alice', 'Run it')!.press('Run it');
+      else buttonFor('alice', RUN_IT)!.press(RUN_IT);
       const hasEnded = () => (results() > before && isAsked() !== 'asked' ? 'ended' : screen());
       await withRounds(simulator, expect.poll(hasEnded, PATIENCE).toBe('ended'));
     }
 
     chat.types(lineOf('quorum'));
-    await expect.poll(() => screen().join(), PATIENCE).toContain('Quorum OK');
+    await expect.poll(() => screen().join(), PATIENCE).toContain(QUORUM_OK);
 
     await carryOut(() => chat.types(lineOf('ct create')));
     const { guests, jobs } = simulator.world.state;

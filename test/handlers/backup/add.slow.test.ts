@@ -39,11 +39,7 @@ test.each(WAYS)('a cluster without a job is covered, and the job gets another ti
   expect(jobs().get('backup')?.schedule).toBe('mon..fri 23:00');
   await world.oscar.reads('To undo it: /pve backup schedule job:backup schedule:00:30');
   await world.oscar.says('backup schedule job:backup schedule:00:30');
-  await world.oscar.reads(
-    'Approval needed',
-    'Thu 14 Jan 00:30, Fri 15 Jan 00:30',
-    'Its guests and retention do not change',
-  );
+  await world.oscar.seesRequest('Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Its guests and retention do not change');
 });
 
 test.each(WAYS)('the job is created once although the answer is lost, %s', async (_way, options) => {
@@ -137,6 +133,6 @@ test('of two removals that are approved at once, the second asks again before it
     await world.nina.reads(`remove backup job ${id}`, 'Still in job');
   }
   await Promise.all(ids.map((id) => world.nina.clicks('Approve', `remove backup job ${id}`)));
-  await world.nina.reads('No backup job is left for 110', 'can approve until');
+  await world.nina.seesRequest('No backup job is left for 110');
   expect(ids.filter((id) => jobs().has(id))).toHaveLength(1);
 });

@@ -16,7 +16,7 @@ describe('backup cover', () => {
     jobs().clear();
     jobs().set('nightly', { ...job, id: 'nightly', vmid: '103' });
     await world.oscar.says('backup cover 120 nightly');
-    await world.oscar.clicks('Run it', 'staging');
+    await world.oscar.runsIt('staging');
     await world.becomes('done', 'backup cover');
     expect(await world.oscar.reads('Backup job nightly now takes 120 staging')).toContain('daily at 02:30');
     expect(jobs().get('nightly')?.vmid).toBe('103,120');
@@ -29,7 +29,7 @@ describe('backup cover', () => {
     jobs().set('all', { ...job, id: 'all', vmid: 'all', exclude: '110,120' });
     await world.oscar.says('backup cover');
     expect(await world.oscar.reads('add 2 guests to backup job all')).toContain('left 110 metabase, 120 staging out');
-    await world.oscar.clicks('Run it', 'backup job all');
+    await world.oscar.runsIt('backup job all');
     await world.becomes('done', 'backup cover');
     expect(jobs().get('all')).toMatchObject({ vmid: 'all' });
     expect(jobs().get('all')?.exclude).toBeFalsy();

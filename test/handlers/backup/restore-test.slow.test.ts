@@ -20,7 +20,7 @@ describe('backup test', () => {
     arrange(world);
     const before = structuredClone([...world.simulator.world.state.guests.values()]);
     await world.oscar.says('backup test 110');
-    await world.oscar.clicks('Run it', 'CT 110 metabase');
+    await world.oscar.runsIt('CT 110 metabase');
     return before;
   }
   const guests = () => [...world.simulator.world.state.guests.values()];

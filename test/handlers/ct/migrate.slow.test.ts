@@ -18,7 +18,7 @@ describe('moving guests in a whole world', () => {
 
   test('a running container is shut down, copied and started, and its card says for how long it was down', async () => {
     await world.oscar.says('pct migrate 102 ovh3');
-    const plan = await world.oscar.reads('Approval needed: move CT 102 off-query from ovh1 to ovh3');
+    const plan = await world.oscar.seesRequest('move CT 102 off-query from ovh1 to ovh3');
     expect(plan).toMatch(
       /off-query will be offline for about \d+ s while its disks are copied \(\d+ MiB\), if the nodes are linked/,
     );
@@ -32,7 +32,7 @@ describe('moving guests in a whole world', () => {
 
   test('without a target it goes to its replica, and its replication turns round', async () => {
     await world.oscar.says('ct migrate 104');
-    const plan = await world.oscar.reads('Approval needed: move CT 104 mongodb from ovh2 to ovh1');
+    const plan = await world.oscar.seesRequest('move CT 104 mongodb from ovh2 to ovh1');
     expect(plan).toContain('Why ovh1: its replica is there (104-0)');
     await world.nina.clicks('Approve', 'CT 104');
     expect(await world.oscar.reads('Moved: 104 mongodb runs on ovh1')).toContain(

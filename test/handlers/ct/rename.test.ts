@@ -10,7 +10,7 @@ describe('ct rename', () => {
   test('changes the name of a container that goes on running', async () => {
     world = await openWorld();
     await world.oscar.says('ct rename 120 stage-2');
-    await world.oscar.clicks('Run it', 'stage-2');
+    await world.oscar.runsIt('stage-2');
     await world.becomes('done', 'ct rename');
     expect(await world.oscar.reads('Renamed: 120 is now stage-2')).toContain('next start');
     expect(world.guest(120)).toMatchObject({ config: { hostname: 'stage-2' } });

@@ -18,7 +18,7 @@ describe('ct resize', () => {
     const asked = await world.oscar.reads('resize CT 120 staging: 4 cores, memory 4 GiB, rootfs 18 GiB');
     expect(asked).toContain('staging keeps running, and gets the new sizes immediately.');
     expect(asked).toContain('Growing rootfs cannot be undone.');
-    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.runsIt('resize CT 120');
     await world.becomes('done', 'ct resize');
     await world.oscar.reads('Resized: CT 120 staging has 4 cores, memory 4 GiB, rootfs 18 GiB');
     expect(world.guest(120)).toMatchObject({ running: true, config: { cores: 4, memory: 4096 } });
@@ -38,7 +38,7 @@ describe('ct resize', () => {
     world = await openWorld();
     world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh4/lxc/120/resize' });
     await world.oscar.says('ct resize 120 disk:+10G');
-    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.runsIt('resize CT 120');
     await world.becomes('done', 'ct resize');
     expect(world.guest(120)!.config['rootfs']).toContain('size=18G');
     expect(world.simulator.effects.count('resize', 120)).toBe(1);
@@ -49,7 +49,7 @@ describe('ct resize', () => {
     world.simulator.onTask({ type: 'resize' }, { fail: 'zfs error: cannot set property: out of space' });
     const before = world.guest(120)!.config['memory'];
     await world.oscar.says('ct resize 120 memory:4096 disk:+10G');
-    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.runsIt('resize CT 120');
     await world.becomes('failed', 'ct resize');
     expect(await world.oscar.reads('FAILED, undone')).toContain('out of space');
     expect(world.guest(120)!.config['memory']).toBe(before);
@@ -65,7 +65,7 @@ describe('ct resize', () => {
     expect(await world.oscar.reads('resize CT 120 staging: rootfs 4 GiB')).toContain(
       'deletes nothing, and it can grow again',
     );
-    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.runsIt('resize CT 120');
     await world.becomes('done', 'ct resize');
     await world.oscar.reads('Resized: CT 120 staging has rootfs 4 GiB');
     expect(world.guest(120)!.config['rootfs']).toContain('size=4G');
@@ -110,7 +110,7 @@ describe('ct resize', () => {
     const asked = await world.oscar.reads('resize CT 120 staging: rootfs 10 GiB', 'no limit → 10 GiB');
     expect(asked).toContain('Disk rootfs has no limit now. This caps it at 10 GiB');
     expect(asked).not.toContain('larger');
-    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.runsIt('resize CT 120');
     await world.oscar.reads('Resized: CT 120 staging has rootfs 10 GiB');
   });
 

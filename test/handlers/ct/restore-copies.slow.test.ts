@@ -8,7 +8,7 @@ beforeEach(async () => {
   world = await openWorld({ simulator: { speed: 1000 } });
   world.simulator.replicationRound();
   await world.oscar.says('backup run vmid:104 storage:backups');
-  await world.oscar.clicks('Run it', '104 ');
+  await world.oscar.runsIt('104 ');
   await world.becomes('done', 'backup run');
 });
 afterEach(() => world.close());

@@ -16,7 +16,7 @@ describe('restore in place', () => {
     const guest = world.guest(vmid)!;
     const noun = guest.kind === 'lxc' ? 'ct' : 'vm';
     await world.oscar.says(`backup run vmid:${vmid} storage:backups`);
-    await world.oscar.clicks('Run it', `${vmid} `);
+    await world.oscar.runsIt(`${vmid} `);
     await world.becomes('done', 'backup run');
     guest.running = false;
     guest.config.cores = 9;
@@ -62,7 +62,7 @@ describe('restore in place', () => {
     const guest = Object.assign(world.guest(110)!, { running: false });
     guest.config.lxc = 'lxc.cgroup2.devices.allow: c 10:200 rwm\nlxc.environment: KEY=hunter2';
     await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.clicks('Run it', '110 ');
+    await world.oscar.runsIt('110 ');
     await world.becomes('done', 'backup run');
     await world.alice.says('ct restore vmid:110 replace:yes');
     await world.oscar.reads('replace CT 110', 'are not restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
@@ -90,7 +90,7 @@ describe('restore in place', () => {
     world.simulator.world.state.vnets.set('vnet1', { id: 'vnet1', zone: 'z1' });
     guest.config.net0 = String(guest.config.net0).replace('vmbr0', 'vnet1');
     await world.oscar.says('backup run vmid:200 storage:backups');
-    await world.oscar.clicks('Run it', '200 ');
+    await world.oscar.runsIt('200 ');
     await world.becomes('done', 'backup run');
     const line = 'pveum acl modify /sdn/zones/z1/vnet1';
     await world.oscar.says('backup test 200');
@@ -150,9 +150,9 @@ describe('restore in place', () => {
     world = await openWorld();
     world.guest(110)!.running = false;
     await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.clicks('Run it', '110 metabase');
+    await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');
     await world.oscar.says('ct restore vmid:110 replace:yes');
-    await world.oscar.reads('NOT ALLOWED');
+    await world.oscar.seesRefusal();
   });
 });

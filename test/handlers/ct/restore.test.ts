@@ -28,7 +28,7 @@ describe('ct restore', () => {
   test.each(['8.4', '9.2'] as const)('makes a harmless copy beside the container (Proxmox VE %s)', async (pve) => {
     world = await openWorld({ pve });
     await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.clicks('Run it', '110 metabase');
+    await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');
     const original = structuredClone(world.guest(110));
     await world.oscar.says('ct restore 110');
@@ -51,7 +51,7 @@ describe('ct restore', () => {
   test('a container that was destroyed comes back from its backup, for who may restore it', async () => {
     world = await openWorld();
     await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.clicks('Run it', '110 metabase');
+    await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');
     world.simulator.world.state.guests.delete(110);
     await world.vera.says('backup list 110');

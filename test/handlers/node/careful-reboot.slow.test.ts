@@ -29,7 +29,7 @@ async function open(atReboot?: () => void): Promise<void> {
 
 async function approve(command: string, title: string): Promise<string> {
   await world.oscar.says(command);
-  const card = await world.oscar.reads(`Approval needed: ${title}`);
+  const card = await world.oscar.seesRequest(title);
   await world.nina.clicks('Approve', title);
   return card;
 }
@@ -76,7 +76,7 @@ test('noout that somebody asks for during the turn stays, also when the run is s
   await open();
   await approveAndHoldInApt('node update ovh3', 'update node ovh3');
   await world.oscar.says('ceph noout for:2h');
-  await world.oscar.clicks('Run it', 'Ceph noout');
+  await world.oscar.runsIt('Ceph noout');
   await world.oscar.reads('Ceph noout is set for 2 h');
   await world.oscar.clicks('Stop here', 'ovh3');
   await world.oscar.reads('Stopping');
@@ -94,7 +94,7 @@ test('a failed build and a warning of the boot loader stop the reboot until some
   await world.oscar.reads('Stopped', '[Finish ovh3]', ...dangers);
   expect([nooutAtReboots, hasNoout()]).toEqual([[], false]);
   await world.oscar.clicks('Finish ovh3');
-  await world.oscar.reads('Approval needed', ...dangers);
+  await world.oscar.seesRequest(...dangers);
   await world.nina.clicks('Approve', 'update node ovh3');
   await world.oscar.reads('Updated: ovh3', 'rebooted', '[Return ovh3]', ...dangers);
   await world.oscar.clicks('Return ovh3');
@@ -128,7 +128,7 @@ test('no further node is begun while Ceph is at HEALTH_ERR, and a plain reboot n
   await failsInTimeAfter('node update', 'install-ovh4');
   await world.oscar.reads('FAILED', 'HEALTH_ERR (OSD_FULL)', 'ovh3: not begun');
   await world.oscar.says('node reboot ovh3 down:yes');
-  await world.oscar.reads('Approval needed: reboot', 'HEALTH_ERR (OSD_FULL)');
+  await world.oscar.seesRequest('reboot', 'HEALTH_ERR (OSD_FULL)');
 });
 
 test.runIf(hasHistory)(

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.ts';
+import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { noRecords, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { anywhere, fourNodes, job } from '../../support/views/fake-cluster-reader.ts';
@@ -17,17 +18,20 @@ describe('emptying a node and bringing everybody home', () => {
 
   test('the guests that are interrupted are a danger, and the details say where each goes', async () => {
     await world.oscar.says('node drain ovh1');
-    const plan = await world.oscar.reads('Approval needed: empty node ovh1');
+    const plan = await world.oscar.seesRequest('empty node ovh1');
     expect(plan).toMatch(
-      /⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\[Cancel request\]\n.*102 off-query: .*\n101 proxy: /s,
+      new RegExp(
+        String.raw`⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\[${CANCEL_REQUEST}\]\n.*102 off-query: .*\n101 proxy: `,
+        's',
+      ),
     );
     expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, keeps running/);
-    await world.oscar.clicks('Cancel request', 'empty node ovh1');
+    await world.oscar.cancels('empty node ovh1');
   });
 
   test('each guest goes where its disks are, and the card says that the node may go off', async () => {
     await world.oscar.says('node drain ovh2 for:4h');
-    const plan = await world.oscar.reads('Approval needed: empty node ovh2');
+    const plan = await world.oscar.seesRequest('empty node ovh2');
     expect(plan).toContain('to ovh1, down for about 20 s: its replica is there (104-0)');
     expect(plan).toContain('to ovh3, down for about 20 s: HA prefers it next, and takes it home when ovh2 returns');
     await world.nina.clicks('Approve', 'empty node ovh2');
@@ -49,7 +53,7 @@ describe('emptying a node and bringing everybody home', () => {
     // Hours later its button still holds.
     world.clock.passes(5 * 3_600_000);
     await world.oscar.clicks('Return ovh2', 'Empty, safe to switch off');
-    expect(await world.oscar.reads('Approval needed: return node ovh2')).toContain('comes home from ovh1');
+    expect(await world.oscar.seesRequest('return node ovh2')).toContain('comes home from ovh1');
     await world.nina.clicks('Approve', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again', '1 guest moved home');
     const before = await world.oscar.reads('In use again: ovh2, which was emptied before');

@@ -9,7 +9,7 @@ const service = () => world.simulator.world.state.ha.manager.services['ct:103']!
 async function askForDrain(command = 'node drain ovh2'): Promise<void> {
   world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
   await world.oscar.says(command);
-  await world.oscar.reads('Approval needed: empty node ovh2');
+  await world.oscar.seesRequest('empty node ovh2');
 }
 
 /** The bot looks again every 15 s. */
@@ -86,10 +86,10 @@ test('a copy with the address of its original takes a second person, at a start 
   const [copy, original] = [world.guest(115)!, world.guest(102)!];
   copy.config['net0'] = String(copy.config['net0']).replace('10.1.0.115', '10.1.0.102');
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('Approval needed: start CT 115', 'shares the address 10.1.0.102 with CT 102 off-query');
+  await world.oscar.seesRequest('start CT 115', 'shares the address 10.1.0.102 with CT 102 off-query');
   expect(copy.running).toBe(false);
   Object.assign(copy, { running: true, config: { ...copy.config, onboot: 0 } });
   original.running = false;
   await world.oscar.says('rules fix vmid:115 rule:onboot');
-  await world.oscar.reads('Approval needed', 'with CT 102 off-query, which starts at boot');
+  await world.oscar.seesRequest('with CT 102 off-query, which starts at boot');
 });

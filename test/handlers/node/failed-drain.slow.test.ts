@@ -96,7 +96,7 @@ test('a node returns also while another one, with guests that it had before, has
     expect(world.guest(104)!.node).toBe('ovh1');
     await world.simulator.unplug('ovh1');
     await world.oscar.says('node return ovh2');
-    expect(await world.oscar.reads('Approval needed: return node ovh2')).toContain(
+    expect(await world.oscar.seesRequest('return node ovh2')).toContain(
       '104 mongodb: stays on ovh1, which is unreachable',
     );
     await world.nina.clicks('Approve', 'return node ovh2');

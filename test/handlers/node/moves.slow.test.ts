@@ -43,7 +43,7 @@ describe('emptying a node without HA', () => {
     world.guest(104)!.running = false;
     world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
     await world.oscar.says('node drain ovh2');
-    expect(await world.oscar.reads('Approval needed: empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
+    expect(await world.oscar.seesRequest('empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
     await world.nina.clicks('Approve', 'empty node ovh2');
     const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest ran on ovh2 when this ended');
     expect(card).toContain('no space left');

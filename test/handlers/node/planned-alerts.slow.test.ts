@@ -48,7 +48,7 @@ test('an emptied node that loses power is posted, but wakes nobody', async () =>
   await drain();
   await world.simulator.unplug('ovh2');
   await timePasses(5);
-  await world.oscar.reads('UNREACHABLE: ovh2', 'No guest ran there');
+  await world.oscar.seesAlert('node-lost', 'ovh2', 'No guest ran there');
   await timePasses(60, 20);
   expect(await alerts('node/ovh2')).toMatchObject([{ state: 'open', severity: 'error', reminders: 0 }]);
 });
@@ -63,7 +63,7 @@ test('an emptied node that loses power while it installs updates is posted', asy
   await timePasses(5);
   const [alert] = await alerts('node/ovh2');
   expect([alert?.severity, alert?.held]).toEqual(['error', undefined]);
-  await world.oscar.reads('UNREACHABLE: ovh2');
+  await world.oscar.seesAlert('node-lost', 'ovh2');
 });
 
 test('a node in maintenance that loses power with a guest on it is critical', async () => {
@@ -72,7 +72,7 @@ test('a node in maintenance that loses power with a guest on it is critical', as
   await timePasses(1);
   await world.simulator.unplug('ovh2');
   await timePasses(5);
-  await world.oscar.reads('UNREACHABLE: ovh2', '104 mongodb', 'critical');
+  await world.oscar.seesAlert('node-lost', 'ovh2', '104 mongodb', 'critical');
 });
 
 test('an emptied node that was shut down for a repair stays a notice all night', async () => {

@@ -8,7 +8,7 @@ test('a guest that is started in the last moment goes down with its node, and th
     world.guest(120)!.running = false;
     world.guest(200)!.running = false;
     await world.oscar.says('node reboot ovh4');
-    await world.oscar.reads('Approval needed: reboot node ovh4', 'No guest runs there');
+    await world.oscar.seesRequest('reboot node ovh4', 'No guest runs there');
     const { bootedAt } = world.simulator.world.node('ovh4');
     // The last check is over when the order is sent.
     world.simulator.onRequest({ method: 'POST', path: '/nodes/ovh4/status' }, { kind: 'delay', ms: 500 });

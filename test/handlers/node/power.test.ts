@@ -27,7 +27,7 @@ describe('rebooting and switching off a node', () => {
     for (const vmid of [120, 200]) delete world.guest(vmid)!.unreported;
     const before = world.simulator.world.node('ovh4').bootedAt;
     await world.oscar.says('node reboot ovh4 down:yes');
-    expect(await world.oscar.reads('Approval needed: reboot node ovh4')).toContain(
+    expect(await world.oscar.seesRequest('reboot node ovh4')).toContain(
       'These guests will be offline until the node is back: 120 staging and 200 docker-staging.',
     );
     await world.nina.clicks('Approve', 'reboot node ovh4');

@@ -19,7 +19,7 @@ const places = () =>
 
 async function approve(command: string, title: string): Promise<string> {
   await world.oscar.says(command);
-  const card = await world.oscar.reads(`Approval needed: ${title}`);
+  const card = await world.oscar.seesRequest(title);
   await world.nina.clicks('Approve', title);
   return card;
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { installReleased } from '../../released/node-programs/install.ts';
 import { hasHistory } from '../../released/node-programs/programs.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
@@ -104,7 +105,7 @@ test('the plan says when a name is taken from a site with a regular expression, 
 
 test('the plan that destroys a VM names its sites', async () => {
   vm().config['ipconfig0'] = 'ip=10.1.0.77/24';
-  await answerTo('proxy add wiki.example.org,www.example.org 200 80', 'Approval needed');
+  await answerTo('proxy add wiki.example.org,www.example.org 200 80', APPROVAL_NEEDED);
   await world.oscar.clicks('Approve', 'wiki.example.org');
   await world.alice.reads('Published');
   vm().running = false;

@@ -44,7 +44,7 @@ test('the way that the refusal names shows how to check that copy before it is d
 test('a bandwidth limit is shown in the unit of Proxmox, and the job gets it', async () => {
   await world.oscar.says('replication add 104 ovh4 rate:100 Mbit/s');
   await world.oscar.reads('replicate CT 104 mongodb', 'at up to 12.5 MB/s');
-  await world.oscar.clicks('Run it');
+  await world.oscar.runsIt();
   await world.oscar.reads('Replication added', 'at up to 12.5 MB/s');
   expect(world.simulator.world.state.jobs.get('104-1')).toMatchObject({ target: 'ovh4', rate: 12.5 });
 });

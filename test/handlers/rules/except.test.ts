@@ -13,13 +13,13 @@ describe('exceptions from house rules', () => {
     const before = { tags: config.tags, description: config.description };
     await world.oscar.says('rules except 120 swap reason:it loads large files expires:30d');
     await world.oscar.reads('et CT 120 staging differ from house rule swap', 'it loads large files');
-    await world.oscar.clicks('Run it', 'house rule swap');
+    await world.oscar.runsIt('house rule swap');
     await world.becomes('done', 'rules except');
     await world.oscar.reads('Exception set: 120 staging');
     expect(String(config.tags).split(';')).toContain('except-swap');
     expect(config.description).toMatch(/except-swap until \d{4}-\d\d-\d\d: it loads large files\n$/);
     await world.oscar.says('rules enforce 120 swap');
-    await world.oscar.clicks('Run it', 'nd the exception');
+    await world.oscar.runsIt('nd the exception');
     await world.becomes('done', 'rules enforce');
     expect({ tags: config.tags, description: config.description }).toEqual(before);
   });

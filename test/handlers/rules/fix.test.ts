@@ -15,7 +15,7 @@ describe('rules fix', () => {
     const card = await world.oscar.reads('pply house rule protection to');
     expect(card).toContain('protected against removal');
     expect(card).toContain('103 ');
-    await world.oscar.clicks('Run it', 'house rule protection');
+    await world.oscar.runsIt('house rule protection');
     await world.becomes('done', 'rules fix');
     await world.oscar.reads('House rules applied');
     expect([103, 120].map((vmid) => config(vmid).protection)).toEqual([1, 1]);

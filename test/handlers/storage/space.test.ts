@@ -199,7 +199,7 @@ describe('storage space', () => {
     world = await openWorld({ ssh: true });
     const guest = world.guest(120)!;
     await world.oscar.says('snapshot create 120 before-upgrade');
-    await world.oscar.clicks('Run it', 'before-upgrade');
+    await world.oscar.runsIt('before-upgrade');
     await world.becomes('done', 'snapshot create');
     await world.oscar.says(`storage space ${guest.node} local-zfs`);
     await world.oscar.clicks('Delete before-upgrade of 120 staging');

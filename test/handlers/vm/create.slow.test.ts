@@ -24,7 +24,7 @@ async function open({ pve = '9.2', ssh = false, vm, change = (spec) => spec }: S
 
 async function approve(line: string) {
   await world.oscar.says(line);
-  const card = await world.oscar.reads('create VM 202 builder', 'can approve until');
+  const card = await world.oscar.seesRequest('create VM 202 builder');
   await world.alice.clicks('Approve');
   return card;
 }
@@ -323,7 +323,7 @@ describe('vm create', () => {
     await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'their role operator');
     await world.oscar.says('rename builder runner');
     await world.oscar.reads('new SSH host keys');
-    await world.oscar.clicks('Run it', 'runner');
+    await world.oscar.runsIt('runner');
     await world.becomes('done', 'vm rename');
     expect(world.guest(202)?.config['name']).toBe('runner');
     await world.alice.says('destroy runner');

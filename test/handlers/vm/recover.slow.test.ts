@@ -7,7 +7,7 @@ afterEach(() => world.close());
 test('a VM whose node is off starts from its replica', async () => {
   world = await openWorld({ ssh: true });
   await world.oscar.says('replication add vmid:200 target:ovh2');
-  await world.oscar.clicks('Run it', 'replicate VM 200');
+  await world.oscar.runsIt('replicate VM 200');
   await world.becomes('done', 'replication add');
   const isCopied = () => {
     world.simulator.replicationRound();

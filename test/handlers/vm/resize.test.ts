@@ -21,7 +21,7 @@ describe('vm resize', () => {
     const asked = await world.oscar.reads('resize VM 200 docker-staging: memory 8 GiB, scsi0 100 GiB');
     expect(asked).toContain('docker-staging gets the new memory only with a full stop and start.');
     expect(asked).toContain('somebody must then grow the partition');
-    await world.oscar.clicks('Run it', 'resize VM 200');
+    await world.oscar.runsIt('resize VM 200');
     await world.becomes('done', 'vm resize');
     const done = await world.oscar.reads('Restart needed: VM 200 docker-staging gets memory 8 GiB at its next start');
     expect(done).toContain('The VM has scsi0 100 GiB already.');
@@ -37,7 +37,7 @@ describe('vm resize', () => {
     world = await openWorld({ pve: '8.4' });
     world.guest(200)!.running = false;
     await world.oscar.says('qm set 200 --cores 4');
-    await world.oscar.clicks('Run it', 'resize VM 200');
+    await world.oscar.runsIt('resize VM 200');
     await world.oscar.reads('Resized: VM 200 docker-staging has 4 cores');
     expect(world.guest(200)!.config['cores']).toBe(4);
   });
@@ -97,10 +97,10 @@ describe('vm resize', () => {
     world.guest(200)!.config.numa = 1;
     await world.oscar.says('vm resize 200 memory:3000');
     expect(await world.oscar.reads('resize VM 200')).toContain('3000 MiB are rounded up to 3072 MiB');
-    await world.oscar.clicks('Run it', 'resize VM 200');
+    await world.oscar.runsIt('resize VM 200');
     await world.oscar.reads('Resized: VM 200 docker-staging has memory 3 GiB');
     await world.oscar.says('vm start 200');
-    await world.oscar.clicks('Run it', 'start VM 200');
+    await world.oscar.runsIt('start VM 200');
     await world.becomes('done', 'vm start');
   });
 

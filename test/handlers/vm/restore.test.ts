@@ -21,7 +21,7 @@ describe('vm restore', () => {
   test.each(['8.4', '9.2'] as const)('starts a copy without network, on request (Proxmox VE %s)', async (pve) => {
     world = await openWorld({ pve });
     await world.oscar.says('backup run vmid:200 storage:backups');
-    await world.oscar.clicks('Run it', '200 docker-staging');
+    await world.oscar.runsIt('200 docker-staging');
     await world.becomes('done', 'backup run');
     const original = structuredClone(world.guest(200));
     await world.oscar.says('vm restore vmid:200 start:yes');

@@ -31,7 +31,7 @@ test('the bot posts a failed service and a killed process, and the button gives 
   await oscar.reads('1 of 1 NOT OK');
   const before = Number(world.guest(110)!.config['memory']);
   await oscar.clicks('Raise memory of 110 to 8 GiB');
-  await oscar.clicks('Run it');
+  await oscar.runsIt();
   await expect.poll(() => Number(world.guest(110)!.config['memory'])).toBe(2 * before);
   serviceDemoTroubles[0]!.end(simulator);
   await goesOn(2);

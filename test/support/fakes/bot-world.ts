@@ -19,6 +19,7 @@ import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { AuditSealer } from '../../../src/core/store/audit-chain.ts';
+import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { inFields } from '../../contract/slack-driver.ts';
 import { unreadableLines } from '../oracles/suggested-lines.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
@@ -27,8 +28,10 @@ import { ed25519 } from '../platforms/github-keys.ts';
 import { openedOnSlack } from '../platforms/opened-details.ts';
 import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '../platforms/slack.ts';
 import { startBackupServer } from './backup-server.ts';
+import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { tinyPng } from './sample-cards.ts';
+import { type GiveUp, Standstill } from './standstill.ts';
 
 /**
  * A small named world: a simulated cluster `off` of four nodes, a Slack workspace, and the whole bot between
@@ -50,7 +53,7 @@ export const PEOPLE = {
 } as const;
 export type Name = keyof typeof PEOPLE;
 
-export interface Somebody {
+export interface Somebody extends CardWaits {
   /** Types a command without its root and waits until Slack has its acknowledgement. */
   says(text: string): Promise<void>;
   /** Types a command that lacks something and waits for the form that asks for it. */
@@ -60,6 +63,10 @@ export interface Somebody {
    * on an old screen.
    */
   clicks(label: string, on?: string | SlackMessage): Promise<void>;
+  /** Confirms a request that needs nobody else. */
+  runsIt(on?: string | SlackMessage): Promise<void>;
+  /** Withdraws a request. */
+  cancels(on?: string | SlackMessage): Promise<void>;
   /** Presses a button that asks for something, types it and submits. */
   types(label: string, text: string, field?: string): Promise<void>;
   /** The same with several fields; resolves what Slack shows below those that are not right. */
@@ -203,7 +210,14 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   // A loaded machine must not run into Slack's three seconds.
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
+  const standstill = new Standstill({
+    delivered: slack.delivered,
+    requests: () => open.store.requests({ limit: 200 }),
+  });
+  // Requests can also come from a second chat, a forged delivery or another bot, which nothing here counts.
+  const giveUp = () => (options.discord || options.http || options.store ? undefined : standstill.giveUp());
   const clock = turnedClock((ms) => {
+    standstill.disturb();
     slack.clock.advance(ms);
     simulator.world.reports.catchUp();
   });
@@ -240,7 +254,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     ...options.config,
   });
   const logged: string[] = [];
-  const parts: BotParts = { config, simulator, slack, logged, clock, options };
+  const parts: BotParts = { config, simulator, slack, logged, clock, standstill, options };
   let open = await openBot(parts);
   let closed = false;
   const settled = async () => {
@@ -251,7 +265,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   const newest = async (command?: string) =>
     (await open.store.requests({ limit: 50 })).find((one) => command === undefined || one.command === command);
   const people = Object.fromEntries(
-    Object.entries(PEOPLE).map(([name, { slack: id }]) => [name, somebody(slack, id, name, logged)]),
+    Object.entries(PEOPLE).map(([name, { slack: id }]) => [name, somebody(slack, id, name, logged, giveUp)]),
   ) as Record<Name, Somebody>;
   return {
     ...people,
@@ -299,11 +313,18 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       return found;
     },
     async becomes(state, command) {
+      const what = `a request ${command ?? ''} that is ${state}`;
+      const ifHopeless = giveUp();
       const look = async () => {
         const found = await newest(command);
-        return found?.state === state ? found : undefined;
+        if (found?.state === state) return found;
+        await ifHopeless?.().catch((error: Error) => {
+          const seen = slack.messages(OPS).map((one) => slack.visibleText(one));
+          throw new Error(`waited for ${what}, but ${error.message}; seen:\n${seen.join('\n----\n')}`);
+        });
+        return undefined;
       };
-      const found = await slack.waitFor(look, `a request ${command ?? ''} that is ${state}`);
+      const found = await slack.waitFor(look, what);
       // A card that is told off too late would take the next click for the next request.
       const old = () => slack.messages(OPS).some((one) => asks(one) && slack.visibleText(one).includes(found.id));
       if (state !== 'waiting') await slack.waitFor(() => !old(), `the card of ${found.id} to ask nobody any more`);
@@ -471,10 +492,11 @@ interface BotParts {
   readonly slack: FakeSlack;
   readonly logged: string[];
   readonly clock: Clock;
+  readonly standstill: Standstill;
   readonly options: WorldOptions;
 }
 
-async function openBot({ config, simulator, slack, logged, clock, options }: BotParts) {
+async function openBot({ config, simulator, slack, logged, clock, standstill, options }: BotParts) {
   const log = makeLog('debug', { write: (line) => logged.push(line) });
   const chat = createSlack({
     botToken: slack.botToken,
@@ -517,6 +539,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
       logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`);
     },
   });
+  standstill.watch(bot);
   await bot.start();
   if (chat.url) slack.deliverTo({ http: chat.url });
   return { bot, store, url: chat.url };
@@ -530,7 +553,13 @@ const discordOf = (
 
 export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*…\nThe answer follows here\./.test(text);
 
-export function somebody(slack: FakeSlack, id: string, name: string, logged: readonly string[]): Somebody {
+export function somebody(
+  slack: FakeSlack,
+  id: string,
+  name: string,
+  logged: readonly string[],
+  giveUp?: () => GiveUp | undefined,
+): Somebody {
   const user = slack.user(id, { name });
   const messages = (): SlackMessage[] => slack.messages(OPS, { as: id });
   const texts = () => messages().map((message) => slack.visibleText(message));
@@ -554,7 +583,31 @@ export function somebody(slack: FakeSlack, id: string, name: string, logged: rea
     await acked(submitted);
     return submitted.errors;
   };
+  const clicks = async (label: string, on?: string | SlackMessage) => {
+    await acked(user.clicks(typeof on === 'object' ? on : await withButton(label, on), label));
+  };
+  const waitForCard = async (what: string, parts: string[], among: () => string[], ifHopeless?: GiveUp) => {
+    const find = () => among().findLast((text) => parts.every((part) => text.includes(part)));
+    try {
+      return await slack.waitFor(() => find() ?? ifHopeless?.().then(() => undefined));
+    } catch (error) {
+      const [why] = (error as Error).message.split('; seen:');
+      const seen = `${sees().join('\n----\n')}\nlog:\n${logged.slice(-15).join('')}`;
+      throw new Error(`${name} never saw ${what}${JSON.stringify(parts)} (${why}), but:\n${seen}`);
+    }
+  };
+  const reads = (...parts: string[]) => waitForCard('', parts, sees);
+  const requests = () =>
+    messages()
+      .filter(({ blocks }) => asksForDecision(blocks))
+      .map((message) => slack.visibleText(message));
   return {
+    ...waitsByWords(reads),
+    seesRequest: (...parts) => waitForCard('a waiting request with ', parts, requests, giveUp?.()),
+    reads,
+    clicks,
+    runsIt: (on) => clicks(RUN_IT, on),
+    cancels: (on) => clicks(CANCEL_REQUEST, on),
     sees,
     waitingNotes: () => texts().filter(isWaitingNote),
     screen(...parts) {
@@ -568,9 +621,6 @@ export function somebody(slack: FakeSlack, id: string, name: string, logged: rea
       await acked(exchange);
       return exchange.view();
     },
-    async clicks(label, on) {
-      await acked(user.clicks(typeof on === 'object' ? on : await withButton(label, on), label));
-    },
     async types(label, text, field = 'typed') {
       await submits(await withButton(label), label, { [field]: text });
     },
@@ -579,19 +629,8 @@ export function somebody(slack: FakeSlack, id: string, name: string, logged: rea
       await submits(await withButton('Deny', on), 'Deny', reason === undefined ? {} : { reason });
     },
     async confirms(text) {
-      const message = await withButton(/^(Confirm|Run it)…$/);
+      const message = await withButton(new RegExp(`^(Confirm|${RUN_IT})…$`));
       await submits(message, labels(message).find((label) => label.endsWith('…'))!, { typed: text });
-    },
-    async reads(...parts) {
-      const find = () => sees().findLast((text) => parts.every((part) => text.includes(part)));
-      try {
-        await slack.waitFor(() => find() !== undefined);
-      } catch {
-        throw new Error(
-          `${name} never saw ${JSON.stringify(parts)}, but:\n${sees().join('\n----\n')}\nlog:\n${logged.slice(-15).join('')}`,
-        );
-      }
-      return find()!;
     },
   };
 }

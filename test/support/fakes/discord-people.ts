@@ -1,12 +1,16 @@
+import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import type { DiscordMessage, FakeDiscord } from '../platforms/discord.ts';
 import type { World } from './bot-world.ts';
+import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
 
 /** Somebody of a {@link World} at the keyboard of their Discord. */
-export interface OnDiscord {
+export interface OnDiscord extends CardWaits {
   /** Runs a slash command in #ops. */
   uses(command: string, options?: Readonly<Record<string, string>>): void;
   /** Presses the newest button of that label they can see, and resolves when Discord has the answer. */
   clicks(label: string): Promise<void>;
+  /** Confirms a request that needs nobody else. */
+  runsIt(): Promise<void>;
   /** Presses a button that opens a form, and submits it. */
   fills(label: string, answers: Readonly<Record<string, string>>): Promise<void>;
   /** Waits until some message they see holds all of these; resolves its text. */
@@ -24,26 +28,36 @@ export function atDiscord(discord: FakeDiscord, world: World): (name: string) =>
       JSON.stringify(message.components).includes(`"label":"${label}"`);
     const withButton = (label: string) =>
       discord.waitFor(() => messages().findLast((message) => has(message, label)), `a button ${label} for ${name}`);
+    const waitForCard = async (parts: string[], fits: (message: DiscordMessage) => boolean = () => true) => {
+      const find = () =>
+        messages()
+          .filter(fits)
+          .map((message) => discord.visibleText(message))
+          .findLast((text) => parts.every((part) => text.includes(part)));
+      try {
+        return await discord.waitFor(find, parts.join(', '));
+      } catch {
+        const log = world.logged.slice(-15).join('');
+        throw new Error(
+          `${name} never saw ${JSON.stringify(parts)} on Discord, but:\n${sees().join('\n----\n')}\n${log}`,
+        );
+      }
+    };
+    const clicks = async (label: string) => {
+      await user.clicks(await withButton(label), label).acked();
+    };
+    const reads = (...parts: string[]) => waitForCard(parts);
     return {
+      ...waitsByWords(reads),
+      seesRequest: (...parts) => waitForCard(parts, ({ components }) => asksForDecision(components)),
+      reads,
       sees,
       uses: (command, options = {}) => void user.uses(command, options, { channel: channels[0]! }),
-      async clicks(label) {
-        await user.clicks(await withButton(label), label).acked();
-      },
+      clicks,
+      runsIt: () => clicks(RUN_IT),
       async fills(label, answers) {
         const modal = await user.clicks(await withButton(label), label).modal();
         await user.submits(modal, answers).acked();
-      },
-      async reads(...parts) {
-        const find = () => sees().findLast((text) => parts.every((part) => text.includes(part)));
-        try {
-          return await discord.waitFor(find, parts.join(', '));
-        } catch {
-          const log = world.logged.slice(-15).join('');
-          throw new Error(
-            `${name} never saw ${JSON.stringify(parts)} on Discord, but:\n${sees().join('\n----\n')}\n${log}`,
-          );
-        }
       },
     };
   };

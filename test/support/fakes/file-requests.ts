@@ -1,3 +1,4 @@
+import { APPROVAL_NEEDED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import type { World } from './bot-world.ts';
 
 /** A line that Oscar types, or something else that he does. */
@@ -20,8 +21,8 @@ export async function answerTo(world: World, act: Act): Promise<string> {
 
 export async function carriesOut(world: World, act: Act, command = 'file restore') {
   const plan = await answerTo(world, act);
-  if (plan.includes('Approval needed')) await world.nina.clicks('Approve');
-  else if (plan.includes('[Run it]')) await world.oscar.clicks('Run it');
+  if (plan.includes(APPROVAL_NEEDED)) await world.nina.clicks('Approve');
+  else if (plan.includes(`[${RUN_IT}]`)) await world.oscar.runsIt();
   else throw new Error(`That is no plan: ${plan}`);
   return world.becomes('done', command);
 }

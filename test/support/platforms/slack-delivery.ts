@@ -44,6 +44,8 @@ export interface Delivery {
   retries: Retries;
   /** Deliveries that nobody acked yet. */
   open: Set<Pending>;
+  /** How many were made in all. */
+  count(): number;
   deliver(kind: DeliveryKind, payload: Json): Pending;
   ack(pending: Pending, via: string, body: Json | undefined, counted?: boolean): void;
   fail(pending: Pending, reason: string): void;
@@ -62,6 +64,7 @@ export function slackDelivery(world: SlackWorld, transport: () => Transport): De
   const retries: Retries = { kinds: new Set(['events_api']), deadlineMs: 3000, delaysMs: [0, 60_000, 300_000] };
   const waiting = new Map<Pending, Waiting>();
   const open = new Set<Pending>();
+  let count = 0;
 
   const settle = (one: Waiting, outcome: Outcome) => {
     one.pending.outcome = outcome;
@@ -101,7 +104,9 @@ export function slackDelivery(world: SlackWorld, transport: () => Transport): De
   return {
     retries,
     open,
+    count: () => count,
     deliver(kind, payload) {
+      count += 1;
       const { promise, resolve } = Promise.withResolvers<Outcome>();
       const pending: Pending = { id: crypto.randomUUID(), kind, payload, attempts: [], acks: [], done: promise };
       const one = { pending, resolve };

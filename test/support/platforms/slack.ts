@@ -54,6 +54,8 @@ export interface FakeSlack {
   /** One hand-made signed request, forged where asked; neither retried nor interpreted. */
   deliverHttp(url: string, kind: DeliveryKind, payload: Json, forgery?: Forgery): Promise<HttpReply>;
   replay(url: string, request: SignedRequest): Promise<HttpReply>;
+  /** How many lines, clicks, forms and events were handed to the app. */
+  delivered(): number;
   /** Hands the same payload over once more, as a duplicate delivery. */
   again(pending: Pending): Pending;
 
@@ -127,6 +129,7 @@ export async function startSlack(): Promise<FakeSlack> {
     },
     deliverHttp: (url, kind, payload, forgery) => post(url, signed(world, kind, payload, forgery)),
     replay: post,
+    delivered: delivery.count,
     again: (pending) => delivery.deliver(pending.kind, pending.payload),
     messages(channel, { as, threadTs } = {}) {
       const inside = (one: SlackMessage) =>

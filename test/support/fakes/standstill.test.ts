@@ -1,0 +1,50 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { awaitedLater } from '../awaited-later.ts';
+import { openWorld, type World } from './bot-world.ts';
+
+let world: World;
+beforeEach(async () => {
+  world = await openWorld();
+});
+afterEach(() => world.close());
+
+/** Resolves when the bot has been through more of its rounds than a verdict takes. */
+async function roundsPass(): Promise<void> {
+  const { schedules } = world.bot;
+  const tick = schedules.tick;
+  let rounds = 0;
+  schedules.tick = () => {
+    rounds += 1;
+    tick();
+  };
+  await world.slack.waitFor(() => rounds > 6);
+}
+
+test('a wait for a request gives up when the line was refused, and shows the refusal', async () => {
+  await world.vera.says('ct stop 120');
+  await expect(world.vera.seesRequest('stop CT 120')).rejects.toThrow(/no request was made.*ct stop/s);
+});
+
+test('a wait for a state gives up when the request has ended otherwise', async () => {
+  await world.oscar.says('ct stop 120');
+  await world.oscar.cancels();
+  await expect(world.becomes('done')).rejects.toThrow(/\(ct stop\), is withdrawn/);
+});
+
+test('a wait goes on while a line is being answered or a run is under way, however long that takes', async () => {
+  await world.oscar.says('ct stop 120');
+  await world.oscar.cancels();
+  await world.becomes('withdrawn');
+
+  const { store } = world;
+  const create = store.createRequest.bind(store);
+  store.createRequest = (request) => roundsPass().then(() => create(request));
+  world.tasks.hold();
+  await world.oscar.says('ct start 115');
+  const done = awaitedLater(world.becomes('done'));
+  await world.oscar.runsIt();
+  await world.becomes('running');
+  await roundsPass();
+  world.tasks.release();
+  expect((await done).command).toBe('ct start');
+});
