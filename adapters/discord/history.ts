@@ -19,7 +19,7 @@ export function createDiscordHistory(api: DiscordApi): ChatHistory {
   };
   return {
     card: (posted) => api.message(discordChannelId(posted), posted.message).then(readCard, explain),
-    cardsAfter: (channel, position) => listCards(api, channel, position).catch(explain),
+    cardsAfter: (place, position) => listCards(api, discordChannelId(place), position).catch(explain),
   };
 }
 

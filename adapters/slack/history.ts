@@ -26,27 +26,30 @@ const MAX_PAGES = 5;
 const BUSY_MARK = /^(⏳|:hourglass_flowing_sand:)/;
 const PROGRESS_BAR = /^[▓░]+ (\d+)\//;
 
+/** A channel is listed from its newest message, and a thread from its oldest. */
+const methodFor = (thread: string | undefined) => (thread ? 'conversations.replies' : 'conversations.history');
+
 /** Reads back what render.ts has written. */
 export function createSlackHistory(api: SlackApi): ChatHistory {
   return {
     async card({ channel, message, thread }) {
-      const method = thread ? 'conversations.replies' : 'conversations.history';
       const range = { oldest: message, latest: message, inclusive: true };
-      const { messages } = await api.callWithRateLimit<Page>(method, { channel, ts: thread, ...range });
+      const { messages } = await api.callWithRateLimit<Page>(methodFor(thread), { channel, ts: thread, ...range });
       const found = messages?.find(({ ts }) => ts === message);
       return found && readCard(found);
     },
-    async cardsAfter(channel, { message, at }) {
-      const query = { channel, oldest: message ?? toSeconds(at).toFixed(6), limit: PAGE_SIZE };
+    async cardsAfter({ channel, thread }, { message, at }) {
+      const query = { channel, ts: thread, oldest: message ?? toSeconds(at).toFixed(6), limit: PAGE_SIZE };
       const ofBots: Message[] = [];
       let cursor: string | undefined;
       for (let pages = 0; pages < MAX_PAGES; pages++) {
-        const page = await api.callWithRateLimit<Page>('conversations.history', { ...query, cursor });
+        const page = await api.callWithRateLimit<Page>(methodFor(thread), { ...query, cursor });
         ofBots.push(...(page.messages ?? []).filter(({ bot_id }) => bot_id !== undefined));
         cursor = page.response_metadata?.next_cursor;
         if (!cursor) break;
       }
       if (ofBots.length === 0) return [];
+      if (thread) ofBots.reverse();
       const own = await api.callWithRateLimit<{ bot_id?: string }>('auth.test', {});
       return ofBots.filter(({ bot_id }) => bot_id === own.bot_id).flatMap((one) => readCard(one) ?? []);
     },

@@ -1,10 +1,12 @@
 import type { Config } from '../config/schema.ts';
+import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatHistory, ChatPlace, ShownCard } from '../core/chat/chat.ts';
 import { platformOfChannel } from '../core/chat/platforms.ts';
 import { Failed } from '../core/failure.ts';
 import { isApprovedForSetTime } from '../core/plans/due.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
+import { readDecisionFooter } from '../messages/decision-footer.ts';
 import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
 import { approvalPlaces, escalationPlaces, placeKey, sharedPlaces } from '../messages/places.ts';
 import { buttonRef } from '../requests/plan-card.ts';
@@ -56,7 +58,7 @@ export async function channelsWithDecisions({ chats, config, store }: CardReadin
   return [...places.values()].filter((place) => chats.some((chat) => chat.platform === place.platform && chat.history));
 }
 
-/** Reads every copy of a request's card. It is undefined if the store knows of none that was posted. */
+/** Reads every copy of a request's card. It is undefined if none is known to have been posted. */
 export async function readPostedCards(
   request: RequestRecord,
   parts: CardReadingParts,
@@ -70,14 +72,32 @@ export async function readPostedCards(
   const found = await Promise.all(
     keys.map(async (key) => {
       const message = await store.message(key);
-      const posted = message?.posted;
-      if (!posted?.message) return undefined;
-      const shown = await askChat(chats, posted, (history) => history.card(posted));
-      return typeof shown === 'string' ? shown : compareCard(shown, request.id, store, message);
+      const shown = message && (await readShownCard(chats, message, request.id));
+      return typeof shown === 'object' ? compareCard(shown, request.id, store, message) : shown;
     }),
   );
   const order = isApprovedForSetTime(request) ? MOST_DOUBTFUL_FIRST : STRONGEST_FIRST;
   return order.find((evidence) => found.includes(evidence));
+}
+
+/** The clocks of the bot and of the chat are taken to differ by no more than this. */
+const CLOCK_ERROR_MS = toMs(DAY);
+
+/**
+ * The store may have been copied before the chat's answer to a post was noted. The card is then older than the store's
+ * last sign of life, so no search for later cards meets it, and yet the outbox may find it and edit it.
+ */
+async function readShownCard(
+  chats: readonly Chat[],
+  { at, perhaps, place, posted }: OutboxMessage,
+  id: string,
+): Promise<ShownCard | 'no-answer' | 'unreadable' | undefined> {
+  if (posted?.message) return askChat(chats, posted, (history) => history.card(posted));
+  if (!perhaps) return undefined;
+  const cards = await askChat(chats, place, (history) => history.cardsAfter(place, { at: at - CLOCK_ERROR_MS }));
+  if (cards === 'no-answer') return cards;
+  // A channel that refuses to be read may well have refused the post.
+  return cards === 'unreadable' ? undefined : cards.findLast(({ footer }) => readDecisionFooter(footer)?.id === id);
 }
 
 /** A card may also be behind the store, since a process can die before it has edited it. That proves nothing. */

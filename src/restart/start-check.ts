@@ -217,7 +217,7 @@ export class StartCheck {
 
   async #compareChannel(place: Unchecked['channels'][number]): Promise<void> {
     const { chats, clock, clusters, log, store } = this.#parts;
-    const cards = await askChat(chats, place, (history) => history.cardsAfter(place.channel, place.after));
+    const cards = await askChat(chats, place, (history) => history.cardsAfter(place, place.after));
     if (cards === 'no-answer') return;
     if (cards === 'unreadable') {
       this.#unreadableChannels.add(placeKey(place));

@@ -96,8 +96,8 @@ export interface ChatPosition {
 /** Reads the bot's own messages back. Both methods throw Failed, and work without `start`. */
 export interface ChatHistory {
   card(posted: PostedMessage): Promise<ShownCard | undefined>;
-  /** It searches a thousand messages at most, and no threads. */
-  cardsAfter(channel: string, position: ChatPosition): Promise<readonly ShownCard[]>;
+  /** Lists the newest first. It searches a thousand messages at most, and no threads but the one that is named. */
+  cardsAfter(place: ChatPlace, position: ChatPosition): Promise<readonly ShownCard[]>;
 }
 
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
