@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { killPoints, sweepSize } from '../setup/extent.ts';
+import { Dice } from '../luck/dice.ts';
+import { killPoints, SEED, sweepSize } from '../setup/extent.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 
 /**
@@ -97,7 +98,9 @@ test('a bot killed before or after any journal write finishes what was approved,
 });
 
 test('a bot killed at any moment of a create run loses nothing and doubles nothing', async () => {
-  for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: Math.floor(Math.random() * 900) });
+  const dice = new Dice(SEED);
+  onTestFailed(() => console.log(`Repeat these kill times with BASCULE_SEED=${SEED}`));
+  for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: dice.below(900) });
 });
 
 test('a bot that starts from a copy made at any journal write repeats no effect, and leaves the result on its card', async () => {
@@ -105,7 +108,8 @@ test('a bot that starts from a copy made at any journal write repeats no effect,
   const first = await stage.bot({ file }, { COPY_STORE: 'yes' });
   await stage.says('oscar', 'ct create hostname:copied node:ovh1');
   await stage.clicks('alice', 'Approve', 'copied');
-  const findResult = () => stage.seen().find((text) => /^✅.*copied/.test(text));
+  // The advice below the title depends on how soon Proxmox answers.
+  const findResult = () => stage.seen().flatMap((text) => /^✅.*copied.*/.exec(text) ?? [])[0];
   const result = await until('the result', findResult);
   await first.kill();
   const { effects, requests } = stage.simulator;
@@ -121,15 +125,18 @@ test('a bot that starts from a copy made at any journal write repeats no effect,
     if (!existsSync(copy.file)) break;
     const bot = await stage.bot(copy);
     const look = await lookInto(copy);
-    const { state } = await until(`the request of copy ${n} ends`, async () =>
+    const { id, state } = await until(`the request of copy ${n} ends`, async () =>
       (await look.requests()).find(({ endedAt }) => endedAt),
     );
     await bot.kill();
     expect(count(), `copy ${n}`).toEqual(once);
     expect(findResult(), `copy ${n}`).toBe(result);
     // Only the last copy knows the end of the run.
-    if (existsSync(`${file}.${n + 1}`)) expect(await look.audit('store'), `copy ${n}`).toHaveLength(1);
-    else expect(state).toBe('done');
+    if (existsSync(`${file}.${n + 1}`)) {
+      expect(await look.audit('store'), `copy ${n}`).toHaveLength(1);
+      // An edit of the card could still have been on its way, so the decision is checked too.
+      expect((await look.audit(id)).at(-1)?.body, `copy ${n}`).toMatchObject({ keepsCard: true });
+    } else expect(state).toBe('done');
     await look.close();
   }
 });
