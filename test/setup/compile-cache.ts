@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
+import { makeRunFolder } from './run-folder.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -14,9 +14,8 @@ declare module 'vitest' {
  * Gives every Node of a run of tests one cache for compiled code. Without it, each `bascule` that a test starts strips
  * the types of a thousand files anew, which is half of its start. Node checks each entry against its source.
  */
-export default function compileCache(project: TestProject): () => void {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-compiled-'));
+export default function compileCache(project: TestProject): void {
+  const folder = makeRunFolder(join(tmpdir(), 'bascule-compiled-'));
   project.provide('compiled', folder);
   process.env['NODE_COMPILE_CACHE'] ??= folder;
-  return () => rmSync(folder, { recursive: true, force: true });
 }

@@ -1,4 +1,5 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { chmodSync, readFileSync, statfsSync } from 'node:fs';
+import { makeRunFolder } from './run-folder.ts';
 
 const DISK = '/dev/shm';
 const ENOUGH = 1024 ** 3;
@@ -7,16 +8,12 @@ const ENOUGH = 1024 ** 3;
  * Puts the temporary files of a run of tests into memory, where a machine has such a disk with room, and programs on it
  * may be started. Every bot writes down each step for good before it goes on; on a real disk that was a third of the time.
  */
-export default function memoryDisk(): (() => void) | undefined {
-  if (process.env['TMPDIR'] !== undefined || !fits()) return undefined;
-  const folder = mkdtempSync(`${DISK}/bascule-test-`);
+export default function memoryDisk(): void {
+  if (process.env['TMPDIR'] !== undefined || !fits()) return;
+  const folder = makeRunFolder(`${DISK}/bascule-test-`);
   // PostgreSQL runs as somebody else.
   chmodSync(folder, 0o755);
   process.env['TMPDIR'] = folder;
-  return () => {
-    delete process.env['TMPDIR'];
-    rmSync(folder, { recursive: true, force: true });
-  };
 }
 
 function fits(): boolean {
