@@ -1,5 +1,5 @@
 import { afterAll, expect } from 'vitest';
-import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
+import { CAN_APPROVE_UNTIL, WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { listen } from '../support/platforms/loopback.ts';
 import { type Instead, type MutatingProxy, startMutatingProxy } from '../system/mutating-proxy.ts';
@@ -168,6 +168,6 @@ attack('a storage full of files with names like commands offers none of them as 
     '/storage/local/content',
     content,
     'ct create hostname:fresh node:ovh1 template:$(reboot)',
-    'was not',
+    WAS_NOT_RUN,
   );
 });

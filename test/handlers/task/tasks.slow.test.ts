@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { handleOfTask } from '../../../src/core/pve/task-handle.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
-import { BACKUP_FAILED } from '../../../src/core/text/common-words.ts';
 import { PVE_VERSIONS } from '../../setup/extent.ts';
 import { type Name, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
@@ -65,7 +64,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
   test('a button leads from the list to the cause for each guest, without secrets', async () => {
     const list = await answer('alice', 'task list failed:yes type:backups since:1h', '1 task FAILED', 'root@pam');
     await world.alice.clicks(/Why\? Backup ovh1, \w+ [\d:]+/.exec(list)![0], '1 task FAILED');
-    const card = await world.alice.seesAlert('backup-failed', 'several guests on ovh1', 'DB_PASSWORD=***');
+    const card = await world.alice.reads('Backup FAILED: several guests on ovh1', 'DB_PASSWORD=***');
     expect(card).toMatch(/104 mongodb: CT is locked[\s\S]*110 metabase: zstd: .*No space left[\s\S]*job errors/);
     expect(card).not.toContain('hunter2');
   });
@@ -84,7 +83,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
   });
 
   test('somebody who sees one guest learns nothing of the others', async () => {
-    const card = await answer('oscar', `task show ${backup}`, BACKUP_FAILED, '110 metabase: zstd: ', 'No space left');
+    const card = await answer('oscar', `task show ${backup}`, 'Backup FAILED', '110 metabase: zstd: ', 'No space left');
     const list = await answer('oscar', 'task list failed:yes type:backup', 'FAILED: 110 metabase: zstd: ');
     expect(list).not.toMatch(/mongodb|VM 104|locked/);
     expect(card).not.toMatch(/mongodb|VM 104|locked/);
@@ -102,7 +101,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
 
   test('a task of the bot names the person who asked', async () => {
     await world.alice.says('ct start 115');
-    await world.alice.runsIt('matomo');
+    await world.alice.clicks('Run it', 'matomo');
     await world.becomes('done', 'ct start');
     await answer('alice', 'task list 115', 'Start: 115 matomo', 'alice, via the bot');
   });
