@@ -37,7 +37,8 @@ export function* failuresIn(world: BackupWorld): Generator<Failure> {
   for (const { lastRun } of jobs.ofKind('prune'))
     if (lastRun?.status !== 'OK') yield { sort: 'failed prune', names: [DATASTORE] };
   const collection = jobs.tasks.find(({ worker_type }) => worker_type === 'garbage_collection');
-  if (!/^(OK|WARNINGS)/.test(collection?.status ?? '')) yield { sort: 'failed collection', names: [DATASTORE] };
+  if (scenario.collectsGarbage && !/^(OK|WARNINGS)/.test(collection?.status ?? ''))
+    yield { sort: 'failed collection', names: [DATASTORE] };
   // A datastore that is offline reports no sizes.
   const datastore = server.datastore();
   if (datastore.space.avail === 0 && !datastore.obstacleTo('read')) yield { sort: 'full datastore', names: [] };

@@ -31,6 +31,7 @@ export class Person {
     const vmid = this.#worstGuest();
     const { card } = await this.#keyboard.types(`backup list ${vmid}`);
     const times = claimsOn(card).flatMap(({ claim }) => (claim.kind === 'usable-backup' ? [claim.at] : []));
+    const damaged = this.#world.scenario.collectsGarbage ? 'damaged backup' : 'backup that only failed verification';
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
       const { volid, ctime, unfinished } = backup;
       const isClaimed = times.includes(ctime);
@@ -38,11 +39,7 @@ export class Person {
         this.#judge.holds('incomplete backup is marked', textOf(card).includes('incomplete:'), `${volid} is not`);
       if (this.#world.seemsUsable(backup)) this.#judge.holds('sound backup is listed', isClaimed, `${volid} is not`);
       else
-        this.#judge.holds(
-          `${unfinished ? 'unfinished' : 'damaged'} backup does not count`,
-          !isClaimed,
-          `${volid} does`,
-        );
+        this.#judge.holds(`${unfinished ? 'unfinished backup' : damaged} does not count`, !isClaimed, `${volid} does`);
     }
   }
 

@@ -25,9 +25,10 @@ export type Scenario = ReturnType<typeof scenarioOf>;
 export function scenarioOf(seed: number) {
   const dice = new Dice(seed);
   const first = TROUBLES[seed % TROUBLES.length]!;
+  const troubles = [first, dice.pick(TROUBLES.filter((trouble) => trouble !== first))] as const;
   return {
     seed,
-    troubles: [first, dice.pick(TROUBLES.filter((trouble) => trouble !== first))] as const,
+    troubles,
     hindrance: HINDRANCES[seed % HINDRANCES.length]!,
     pve: dice.pick(['8.4', '9.2'] as const),
     token: dice.pick(['current', 'released'] as const),
@@ -37,6 +38,8 @@ export function scenarioOf(seed: number) {
     /** A second job writes to a share, so that a guest's backups can fail and succeed in one night. */
     hasSecondJob: dice.chance(0.3),
     verifiesAgain: dice.chance(0.4),
+    /** Without a garbage collection, only its failed verification shows that a backup is damaged. */
+    collectsGarbage: !dice.chance(0.3) || troubles.includes('collection fails'),
   };
 }
 

@@ -107,7 +107,9 @@ export class BackupWorld extends StoryWorld {
   #runServerJobs(): void {
     const { jobs } = this.server;
     for (const { id } of SERVER_JOBS) jobs.run(id, this.endings.get(id));
-    const collection = jobs.collectGarbage(DATASTORE, this.endings.get('collection'));
+    const collection = this.scenario.collectsGarbage
+      ? jobs.collectGarbage(DATASTORE, this.endings.get('collection'))
+      : undefined;
     for (const { volume, folder } of this.server.datastore().backupsAtOrBelow())
       if (volume.verification?.state === 'failed' || collection?.log.some((line) => line.includes(folder)))
         this.foundDamaged.add(volume);
