@@ -5,6 +5,7 @@ import { EarlyFailures } from './setup/early-failures.ts';
 import { IS_FULL_RUN } from './setup/extent.ts';
 import { LongestFirst } from './setup/longest-first.ts';
 import { patience, retry, Shaky } from './setup/shaky.ts';
+import { SlowestFiles } from './setup/slowest-files.ts';
 
 const MINUTE = 60_000;
 const root = new URL('..', import.meta.url).pathname;
@@ -89,7 +90,7 @@ export default defineConfig({
   test: {
     root,
     globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
-    reporters: ['default', IS_FULL_RUN ? new EarlyFailures() : new Shaky()],
+    reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new Shaky()],
     sequence: { sequencer: LongestFirst },
     coverage: {
       provider: 'v8',

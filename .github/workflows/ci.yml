@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       extent:
-        description: The argument of .ci/run, which is sample or all.
+        description: With sample, the parts of .ci/run run side by side. With all, one job runs .ci/run all.
         type: string
         default: sample
 
@@ -23,8 +23,13 @@ jobs:
   check:
     # A pull request from a branch of this repository is checked by its push.
     if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
+    strategy:
+      # A failed part can be repeated alone, so the others go on.
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(inputs.extent == 'all' && '["all"]' || '["fast", "slow 1/4", "slow 2/4", "slow 3/4", "slow 4/4"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.extent == 'all' && 300 || 60 }}
+    timeout-minutes: ${{ inputs.extent == 'all' && 300 || 30 }}
     # .ci/run installs Debian's packages, and only as root. The tests of the node program make mounts, namespaces and
     # containers, which takes --privileged. Those that kill processes need --init, which reaps them.
     container:
@@ -38,6 +43,4 @@ jobs:
           persist-credentials: false
       - name: Give the checkout to root, since git refuses the repository of another account
         run: chown -R root:root .
-      - run: .ci/run "$EXTENT"
-        env:
-          EXTENT: ${{ inputs.extent || 'sample' }}
+      - run: .ci/run ${{ matrix.part }}

@@ -13,6 +13,15 @@ const isLong = ({ moduleId }: TestSpecification): boolean => LONG.test(moduleId)
  * it ends.
  */
 export class LongestFirst extends BaseSequencer {
+  /** Deals the files out in turn, the long ones first, so that the parts of CI take about equally long. */
+  override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { index, count } = this.ctx.config.shard!;
+    const inOrder = files.toSorted(
+      (a, b) => Number(isLong(b)) - Number(isLong(a)) || (a.moduleId < b.moduleId ? -1 : 1),
+    );
+    return inOrder.filter((_, place) => place % count === index - 1);
+  }
+
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const byProject = Map.groupBy(await super.sort(files), ({ project }) => project);
     return [...byProject.values()].flatMap((own) =>
