@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { copyStoreOf } from '../support/fakes/store-copy.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
@@ -56,6 +56,19 @@ test('a result stays on a card that the store does not know as posted, also whil
   await world.becomes('expired');
   await world.settled();
   expect(world.oscar.sees()).toEqual(shown);
+  await expectRequestToBeClosedByItsCard();
+});
+
+test('such a card is found in a thread', async () => {
+  world = await openWorld({ automations: [] });
+  const oscar = world.slack.user(PEOPLE.oscar.slack);
+  await oscar.says('help', { channel: OPS }).acked();
+  await oscar.says('ct resize 120 memory:512', { channel: OPS, threadTs: world.slack.world.messages[0]!.ts }).acked();
+  expect((await world.becomes('waiting')).place.thread).toBeDefined();
+  await world.oscar.reads('resize CT 120');
+  const startFromCopy = await copyStoreOf(world);
+  await runResize();
+  await startFromCopy(forgetAnswersToPosts);
   await expectRequestToBeClosedByItsCard();
 });
 
