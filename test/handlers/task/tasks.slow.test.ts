@@ -101,7 +101,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
 
   test('a task of the bot names the person who asked', async () => {
     await world.alice.says('ct start 115');
-    await world.alice.clicks('Run it', 'matomo');
+    await world.alice.runsIt('matomo');
     await world.becomes('done', 'ct start');
     await answer('alice', 'task list 115', 'Start: 115 matomo', 'alice, via the bot');
   });
