@@ -12,9 +12,10 @@ export function clusterConfigOf(config: Config, cluster: string): Config['cluste
 }
 
 export function monitoringLimitsOf(config: Config, cluster: string): MonitoringLimits {
-  const { watch, sites, shell } = clusterConfigOf(config, cluster);
+  const { watch, sites, shell, zone } = clusterConfigOf(config, cluster);
   return {
     ...DEFAULT_MONITORING_LIMITS,
+    zone,
     pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
     systems: systemSettingsOf(config, cluster),
     sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),

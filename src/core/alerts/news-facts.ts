@@ -129,4 +129,9 @@ export interface FactsByTopic {
 type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;
 
 /** The facts that news of any kind may have. */
-export interface NewsFacts extends Readonly<AllOf<FactsByTopic[keyof FactsByTopic]>> {}
+export interface NewsFacts extends Readonly<AllOf<FactsByTopic[keyof FactsByTopic]>> {
+  /** The problem was already there when monitoring first looked at the cluster. */
+  readonly isFromBefore?: boolean;
+  /** The ids of the bad outcomes that it tells, because no detector's alert did. */
+  readonly outcomes?: readonly string[];
+}

@@ -252,6 +252,8 @@ export interface MonitoringLimits {
   /** It shortens the minutes for which a system's trouble is given the chance to go away by itself. */
   readonly systemSeconds?: number;
   readonly sites: readonly ClusterSite[];
+  /** The cluster's time zone, in which alerts give their times. */
+  readonly zone: string;
   /** The nodes that can be asked over SSH. */
   readonly withAgent: readonly string[];
   /** The addresses of the machines outside the cluster that hold copies, by name. It is undefined without a config. */

@@ -1,3 +1,4 @@
+import { toMs } from '../basics/time-units.ts';
 import type {
   CardAge,
   CardBold,
@@ -7,9 +8,10 @@ import type {
   CardQuote,
   CardText,
   CardTextPart,
+  CardTime,
 } from '../chat/card.ts';
 import { cardText, cardTextParts } from './card-text.ts';
-import { formatDuration } from './format.ts';
+import { formatDateAndTime, formatDuration, formatZoneName } from './format.ts';
 
 /** These build the parts of a text that say what its words stand for. */
 
@@ -49,6 +51,12 @@ export const isQuote = (part: CardTextPart): boolean => typeof part !== 'string'
 /** Writes `, for 1 min 3 s` in a title. */
 export function agePart(seconds: number, separator = ', '): CardAge {
   return { says: `${separator}for ${formatDuration(seconds)}`, isAge: true };
+}
+
+/** Writes epoch seconds as `Mon 11 Jan 09:15 CET`. Unlike an age, that stays true on a card that is open for weeks. */
+export function timePart(epochSeconds: number, zone: string): CardTime {
+  const at = toMs(epochSeconds);
+  return { at, text: `${formatDateAndTime(at, zone)} ${formatZoneName(at, zone)}` };
 }
 
 export function joinText(texts: readonly (CardText | CardTextPart)[], separator: string): CardText {

@@ -59,6 +59,7 @@ export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
   systems: { ignore: [], peers: {}, mustAnswer: {} },
   sites: [],
   withAgent: [],
+  zone: 'UTC',
 };
 
 export function blankDetectorMemory(cluster: string): DetectorMemory {
@@ -140,6 +141,8 @@ export function detectTimedNewsInSteps(
 /** Returns what the detectors of systems, such as Ceph or a SAN, want to have asked. */
 export const systemQuestionsToAsk = (memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS) =>
   systemQueries(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
+
+export const worldOf = (memory: DetectorMemory, limits: MonitoringLimits): DetectorWorld => new World(memory, limits);
 
 const timedDetectors = allDetectors.filter((detector) => detector.passTime);
 const detectorsByEndpoint = new Map<string, readonly Detector[]>();

@@ -1,0 +1,32 @@
+import type { GuestName } from './news-facts.ts';
+
+/**
+ * Four questions say whether a site is well, whatever has happened to it. Each is answered in one place, from the present
+ * state, and alerts and everything that shows green print those answers. Times are epoch seconds.
+ */
+
+export const QUESTIONS = ['guest-runs', 'backup', 'replica', 'backup-server-job'] as const;
+export type Question = (typeof QUESTIONS)[number];
+
+/** `why` and `by` are short phrases in lower case, without a guest's name, an age or a time. */
+export type Verdict =
+  | { readonly state: 'good' }
+  | { readonly state: 'bad'; readonly why: string }
+  | { readonly state: 'excused'; readonly until: number; readonly by: string }
+  | { readonly state: 'unknown'; readonly why: string };
+
+/** The answer for one guest or job. What promises nothing, such as a guest that was stopped on purpose, has none. */
+export type Outcome = Verdict & {
+  readonly question: Question;
+  readonly guest?: GuestName;
+  readonly node?: string;
+  /** The storage of a backup, the target node of a replica, or the job of a Backup Server. */
+  readonly subject?: string;
+  readonly lastSuccessAt?: number;
+  /** How old a good backup may be, in seconds. */
+  readonly promisedAge?: number;
+  /** The key of the alert that tells it when it is bad. */
+  readonly alertKey?: string;
+  /** The keys of other alerts that make its own needless, such as that of its node. */
+  readonly alsoCoveredBy?: readonly string[];
+};
