@@ -1,5 +1,11 @@
+import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
 import type { BackupMode } from '../../src/core/backups/backups.ts';
-import { backupClaim, backupClaims, newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
+import {
+  backupClaim,
+  backupClaims,
+  describeLostChunks,
+  newestUsableBackup,
+} from '../../src/core/backups/usable-backups.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Backup, BackupJob, Guest, GuestDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -27,7 +33,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from './destination/storage.ts';
-import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner } from './inventory/owners.ts';
+import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner, hasLostChunks } from './inventory/owners.ts';
 import { readServerPruningFacts } from './inventory/server-pruning.ts';
 
 interface Wanted {
@@ -41,6 +47,8 @@ type RunIntent = {
   readonly node: string;
   readonly storage: string;
   readonly interrupts?: true;
+  /** The datastore has lost chunks. */
+  readonly isUnproven?: true;
   /** Disks and mounts that the backup leaves out. */
   readonly leftOut?: readonly string[];
 };
@@ -73,23 +81,24 @@ export const backupRun = defineCommand({
   plan,
   preview: (plan) =>
     previewCard(plan, ['Older backups are kept.'], {
-      dangers: dangersOf('caution', leftOutLines(plan)),
+      dangers: dangersOf('caution', caveatLines(plan)),
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
       details: [
         `${plan.intent.interrupts ? 'The guest runs again afterwards.' : POWER_UNCHANGED_LINE} Other changes to the guest wait until the backup is done.`,
       ],
     }),
-  result: (plan, run) =>
-    resultCard(
-      `${plan.intent.guest} is backed up to ${plan.intent.storage}${plan.intent.leftOut ? ', but NOT all of it' : ''}`,
-      run,
-      leftOutLines(plan),
-    ),
+  result(plan, run) {
+    const { guest, storage, leftOut, isUnproven } = plan.intent;
+    const title = `${guest} is backed up to ${storage}`;
+    if (isUnproven) return { ...resultCard(`${title}, but NOT verified`, run, caveatLines(plan)), tone: 'warning' };
+    return resultCard(leftOut ? `${title}, but NOT all of it` : title, run, caveatLines(plan));
+  },
 });
 
-function leftOutLines({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] {
-  if (!leftOut) return [];
-  return [`The backup does not include ${leftOut.join(', ')}`];
+function caveatLines({ intent: { storage, leftOut, isUnproven } }: Plan<RunIntent>): readonly string[] {
+  const lines = isUnproven ? [describeLostChunks(storage)] : [];
+  if (leftOut) lines.push(`The backup does not include ${leftOut.join(', ')}`);
+  return lines;
 }
 
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
@@ -136,6 +145,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const leftOut = disksNotBackedUp(detail);
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
   if (leftOut.length > 0) intent = { ...intent, leftOut };
+  if (await hasLostChunks(chosen.id, everything)) intent = { ...intent, isUnproven: true };
   if (mode !== 'snapshot') intent = { ...intent, interrupts: true };
   const free = measured.free === undefined ? 'unknown' : `${formatBytes(measured.free)} on ${chosen.id}`;
   return {
@@ -148,7 +158,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       { label: 'State', value: found.status },
       {
         label: 'Last backup',
-        value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(last, chosen, context),
+        value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(stored, chosen, context),
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
       { label: 'Free', value: free },
@@ -179,8 +189,9 @@ function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string 
   return jobs.map((job) => `${job.id} (${job.enabled ? describeSchedule(job.schedule) : 'disabled'})`).join(', ');
 }
 
-function describeLastBackup(last: Backup | undefined, chosen: Storage, { clock }: PlanContext): string {
-  if (!last) return `none found on ${chosen.id}`;
+function describeLastBackup(stored: readonly Backup[], chosen: Storage, { clock }: PlanContext): string {
+  const last = newestUsableBackup(stored);
+  if (!last) return `${stored.some(isOwnBackup) ? 'no usable one' : 'none found'} on ${chosen.id}`;
   const age = stated.backupAge(backupClaim(last), toSeconds(clock.now()), { namesStorage: true });
   return `${age.says}, ${formatBytes(last.size)}`;
 }

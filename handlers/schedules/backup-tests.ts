@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
+import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
+import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -39,7 +40,12 @@ async function run({ requestCommand, clock, reader, recall, remember, requests }
       why: unread[0] ?? 'The token of the bot may not read backups',
       next: 'check what the bot can read: {root}backup list',
     });
-  const backedUp = new Set(backups.filter(isUsableBackup).map(({ vmid }) => vmid));
+  const backedUp = new Set(
+    backups
+      .filter(mayBeIntactBackup)
+      .filter(isOwnBackup)
+      .map(({ vmid }) => vmid),
+  );
   const candidates = guests
     .filter(({ vmid }) => backedUp.has(vmid))
     .toSorted((a, b) => lastTurn(a) - lastTurn(b) || a.vmid - b.vmid)

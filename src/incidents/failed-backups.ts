@@ -25,7 +25,9 @@ export function withoutBackedUpGuests(members: readonly News[], history: readonl
 }
 
 function backedUpSince(failure: News, history: readonly News[]): ReadonlySet<number> {
-  const later = history.slice(history.indexOf(failure) + 1).filter(({ incident }) => incident === failure.incident);
+  const later = history
+    .slice(history.indexOf(failure) + 1)
+    .filter(({ incident, facts }) => incident === failure.incident && !facts?.isUnproven);
   const backedUp = later.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
   return new Set(backedUp.map(({ vmid }) => vmid));
 }

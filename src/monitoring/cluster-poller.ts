@@ -12,6 +12,7 @@ import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { isHaStatusStale, noAnswerDetector } from './detectors/no-answer.ts';
 import { widenHeapIfManyGuests } from './heap-room.ts';
+import { lostBackupsIn } from './known-backups/lost-chunks.ts';
 import { LateAnswers } from './late-answers.ts';
 import { clusterConfigOf } from './limits.ts';
 import { CorosyncLinkPoller } from './link-poller.ts';
@@ -56,6 +57,8 @@ export class ClusterPoller {
   readonly #late = new LateAnswers((work) => void this.#publishAfter(work));
   /** HA's status as it was when its manager was last asked. */
   #haAtManagerPoll: KnownCluster['ha'];
+  /** What the backup servers had lost when the backups were last listed. */
+  #lostAtListing = '[]';
   #ended = false;
   #known: KnownCluster = UNKNOWN_CLUSTER;
   /** The questions are worked out again only when what is known of the cluster changes. */
@@ -145,6 +148,9 @@ export class ClusterPoller {
   }
 
   async #pollDueQuestions(): Promise<void> {
+    const lost = JSON.stringify(lostBackupsIn(this.#memory.loaded));
+    if (lost !== this.#lostAtListing) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
+    this.#lostAtListing = lost;
     const due = this.#takeDueQuestions();
     await this.#askAll(due.filter(({ node }) => node === undefined));
     widenHeapIfManyGuests(this.#memory.loaded.world.guests);
@@ -226,7 +232,7 @@ export class ClusterPoller {
     if (!this.#isCurrent(answer)) trusted = (await this.#askOtherNodes(answer)) ?? answer;
     const { ended } = this.#known;
     this.#known = learnFromAnswer(this.#known, trusted);
-    const hasBackupEnded = ended !== '' && ended !== this.#known.ended;
+    const hasBackupEnded = ended !== undefined && ended !== this.#known.ended;
     if (hasBackupEnded) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     return trusted;
   }

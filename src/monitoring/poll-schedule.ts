@@ -40,10 +40,10 @@ export interface KnownCluster {
   /** HA's last status. It stays the same object until more than its timestamps change, and then more is asked. */
   readonly ha: HaCurrentAnswer | undefined;
   /** The UPIDs of the backup tasks that have ended, one a line. When it changes, the backups are listed again. */
-  readonly ended: string;
+  readonly ended?: string;
 }
 
-export const UNKNOWN_CLUSTER: KnownCluster = { nodes: {}, backups: [], replicates: true, ha: undefined, ended: '' };
+export const UNKNOWN_CLUSTER: KnownCluster = { nodes: {}, backups: [], replicates: true, ha: undefined };
 
 export const CLUSTER_STATUS_PATH = '/cluster/status';
 

@@ -37,6 +37,12 @@ export async function uploadToBackupServer(
     throw clientError('connection reset');
   }
   if (world.available(guest.node, storage) < backup.size) throw clientError('No space left on device (os error 28)');
+  // The client does not send what the previous backup has, unless that one has failed its verification.
+  const previous = world.volumes
+    .filter((volume) => volume.storage === storage.id && volume.vmid === guest.vmid && !volume.unfinished)
+    .sort((a, b) => a.ctime - b.ctime)
+    .at(-1);
+  if (previous?.damage && previous.verification?.state !== 'failed') backup.damage = previous.damage;
   if (!guest.unreadableFolders) return;
   backup.skipped = guest.unreadableFolders;
   for (const path of backup.skipped) run.log(`INFO: failed to open file: "${posix.basename(path)}": access denied`);

@@ -79,15 +79,24 @@ export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): voi
   }
 }
 
-/** Garbage collection reads no chunk. It misses a corrupt one only after a verification has set that aside. */
+/**
+ * Garbage collection reads no chunk. It misses a corrupt one only after a verification has set that aside. It looks for
+ * each chunk once, and so names only the first backup that needs it, which in the recording is the newest.
+ */
 export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
-  const hasLostChunk = ({ volume }: StoredBackup) => volume.damage?.some(({ chunk }) => chunk === 'lost');
   const isSetAside = ({ volume }: StoredBackup) =>
     volume.damage?.some(({ chunk }) => chunk === 'corrupt') && volume.verification?.state === 'failed';
-  const backups = datastore.backupsAtOrBelow();
-  for (const { volume, folder } of backups.filter((each) => hasLostChunk(each) || isSetAside(each))) {
-    const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
-    warn(`warning: unable to access non-existent chunk ${missingChunkOf(volume)}, required by "${index}"`);
+  const backups = datastore.backupsAtOrBelow().sort((a, b) => b.volume.ctime - a.volume.ctime);
+  const missed = new Set<string>();
+  for (const backup of backups) {
+    const { volume, folder } = backup;
+    for (const bad of volume.damage ?? []) {
+      const digest = missingChunkOf(volume, bad);
+      if (missed.has(digest) || (bad.chunk === 'corrupt' && !isSetAside(backup))) continue;
+      missed.add(digest);
+      const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
+      warn(`warning: unable to access non-existent chunk ${digest}, required by "${index}"`);
+    }
   }
   datastore.collected = { upid, stillBad: backups.filter(isSetAside).length };
 }

@@ -18,7 +18,11 @@ export function archivesOf(backup: SimulatedVolume): string[] {
   return [config, mainArchiveOf(backup), ...(isVm ? [] : [listing]), 'index.json.blob'];
 }
 
-export const missingChunkOf = ({ volid }: SimulatedVolume): string => createHash('sha256').update(volid).digest('hex');
+/** The backups of a guest share the chunk of a file. */
+export const missingChunkOf = ({ vmid, damage }: SimulatedVolume, bad = damage?.[0]): string =>
+  createHash('sha256')
+    .update(`${vmid} ${bad?.path ?? ''}`)
+    .digest('hex');
 
 export const isFileDamaged = ({ damage }: SimulatedVolume, path: string): boolean =>
   damage?.some((bad) => (bad.path ?? path) === path) ?? false;

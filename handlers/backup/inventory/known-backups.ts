@@ -83,5 +83,7 @@ function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: Back
   if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
+  const unproven = backups.find((backup) => backup.isUnproven && isOwnBackup(backup));
+  if (unproven) return `none verified since ${unproven.storage} lost chunks`;
   return backups.some(isOwnBackup) ? 'only damaged ones' : 'none found';
 }

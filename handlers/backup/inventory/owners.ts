@@ -1,5 +1,5 @@
 import type { OtherOwner } from '../../../src/core/backups/backup-owner.ts';
-import { isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanRisk } from '../../../src/core/plans/plan.ts';
 import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
@@ -54,8 +54,14 @@ export const describeUnknownOwner = ({ storage }: Backup): string =>
 
 export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
   if (isIntactBackup(backup)) return [];
+  if (backup.isUnproven)
+    return [{ code: 'damaged-backup', says: `This backup may be damaged. ${describeLostChunks(backup.storage)}` }];
   return [{ code: 'damaged-backup', says: 'The backup server found this backup damaged: data may be missing.' }];
 }
+
+/** Whether a backup that is made there now would be unproven. */
+export const hasLostChunks = async (storage: string, reader: ClusterReader): Promise<boolean> =>
+  (await reader.storagesWithLostChunks?.())?.includes(storage) ?? false;
 
 export const incompleteBackupRisks = ({ skipped }: Backup): readonly PlanRisk[] =>
   skipped ? [{ code: 'damaged-backup', says: describeSkippedFiles(skipped) }] : [];

@@ -1,5 +1,5 @@
 import { isOwnBackup, notesMention } from '../../../src/core/backups/backup-owner.ts';
-import { isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { isIntactBackup, mayBeIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest, Node } from '../../../src/core/cluster/cluster.ts';
@@ -113,9 +113,11 @@ async function backupsMeantBy(guest: Guest, all: readonly Backup[], { reader }: 
 /** Each costs a call. So many reach back a night where 17 clusters share a number. */
 const MAX_OPENED = 17;
 
-/** One whose owner stays unknown is taken only where none is known to be the guest's own, and the card then says so. */
+/** One that is unproven, or whose owner stays unknown, is taken only for lack of a better one, and the card then says so. */
 async function newestToRestore(backups: readonly Backup[], confirm: (backup: Backup) => Promise<Backup>) {
-  const usable = backups.filter(isIntactBackup).toSorted((a, b) => b.at - a.at);
+  const usable = backups
+    .filter(backups.some(isIntactBackup) ? isIntactBackup : mayBeIntactBackup)
+    .toSorted((a, b) => b.at - a.at);
   for (const backup of usable.slice(0, MAX_OPENED)) {
     const confirmed = await confirm(backup);
     if (isOwnBackup(confirmed)) return confirmed;
@@ -179,7 +181,7 @@ const MAX_SUGGESTIONS = 3;
 
 function refuseTime(all: readonly Backup[], what: string, { zone }: PlanContext): never {
   const times = all
-    .filter(isIntactBackup)
+    .filter(mayBeIntactBackup)
     .slice(0, MAX_SUGGESTIONS)
     .map(({ at }) => `"${formatIsoDateTime(toMs(at), zone).slice(0, 16)}"`);
   return fail('not-found', {

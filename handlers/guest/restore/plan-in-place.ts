@@ -87,7 +87,7 @@ async function planOverGuest(
   const detail = await pendingDetail;
   const guards = await requireReplaceable(detail, context, what);
   const source = await pendingSource;
-  const safety = await planSafetyBackup(detail, source.backup.storage, context, what);
+  const safety = await planSafetyBackup(detail, source.backup, context, what);
   const identity = detail.mac ?? '';
   const { archived, backup } = source;
   const newer = displayRawLines(rawLinesAddedSince(detail, archived.setup));
@@ -115,7 +115,7 @@ async function planOverGuest(
       { label: 'Backup', value: `${backupTime}, on ${backup.storage}`, stands: 'in-summary' },
       ...source.unread,
     ],
-    risks: [...losses, ...source.risks],
+    risks: [...losses, ...source.risks, ...safety.risks],
     steps,
     locks: [guestLock(reader.name, guest.vmid), nodeBackupLock(reader.name, guest.node)],
   };

@@ -1,9 +1,9 @@
-import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
-import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
-import type { PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
+import type { PlanGuard, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import {
   assertNoBackupRuns,
@@ -11,6 +11,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
+import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { clusterForNotes } from '../../backup/inventory/owners.ts';
 import { backupJobsIfPermitted, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
@@ -20,13 +21,14 @@ import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 interface SafetyBackup {
   readonly storage?: string;
   readonly guards: readonly PlanGuard[];
+  readonly risks: readonly PlanRisk[];
   readonly steps: readonly PlannedStep[];
 }
 
 /** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
 export async function planSafetyBackup(
   detail: GuestDetail,
-  usualStorage: string,
+  source: Backup,
   context: PlanContext<GuestRestoreIntent>,
   what: string,
 ): Promise<SafetyBackup> {
@@ -34,7 +36,14 @@ export async function planSafetyBackup(
   const { node } = detail;
   // Proxmox deletes no path of the node. A check says that the guest would lose it.
   const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
-  if (volumes.length === 0) return { guards: [], steps: [] };
+  if (volumes.length === 0) return { guards: [], risks: [], steps: [] };
+  const withLostChunks = (await everything.storagesWithLostChunks?.()) ?? [];
+  if (withLostChunks.includes(source.storage) && !isIntactBackup(source))
+    fail('conflict', {
+      what,
+      why: `${describeLostChunks(source.storage)} This one has not, and Proxmox deletes the guest’s disks before it reads the backup`,
+      next: 'verify the backup on the Backup Server, or restore a copy: leave replace: out',
+    });
   const unsaved = [
     ...volumesNotBackedUp(volumes),
     ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
@@ -50,8 +59,18 @@ export async function planSafetyBackup(
   );
   const approved = context.previous?.intent;
   const approvedStorage = approved && !isCopyIntent(approved) ? approved.safety : undefined;
-  const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : usualStorage);
-  const store = pickBackupStorage(preferred, jobs, await everything.storages(node), node, what);
+  const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : source.storage);
+  const storages = await everything.storages(node);
+  const usual = pickBackupStorage(preferred, jobs, storages, node, what);
+  const store =
+    [usual.id, ...jobs.map(({ storage }) => storage), source.storage]
+      .flatMap((id) => storages.filter((storage) => storage.id === id))
+      .find((storage) => storage.active && takesBackups(storage) && !withLostChunks.includes(storage.id)) ??
+    fail('conflict', {
+      what,
+      why: `${describeLostChunks(usual.id)} So the backup that is made first would be no way back`,
+      next: 'restore a copy: leave replace: out. Or delete the damaged backups, and run garbage collection again',
+    });
   const guard = await assertNoBackupRuns(node, context, what);
   const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));
   const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
@@ -62,8 +81,18 @@ export async function planSafetyBackup(
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
+    risks: sharedDamageRisks(source, (await readGuestBackups(context.reader, detail)).backups),
     steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
+}
+
+/** Verify jobs skip what has passed before, so damage that they find in a new backup may be in the older ones too. */
+function sharedDamageRisks(source: Backup, all: readonly Backup[]): readonly PlanRisk[] {
+  const hasFailedSince = ({ storage, verified, verifiedAt = 0 }: Backup) =>
+    storage === source.storage && verified === 'failed' && verifiedAt > (source.verifiedAt ?? source.at);
+  if (!all.some(hasFailedSince)) return [];
+  const says = 'This backup shares data with one that has failed its verification since. Verify it first.';
+  return [{ code: 'damaged-backup', says }];
 }
 
 /** Starts the reads of the safety backup early, since it can be planned only once the backup to restore is found. */

@@ -88,6 +88,8 @@ type BackupFacts = FailureFacts & {
   oldBackups?: readonly { vmid: number; storage: string }[];
   /** What a backup server did, as `Sync`, and to what. */
   work?: { task: string; target: string };
+  /** The run wrote to a datastore that has lost chunks, so its backups do not count yet. */
+  isUnproven?: boolean;
   unfinished?: boolean;
   logIncomplete?: boolean;
   noJobToJoin?: boolean;

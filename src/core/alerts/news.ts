@@ -1,4 +1,5 @@
 import type { ForeignGuest } from '../backups/backup-owner.ts';
+import type { LostChunks } from '../backups/backups.ts';
 import type { CommandOffer } from '../chat/card.ts';
 import type { CurvesPicture } from '../chat/picture.ts';
 import type { RefusedCertificate } from '../network/refused-certificate.ts';
@@ -39,8 +40,8 @@ export interface Observation {
   readonly foreignGuests?: readonly ForeignGuest[];
   /** A cluster that was never seen may have that storage too. */
   readonly hasUnseenNeighbour?: boolean;
-  /** The Backup Server has lost data of these backups, which its list does not show. */
-  readonly damagedVolids?: readonly string[];
+  /** The datastore of this list of backups has lost data, which the list does not show. */
+  readonly lostChunks?: LostChunks;
   /** A job of this cluster writes notes without the guest's name to the storage of this list. */
   readonly hasNamelessNotes?: boolean;
   /** With the rights of a token comes its id, without the secret. */
@@ -212,9 +213,18 @@ export interface DetectorWorld {
    * The keys are vmids, and the values epoch seconds. `ran` is when a guest was last seen running, unless somebody has
    * stopped it since. `stops` is when a task last began to stop, reboot, move or restore it.
    */
-  readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
-  /** By vmid, whether a running task explains a guest's lock, or is known not to. One that hangs does not. */
-  readonly locks: Readonly<Record<number, Readonly<{ isExplained?: boolean; isLeft?: boolean; hangingTask?: object }>>>;
+  readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>> & {
+    /** By vmid, until when a running task excuses a guest that is down. */
+    readonly down?: Readonly<Record<number, { readonly heldUntil?: number }>>;
+    /** By UPID, when a running task was last seen to make progress. */
+    readonly running?: Readonly<Record<string, { readonly movedAt?: number }>>;
+  };
+  /** The state that is requested of a guest in HA. It is `ignored` while HA is disarmed. */
+  haRequest?(vmid: number): string | undefined;
+  /** The key of an open alert of HA, a node or an outage that says that this guest is down. */
+  alertSayingDown?(vmid: number): string | undefined;
+  /** By vmid, since when a guest is locked, and whether no running task explains that. One that hangs does not. */
+  readonly locks: Readonly<Record<number, Readonly<{ seenAt?: number; isLeft?: boolean; hangingTask?: object }>>>;
   /** The latest report of each system. */
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */

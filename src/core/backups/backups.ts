@@ -14,6 +14,10 @@ export interface Backup {
   readonly protected: boolean;
   /** The result of the last verification on PBS. It is undefined if there was none, or the storage is not PBS. */
   readonly verified?: 'ok' | 'failed';
+  /** When that verification began, in epoch seconds by the server's clock. */
+  readonly verifiedAt?: number | undefined;
+  /** Its datastore has lost chunks, and it has not passed a verification since. It may need them, however new it is. */
+  readonly isUnproven?: true;
   /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
   readonly lacksChunks?: true;
   /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */
@@ -22,6 +26,14 @@ export interface Backup {
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */
   readonly owner?: OtherOwner | undefined;
+}
+
+/** What garbage collection has found missing in the datastore behind a storage. */
+export interface LostChunks {
+  /** When it last found a chunk missing that it had not missed before, in epoch seconds by the server's clock. */
+  readonly foundAt: number;
+  /** The backups that it named. It names only the first that needs a chunk. */
+  readonly volids: readonly string[];
 }
 
 /** `storage` is Proxmox's own list. The others stand in where the bot's token may not read that. */

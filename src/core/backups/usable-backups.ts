@@ -1,6 +1,6 @@
 import type { BackupClaim } from '../chat/claims.ts';
 import { isOwnBackup } from './backup-owner.ts';
-import type { Backup } from './backups.ts';
+import type { Backup, LostChunks } from './backups.ts';
 
 /**
  * Says which backups can be relied on, for commands and for monitoring alike. Every `Backup` is finished, since
@@ -14,7 +14,14 @@ export function describeBackupDamage({ verified, lacksChunks }: Backup): string 
 }
 
 /** An intact backup may still be another guest's. One without a time cannot be ranked among the others. */
-export const isIntactBackup = (backup: Backup): boolean => describeBackupDamage(backup) === undefined && backup.at > 0;
+export const isIntactBackup = (backup: Backup): boolean => mayBeIntactBackup(backup) && !backup.isUnproven;
+
+/** It is worth a try where a failure costs nothing, as for a copy. */
+export const mayBeIntactBackup = (backup: Backup): boolean =>
+  describeBackupDamage(backup) === undefined && backup.at > 0;
+
+export const describeLostChunks = (storage: string): string =>
+  `The datastore of ${storage} has lost chunks, so a backup there counts only after it passes a new verification.`;
 
 export const isUsableBackup = (backup: Backup): boolean => isIntactBackup(backup) && isOwnBackup(backup);
 
@@ -22,10 +29,14 @@ export function newestUsableBackup(backups: readonly Backup[]): Backup | undefin
   return backups.filter(isUsableBackup).toSorted((a, b) => b.at - a.at)[0];
 }
 
-export function withLostChunks(backups: readonly Backup[], volids: readonly string[] = []): readonly Backup[] {
-  if (volids.length === 0) return backups;
-  const damaged = new Set(volids);
-  return backups.map((backup) => (damaged.has(backup.volid) ? { ...backup, lacksChunks: true } : backup));
+/**
+ * Backups share chunks, and a new one takes over those of the one before without looking for them (PBS 4.1). So only a
+ * verification after the loss says that a backup is whole.
+ */
+export function withLostChunks(backup: Backup, lost: LostChunks | undefined): Backup {
+  if (!lost || (backup.verified === 'ok' && (backup.verifiedAt ?? 0) > lost.foundAt)) return backup;
+  if (lost.volids.includes(backup.volid)) return { ...backup, lacksChunks: true };
+  return backup.verified === 'failed' ? backup : { ...backup, isUnproven: true };
 }
 
 /** A card that presents a backup as usable carries this claim. */

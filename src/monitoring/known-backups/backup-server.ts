@@ -20,7 +20,7 @@ const Snapshot = z.object({
   size: z.number().default(UNFINISHED_BACKUP_SIZE),
   comment: z.string().optional(),
   protected: z.boolean().default(false),
-  verification: z.object({ state: z.string() }).optional(),
+  verification: z.object({ state: z.string(), upid: z.string().optional() }).optional(),
 });
 
 /** Returns undefined if no configured server is the one of that storage, or if it gives no readable list. */

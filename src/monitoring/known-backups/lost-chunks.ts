@@ -1,5 +1,5 @@
 import type { Observation } from '../../core/alerts/news.ts';
-import type { Backup } from '../../core/backups/backups.ts';
+import type { Backup, LostChunks } from '../../core/backups/backups.ts';
 import { withLostChunks } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
@@ -26,7 +26,7 @@ interface DamageSources {
 }
 
 /**
- * Only the log of a garbage collection says that a backup has lost chunks: the lists go on calling it verified. This
+ * Only the log of a garbage collection says that a datastore has lost chunks: its backups stay verified. This
  * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
  * get the files that a backup's own log names as skipped.
  */
@@ -34,34 +34,44 @@ export function withKnownDamage(
   connection: ClusterConnection,
   { servers, lostBackups, incompleteBackups }: DamageSources,
 ): ClusterConnection {
-  async function findDamagedVolids(reader: ClusterReader): Promise<readonly string[]> {
-    const lost = await lostBackups();
-    if (lost.length === 0) return [];
-    return (await reader.backupStorages()).flatMap((storage) =>
-      lost
+  /** The result is by storage. All namespaces of a datastore share its chunks. */
+  async function findLostChunks(reader: ClusterReader): Promise<ReadonlyMap<string, LostChunks>> {
+    const byStorage = new Map<string, LostChunks>();
+    const all = await lostBackups();
+    if (all.length === 0) return byStorage;
+    for (const storage of await reader.backupStorages()) {
+      const lost = all
         .filter(({ server }) => servers[server] && isServerOf(storage, servers[server]))
-        .filter(({ datastore }) => datastore === storage.settings['datastore'])
+        .filter(({ datastore }) => datastore === storage.settings['datastore']);
+      if (lost.length === 0) continue;
+      const volids = lost
         .filter(({ namespace }) => namespace === (storage.settings['namespace'] ?? ''))
-        .map(({ name }) => `${storage.id}:backup/${name}`),
-    );
+        .map(({ name }) => `${storage.id}:backup/${name}`);
+      byStorage.set(storage.id, { foundAt: Math.max(...lost.map(({ foundAt }) => foundAt)), volids });
+    }
+    return byStorage;
   }
 
   async function markAnswer(answer: Observation): Promise<Observation> {
-    if (answer.status !== 200 || !ARCHIVE_LIST_PATH.test(answer.endpoint)) return answer;
-    const damagedVolids = await unlessFailed(() => findDamagedVolids(connection.reader()));
-    if (!damagedVolids)
+    const [, , storage] = ARCHIVE_LIST_PATH.exec(answer.endpoint) ?? [];
+    if (answer.status !== 200 || !storage) return answer;
+    const byStorage = await unlessFailed(() => findLostChunks(connection.reader()));
+    if (!byStorage)
       return { ...answer, status: 502, data: undefined, error: 'the configuration of the storages could not be read' };
-    return damagedVolids.length > 0 ? { ...answer, damagedVolids } : answer;
+    const lostChunks = byStorage.get(storage);
+    return lostChunks ? { ...answer, lostChunks } : answer;
   }
 
   function markingReader(reader: ClusterReader): ClusterReader {
     const mark = async (list: readonly Backup[]) => {
       const incomplete = await incompleteBackups(connection.name);
-      return withLostChunks(list, await findDamagedVolids(reader)).map((backup) => {
+      const lost = await findLostChunks(reader);
+      return list.map((backup) => {
         const skipped = incomplete[backup.volid];
-        return skipped ? { ...backup, skipped } : backup;
+        return withLostChunks(skipped ? { ...backup, skipped } : backup, lost.get(backup.storage));
       });
     };
+    reader.storagesWithLostChunks = async () => [...(await findLostChunks(reader)).keys()];
     const backups = reader.backups.bind(reader);
     const storedBackups = reader.storedBackups.bind(reader);
     const { knownBackups } = reader;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Backup } from '../../backups/backups.ts';
+import { readUpid } from '../upid.ts';
 import { flag, maybe, name, num, orElse, text } from './fields.ts';
 
 /** These settings say where a storage is, by the names of `pvesm add`. */
@@ -42,7 +43,7 @@ export const StorageContentRow = z.object({
   size: maybe(num),
   notes: maybe(text),
   protected: orElse(flag, false),
-  verification: maybe(z.object({ state: maybe(name) })),
+  verification: maybe(z.object({ state: maybe(name), upid: maybe(text) })),
 });
 export type StorageContentRow = z.output<typeof StorageContentRow>;
 
@@ -74,6 +75,7 @@ export function backupsFrom(storage: string, rows: readonly StorageContentRow[])
       protected: row.protected,
       notes: row.notes || undefined,
       verified: state === 'ok' || state === 'failed' ? state : undefined,
+      verifiedAt: readUpid(row.verification?.upid)?.start,
     };
   });
 }

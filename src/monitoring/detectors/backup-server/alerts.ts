@@ -194,6 +194,9 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
     }
     if (log.withMissingChunks.length > 0)
       alert.withMissingChunks = [...new Set([...(alert.withMissingChunks ?? []), ...log.withMissingChunks])];
+    // Each run misses the same chunks again, which says nothing against a backup that was verified in between.
+    if (log.missingChunks.some((digest) => !alert.lostChunks?.digests.includes(digest)))
+      alert.lostChunks = { digests: log.missingChunks, foundAt: Math.max(run.at, alert.lostChunks?.foundAt ?? 0) };
     if (upid !== alert.run.upid) return;
     if (run.doubtful && run.work !== 'sync') alert.warning = log.warning?.slice(0, MAX_WARNING_LENGTH);
     if (log.name && !run.isUnscheduled) alert.run = { ...alert.run, name: log.name };

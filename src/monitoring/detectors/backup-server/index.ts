@@ -233,12 +233,13 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
 
 /** Lists the backups of which garbage collection has missed a chunk. `name` reads `ct/117/2026-12-29T06:13:56Z`. */
 export function backupsWithMissingChunks({ troubles = [] }: PbsMemory) {
-  return troubles.flatMap(({ run: { server, datastore }, withMissingChunks = [] }) =>
+  return troubles.flatMap(({ run: { server, datastore, at }, withMissingChunks = [], lostChunks }) =>
     withMissingChunks.map((backup) => ({
       server,
       datastore,
       namespace: parseKnownSnapshotName(backup).namespace,
       name: backup.replace(/^(ns\/[^/]+\/)*/, ''),
+      foundAt: lostChunks?.foundAt ?? at,
     })),
   );
 }

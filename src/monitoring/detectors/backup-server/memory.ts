@@ -77,6 +77,8 @@ export interface PbsAlert {
   warning?: string;
   /** Garbage collection missed chunks of these backups. The server goes on listing them as verified. */
   withMissingChunks?: readonly string[];
+  /** The latest run missed these chunks, and the run that first missed one of them ended at `foundAt`. */
+  lostChunks?: { readonly digests: readonly string[]; readonly foundAt: number };
 }
 
 export interface PbsMemory {

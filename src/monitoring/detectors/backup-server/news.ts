@@ -86,7 +86,9 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
   const lines: CardText[] = reason ? [[quoted(capitalize(reason))]] : [];
   if (withMissingChunks) {
     const names = quoted(listFirstNames(withMissingChunks.toReversed(), MAX_BACKUPS_ON_CARD));
-    lines.unshift(cardText`Chunks are missing from ${names}. Other backups may need the same chunks.`);
+    lines.unshift(
+      cardText`Chunks are missing from ${names}. Other backups may need the same chunks, including new ones, so none counts until it passes a new verification.`,
+    );
   }
 
   const [direction] = way?.split(' ') ?? [];

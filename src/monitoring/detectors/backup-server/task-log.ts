@@ -19,6 +19,8 @@ export interface PbsLog {
   readonly warning: string | undefined;
   /** Garbage collection missed chunks of these backups. */
   readonly withMissingChunks: readonly string[];
+  /** The beginnings of the digests of those chunks. */
+  readonly missingChunks: readonly string[];
 }
 
 const LogRow = z.object({ t: strictText });
@@ -37,6 +39,7 @@ export function readPbsLog(data: unknown): PbsLog {
     groups: [...captureAll(/\bsync group (\S+ failed - .+)$/), ...groupsNotPushed(lines)],
     warning: lines.find((line) => MISSING_CHUNK.test(line)) ?? lines.find((line) => WARNING.test(line)),
     withMissingChunks: captureAll(MISSING_CHUNK).filter((name) => parsePbsSnapshotName(name)),
+    missingChunks: captureAll(/non-existent chunk ([0-9a-f]{12})/),
     damaged: listedAsDamaged(lines),
     hasDamage: lines.some((line) => /^verify \S+ (failed: |- manifest load error)/.test(line)),
     passed: lines.includes('TASK OK') ? captureAll(/^verify [^:\s]+:(\S+)$/) : [],

@@ -8,6 +8,7 @@ import {
   NO_LONGER_SEEN,
   PROVEN_WELL,
 } from '../../../core/alerts/news.ts';
+import { describeLostChunks } from '../../../core/backups/usable-backups.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { quoted } from '../../../core/text/parts.ts';
@@ -52,13 +53,18 @@ export function assignBackupNewsToAlerts(
   const backedUpAgain = (news.guests ?? []).filter(({ vmid, result }) => result === 'ok' && awaitedVmids.has(vmid));
   const ends = [...endedAlerts].map(([incident, givenUpVmids]) => {
     if (givenUpVmids.length > 0) return givenUpBackupNews(incident, givenUpVmids, run.end, world, memory.jobs);
-    return resolvedNews(incident, run, backedUpAgain);
+    return news.facts.isUnproven ? unprovenNews(incident, run) : resolvedNews(incident, run, backedUpAgain);
   });
 
   if (keepsAlertOpen) return [{ ...news, incident: run.key, phase: wasOpen ? 'goes-on' : 'opens' }, ...ends];
   if (hasRunFailed(news)) return [outdatedFailureNews(news, run), ...ends];
 
   const incident = incidentOfGoodRun(run, helpedAlerts);
+  if (news.facts.isUnproven) {
+    const lines = [describeLostChunks(run.storage ?? 'its storage'), ...news.lines];
+    const wording = worded(cardText`${news.title}, but NOT verified`, lines, news.advice);
+    return [{ ...news, ...wording, incident: `${incident}/other`, phase: 'note' }, ...ends];
+  }
   if (endedAlerts.get(incident)?.length === 0) {
     const otherEnds = ends.filter((end) => end.incident !== incident);
     return [{ ...news, incident, ...PROVEN_WELL, ...backedUpAgainWording(backedUpAgain, news) }, ...otherEnds];
@@ -133,6 +139,12 @@ function resolvedNews(incident: string, { end, node }: EndedBackupRun, guests: G
   const text =
     guests.length === 0 ? `Backups on ${node} work again` : cardText`Backed up again: ${guestList(guests, 3)}`;
   return { ...endFields('backup-succeeded', incident, end), ...PROVEN_WELL, node, ...worded(text) };
+}
+
+/** The job works again, but that is no all-clear. The alert about the age of backups waits for their verification. */
+function unprovenNews(incident: string, { end, node, storage = 'its storage' }: EndedBackupRun): DetectedNews {
+  const wording = worded(`failed backup on ${node}`, [`A later run succeeded. ${describeLostChunks(storage)}`]);
+  return { ...endFields('backup-recent', incident, end), ...NO_LONGER_SEEN, node, ...wording };
 }
 
 /** Ends an alert although these guests were not backed up to its storage. */

@@ -47,7 +47,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 
 type BackupSigns = Pick<
   Observation,
-  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'damagedVolids'
+  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks'
 > & { readonly storage: string };
 
 interface Listing extends BackupSigns {
@@ -66,10 +66,10 @@ const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.grou
 export function judgeArchives(
   archives: readonly Archive[],
   vmid: number,
-  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, damagedVolids }: BackupSigns,
+  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks }: BackupSigns,
   guests: Guests,
 ) {
-  const backups = withLostChunks(backupsFrom(storage, archives), damagedVolids);
+  const backups = backupsFrom(storage, archives).map((backup) => withLostChunks(backup, lostChunks));
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
   const amongKnown = judgeBackupOwners(backups, ours, twins);

@@ -2,6 +2,7 @@ import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../.
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
+import { ARCHIVE_LIST_PATH } from '../../systems/backups/memory.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { assignBackupNewsToAlerts, type BackupNewsSource, givenUpBackupNews } from './alerts.ts';
@@ -41,6 +42,8 @@ export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackupsMemor
   /** This is when alerts were last checked for guests that are gone. */
   sweptAt?: number;
   incomplete?: IncompleteBackups;
+  /** The storages whose datastore had lost chunks when they were last listed. */
+  withLostChunks?: string[];
 }
 
 interface ReportedRun {
@@ -74,10 +77,14 @@ export const backupRunsDetector: Detector<BackupRunsMemory> = {
   name: 'backups',
   initialMemory: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [] },
   readsEndpoint: (endpoint) =>
-    isWebhookEndpoint(endpoint) || pathWithoutQuery(endpoint) === '/cluster/backup' || isBackupTaskEndpoint(endpoint),
+    isWebhookEndpoint(endpoint) ||
+    pathWithoutQuery(endpoint) === '/cluster/backup' ||
+    isBackupTaskEndpoint(endpoint) ||
+    ARCHIVE_LIST_PATH.test(endpoint),
   readAnswer(memory, observation, world) {
     if (isWebhookEndpoint(observation.endpoint)) return reportNotification(memory, observation, world);
     if (pathWithoutQuery(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
+    if (ARCHIVE_LIST_PATH.test(observation.endpoint)) return seeBackupList(memory, observation);
     collectBackupTasks(memory, observation);
     return reportEndedTasks(memory, observation.at, world);
   },
@@ -94,6 +101,14 @@ function seeJobList(memory: BackupRunsMemory, { status, data, at }: Observation,
   const isWholeList = memory.jobs.length === data.length;
   if (isWholeList) giveUpOnRemovedJobs(upgradeAwaitedBackups(memory), previousJobs);
   return endGivenUpAlerts(upgradeAwaitedBackups(memory), at, world, previousJobs);
+}
+
+function seeBackupList(memory: BackupRunsMemory, { endpoint, status, lostChunks }: Observation): DetectedNews[] {
+  const [, , storage] = ARCHIVE_LIST_PATH.exec(endpoint) ?? [];
+  if (status !== 200 || !storage) return [];
+  const others = memory.withLostChunks?.filter((id) => id !== storage) ?? [];
+  memory.withLostChunks = lostChunks ? [...others, storage] : others;
+  return [];
 }
 
 function endAlertsOfRemovedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
@@ -204,9 +219,9 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
 function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSource, world: DetectorWorld) {
   memory.frozen ??= {};
   const job = memory.jobs.find(({ id }) => id === news.jobId);
-  const named = job
-    ? { ...news, facts: { ...news.facts, jobName: job.name, storage: news.facts.storage ?? job.storage } }
-    : news;
+  const storage = news.facts.storage ?? job?.storage;
+  const isUnproven = memory.withLostChunks?.some((id) => id === storage) || undefined;
+  const named = { ...news, facts: { ...news.facts, jobName: job?.name, storage, isUnproven } };
   return [
     ...endAlertsOfDestroyedGuests(memory, source.end, world),
     ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), named, source, world),

@@ -228,8 +228,8 @@ function detailLines(
 function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warningsInExit = 0): Remark[] {
   const nameFor = (vmid: number) => vmidAndName(guests.find((guest) => guest.vmid === vmid) ?? { vmid });
   const texts: string[] = [];
-  for (const { vmid, notFrozen } of log.guests) {
-    if (!notFrozen) continue;
+  for (const { vmid, notFrozen, result } of log.guests) {
+    if (!notFrozen || result !== 'ok') continue;
     texts.push(
       `${nameFor(vmid)} was backed up without being frozen, so a restore is like after a power cut: ${notFrozen}`,
     );
