@@ -7,6 +7,7 @@ import {
   withoutAges,
 } from '../../src/core/alerts/incident.ts';
 import { keepOffText } from '../../src/core/alerts/keep-off.ts';
+import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
@@ -49,6 +50,14 @@ export const alertList = defineCommand({
     const nameOf = (id: string) => names.get(id) ?? id;
     const showsAllClusters = named === undefined && clusters.length > 1;
 
+    const isListed = (alert: string) => incidents.some(({ id }) => id === alert);
+    const judged = await Promise.all(
+      clusters.map(async (cluster) => ({
+        cluster,
+        ...summarizeOutcomes(await alerts.outcomes(cluster), { now: clock.now(), zone }, isListed),
+      })),
+    );
+
     const listed = titled.map(({ incident, title }) =>
       incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
     );
@@ -59,20 +68,31 @@ export const alertList = defineCommand({
     if (isLong) lines.push(...next);
     lines.push(...listed.slice(1));
     if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
-    if (showsAllClusters) lines.push(...clusterSummaryLines(clusters, open));
+    lines.push(...(showsAllClusters ? clusterSummaryLines(judged, open) : judged.flatMap(({ doubts }) => doubts)));
+    lines.push(...checkedLines(judged.map(({ counts }) => counts)));
     for (const silence of distinctSilences(silences)) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
     if (!isLong) lines.push(...next);
 
-    const title = open.length === 0 ? 'No open problems' : countOf(open.length, 'open problem');
-    const card = { title, tone: toneOf(open), lines };
+    const card = { title: titleOf(open, judged), tone: toneOf(open, judged), lines };
     if (!showsAllClusters) return card;
     return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
   },
 });
 
-function toneOf(open: readonly Incident[]): Tone {
+type JudgedCluster = OutcomeSummary & { readonly cluster: string };
+
+function titleOf(open: readonly Incident[], judged: readonly JudgedCluster[]): string {
+  if (open.length > 0) return countOf(open.length, 'open problem');
+  const headlines = judged.flatMap(({ headline }) => headline ?? []);
+  if (headlines.length === 0) return 'No open problems';
+  if (judged.length === 1) return `No open alerts, but ${headlines.join()}`;
+  return `No open alerts, but ${countOf(headlines.length, 'cluster')} NOT confirmed OK`;
+}
+
+function toneOf(open: readonly Incident[], judged: readonly JudgedCluster[]): Tone {
   if (open.some(({ severity }) => severity === 'critical' || severity === 'error')) return 'bad';
-  return open.length > 0 ? 'warning' : 'good';
+  if (open.length > 0 || judged.some(({ tone }) => tone === 'warning')) return 'warning';
+  return judged.every(({ tone }) => tone === 'good') ? 'good' : 'plain';
 }
 
 interface LineContext {
@@ -97,18 +117,18 @@ function incidentLine(
 }
 
 /** A line for each cluster, the worst first. `open` must be sorted that way too. */
-function clusterSummaryLines(clusters: readonly string[], open: readonly Incident[]): readonly string[] {
-  const rows = clusters.map((cluster) => {
+function clusterSummaryLines(judged: readonly JudgedCluster[], open: readonly Incident[]): readonly CardText[] {
+  const rows = judged.map(({ cluster, doubts }) => {
     const own = open.filter((incident) => incident.cluster === cluster);
     const worst = own[0]?.severity;
     const rank = worst ? SEVERITIES_WORST_FIRST.indexOf(worst) : SEVERITIES_WORST_FIRST.length;
-    return { cluster, problems: own.length, worst, rank };
+    return { cluster, doubts, problems: own.length, worst, rank };
   });
   return rows
     .toSorted((a, b) => a.rank - b.rank || b.problems - a.problems || a.cluster.localeCompare(b.cluster, 'en'))
-    .map(({ cluster, problems, worst }) => {
-      if (!worst) return `Cluster ${cluster}: no open problem`;
-      return `Cluster ${cluster}: ${countOf(problems, 'open problem')}, ${worst}`;
+    .flatMap(({ cluster, doubts, problems, worst }) => {
+      const states = worst ? [`${countOf(problems, 'open problem')}, ${worst}`, ...doubts] : doubts;
+      return (states.length > 0 ? states : ['no open problem']).map((state) => cardText`Cluster ${cluster}: ${state}`);
     });
 }
 

@@ -1,3 +1,4 @@
+import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
@@ -29,7 +30,7 @@ export const clusterStatus = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer(_options, context) {
-    const { reader, clock, zone, root } = context;
+    const { alerts, reader, clock, zone, root } = context;
     const [membership, nodes, guests, version, services, jobs] = await Promise.all([
       reader.membership(),
       reader.nodes(),
@@ -43,11 +44,12 @@ export const clusterStatus = defineCommand({
     const unreachable = new Set(down.map((node) => node.name));
     const known = jobsWithKnownState(answerOf(jobs) ?? [], states);
     const now = toSeconds(clock.now());
-    const jobsOfNewGuests = await findJobsOfNewGuests(known, states, now, reader);
+    const jobsOfNewGuests = await findJobsOfNewGuests(known, states, now, context);
     const jobsNotOk = describeJobsNotOk(
       known.filter((job) => !jobsOfNewGuests.includes(job)),
       states,
       now,
+      zone,
     );
     const waiting = jobsOfNewGuests.map(({ id }) => `${id} is new, and waits for its first run`);
     const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
@@ -59,7 +61,10 @@ export const clusterStatus = defineCommand({
       );
 
     const isPartlyUnread = 'failed' in services || 'failed' in jobs || states.unreachable.length > 0;
-    let tone: Tone = 'good';
+    const outcomes = summarizeOutcomes(await alerts.outcomes(reader.name), { now: clock.now(), zone });
+    const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts])];
+    const bad = outcomes.tone === 'warning' ? `, ${outcomes.headline}` : '';
+    let tone: Tone = outcomes.tone;
     if (!membership.quorate) tone = 'bad';
     else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0 || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
@@ -73,9 +78,9 @@ export const clusterStatus = defineCommand({
       facts.push(versionFact);
       const footer = `${root}node show ${membership.asked} shows its load and storages`;
       return {
-        title: `Node ${membership.asked} is up${unknown && ', but NOT REPORTING'}: cluster ${reader.name}`,
+        title: `Node ${membership.asked} is up${unknown && ', but NOT REPORTING'}${bad}: cluster ${reader.name}`,
         tone,
-        lines: troubles,
+        lines,
         facts,
         details,
         footer,
@@ -96,9 +101,9 @@ export const clusterStatus = defineCommand({
       versionFact,
     );
     return {
-      title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up${unknown}: cluster ${reader.name}`,
+      title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up${unknown}${bad}: cluster ${reader.name}`,
       tone,
-      lines: troubles,
+      lines,
       facts,
       details,
       footer: `${root}quorum shows what happens if a node or link fails`,
@@ -172,9 +177,10 @@ function describeJobsNotOk(
   jobs: readonly ReplicationJob[],
   { byJob }: ReplicationJobStates,
   now: number,
+  zone: string,
 ): readonly string[] {
   return jobs
-    .map((job) => ({ id: job.id, ...describeJobState(job, byJob.get(job.id), now) }))
+    .map((job) => ({ id: job.id, ...describeJobState(job, byJob.get(job.id), now, zone) }))
     .filter(({ well }) => !well)
     .map(({ id, text }) => `${id} ${text}`);
 }

@@ -1,4 +1,6 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
+import { isAboutWholeQuestion } from '../../src/core/alerts/outcome.ts';
+import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import type { CardText, Fact } from '../../src/core/chat/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
@@ -62,12 +64,17 @@ export const haList = defineCommand({
       if (unknown > 0) summary += `, ${unknown} unknown`;
     } else if (unknown > 0) summary = `HA: protection of ${unknown} of ${total} UNKNOWN`;
     if (!membership.quorate) summary = `HA: ${total} NOT protected without quorum`;
-    const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context))];
+    const outcomes = await readOutcomes(services, context);
+    if (outcomes.tone === 'warning') summary += `, ${unprotected.length > 0 ? 'and' : 'but'} ${outcomes.headline}`;
+    // HA has yet to start or stop such a guest.
+    const calmTone = outcomes.tone === 'good' && rows.some(({ rank }) => rank === PROTECTED) ? 'plain' : outcomes.tone;
+    const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context)), ...outcomes.doubts];
+    lines.push(...checkedLines([outcomes.counts]));
     const [worst] = unprotected;
     if (worst?.next) lines.push(nextStep({ id: 'protect', says: worst.next, needs: [] }));
     return {
       title: `${summary}: cluster ${reader.name}`,
-      tone: unprotected.length > 0 || problems.length > 0 ? 'warning' : 'good',
+      tone: unprotected.length > 0 || problems.length > 0 ? 'warning' : calmTone,
       nodes: worst && 'any',
       lines,
       table: {
@@ -81,6 +88,16 @@ export const haList = defineCommand({
   },
   answerFromMemory: (_options, seen, context) => lastSeenHaList(seen, context),
 });
+
+/** HA protects a guest only if that runs, and if the replica from which it would start is current. */
+async function readOutcomes(services: readonly HaService[], context: ReadContext): Promise<OutcomeSummary> {
+  const { alerts, clock, reader, zone } = context;
+  const vmids = new Set(services.map(({ sid }) => Number(sid.slice(3))));
+  const outcomes = (await alerts.outcomes(reader.name))
+    .filter(({ question }) => question === 'guest-runs' || question === 'replica')
+    .filter((outcome) => isAboutWholeQuestion(outcome) || vmids.has(outcome.guest?.vmid ?? 0));
+  return summarizeOutcomes(outcomes, { now: clock.now(), zone });
+}
 
 /** These problems keep HA from helping any guest. */
 function clusterProblems({ master, nodes, arming }: HaManager, quorate: boolean): readonly string[] {

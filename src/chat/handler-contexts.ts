@@ -112,6 +112,10 @@ export class HandlerContexts {
           .systems(cluster)
           ?.map((report) => applyOrdersToReport(visibleSystemReport(report, sight), orders));
       },
+      async outcomes(cluster) {
+        const sight = await viewer.sight(cluster);
+        return (await incidents.outcomes(cluster)).filter(({ guest }) => !guest || !sight.hides(guest.vmid));
+      },
       orders: (cluster) => incidents.orders(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };

@@ -3,7 +3,7 @@ import { ACKNOWLEDGE_LABEL, alertSince, type Incident, withoutAge } from '../cor
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/alerts/keep-off.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
 import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
-import { toMs } from '../core/basics/time-units.ts';
+import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/chat/card.ts';
 import type { BackupClaim } from '../core/chat/claims.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
@@ -56,12 +56,29 @@ export interface AlertCardContext {
 const MAX_GUEST_ROWS = 40;
 const MAX_EARLIER_HEADLINES = 5;
 
-export function incidentCard(incident: Incident, scene: AlertCardContext): Card {
+export function incidentCard(stored: Incident, scene: AlertCardContext): Card {
+  const incident = stored.state === 'open' ? withAgesAsTimes(stored, scene) : stored;
   const orders = ordersFromOtherAlerts(incident, scene.orders);
   if (incident.state === 'resolved' || orders.keepOff.length === 0) return cardWithoutOrders(incident, scene);
   const news = incident.news.map((item) => applyOrdersToNews(item, orders));
   const card = cardWithoutOrders({ ...incident, news }, scene);
   return applyOrdersToCard({ ...card, nodes: nodesOfNews(openMembers(incident)) }, orders);
+}
+
+/** An age in a title is for the notification. A minute later it would be too small, so the card gives the time instead. */
+function withAgesAsTimes(incident: Incident, { now, zone }: AlertCardContext): Incident {
+  const current = new Set(openMembers(incident));
+  const news = incident.news.map((item) => {
+    const writtenAt = item.at === undefined ? incident.changedAt : toMs(item.at);
+    if (!current.has(item) || now - writtenAt < toMs(MINUTE)) return item;
+    if (item.startedAt === undefined) return withoutAge(item);
+    const says = `, since ${formatDayNear(toMs(item.startedAt), now, zone)}`;
+    const title = cardTextParts(item.title).map((part) =>
+      typeof part !== 'string' && 'isAge' in part ? { ...part, says } : part,
+    );
+    return { ...item, title };
+  });
+  return { ...incident, news };
 }
 
 function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
@@ -124,7 +141,13 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
   }
 
   const members = withoutBackedUpGuests(mainMembers(incident), incident.news);
-  if (members.length > 1) return members.some(isSystemNews) ? systemsCard(members) : groupCard(incident, members);
+  if (members.length > 1)
+    return members.some(isSystemNews)
+      ? systemsCard(members)
+      : groupCard(
+          incident,
+          members.map((news) => withSubject(news, incident)),
+        );
 
   const news = members[0] ?? incident.news[0];
   if (!news) throw new Error(`alert ${incident.id} has no news`);
@@ -132,6 +155,14 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
   if (node && copiesOfAlert(incident).length > 0) return bodyWithLostChanges(incident, node, news, scene);
   if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
   return openBody(incident, withAdviceOfOutage(incident, news), scene);
+}
+
+/** An end need not repeat what it is about, and its row would then show the key of the alert. */
+function withSubject(news: News, incident: Incident): News {
+  if (news.phase !== 'ends') return news;
+  const problem = incident.news.findLast((item) => item.incident === news.incident && item.phase !== 'ends');
+  const { storage, pool, datastore, work, jobName } = problem?.facts ?? {};
+  return { ...news, facts: { storage, pool, datastore, work, jobName, ...news.facts } };
 }
 
 /** Proxmox's notice of a fencing has no advice, and must not take the order to keep the node off from its card. */

@@ -9,12 +9,14 @@ import {
 } from '../core/alerts/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../core/alerts/keep-off.ts';
 import type { News } from '../core/alerts/news.ts';
-import { toMs, toSeconds } from '../core/basics/time-units.ts';
+import type { Outcome, ShownOutcome } from '../core/alerts/outcome.ts';
+import { checkedLines, summarizeOutcomes } from '../core/alerts/outcome-text.ts';
+import { toMs } from '../core/basics/time-units.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
 import type { BackupCalendar } from '../core/chat/picture.ts';
 import type { SystemReport } from '../core/systems/systems.ts';
 import { cardText } from '../core/text/card-text.ts';
-import { countOf, formatDate, formatDayNear, formatDuration, formatWeekdayAndTime } from '../core/text/format.ts';
+import { countOf, formatDate, formatDayNear, formatWeekdayAndTime } from '../core/text/format.ts';
 import { quoted, vmidAndName } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard } from './card.ts';
@@ -51,6 +53,7 @@ export interface DailyReportFacts {
   readonly silences: readonly Silence[];
   /** Monitoring has not completed a check of the cluster since the bot started. */
   readonly isUnchecked?: boolean;
+  readonly outcomes?: readonly ShownOutcome[];
   readonly keepOff?: readonly KeepOffOrder[];
   readonly vitals?: OldestCopies;
   /** These tests ran since the last daily report. */
@@ -63,15 +66,17 @@ export interface DailyReportFacts {
 
 /** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
 export function reportSections(scene: DailyReportFacts) {
-  const { incidents, notes } = scene;
+  const { incidents, notes, outcomes = [] } = scene;
   const open = incidents.filter(({ state }) => state === 'open');
+  const listed = open.slice(0, MAX_OPEN_LINES);
   const ended = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
   const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
   return {
     open,
+    outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
     unproven: endedLines(ended.filter(hasEndedWithoutProof), 'ended without proof', scene),
-    backups: backupSummary(notes, recentNews, open),
+    backups: backupSummary(notes, recentNews, open, outcomes),
     remarks: [
       ...backupWarningLines(notes, recentNews),
       ...testLines(scene),
@@ -84,20 +89,23 @@ export function reportSections(scene: DailyReportFacts) {
 
 export function dailyReportCard(scene: DailyReportFacts): Card {
   const { cluster, isUnchecked, now, zone, notes } = scene;
-  const { open, unproven, backups, remarks, history } = reportSections(scene);
+  const { open, outcomes, unproven, backups, remarks, history } = reportSections(scene);
   const lines = [
     ...(scene.keepOff ?? []).map((order) => keepOffText(order)),
     ...openLines(open, scene),
+    ...outcomes.doubts,
     ...unproven,
+    ...checkedLines([outcomes.counts]),
     backups.line,
     ...remarks,
   ];
   if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
   if (open.length > 0) lines.push('Next: {root}alert list');
 
+  const state = (open.length === 0 && outcomes.headline) || openProblems(open.length);
   return {
-    title: `Daily report, cluster ${cluster}: ${isUnchecked ? 'state UNKNOWN' : openProblems(open.length)}`,
-    tone: open.length + unproven.length === 0 && !isUnchecked ? 'good' : 'plain',
+    title: `Daily report, cluster ${cluster}: ${isUnchecked ? 'state UNKNOWN' : state}`,
+    tone: open.length + unproven.length === 0 && !isUnchecked && outcomes.tone === 'good' ? 'good' : 'plain',
     lines,
     details: [...history, ...oldestCopyLines(scene)],
     picture: scene.backups,
@@ -145,7 +153,12 @@ function distinctAffectedGuests(news: readonly News[]) {
   return [...new Map(news.flatMap(guestsWithProblem).map((guest) => [guest.vmid, guest])).values()];
 }
 
-function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: readonly Incident[]) {
+function backupSummary(
+  notes: DailyNotes,
+  recentNews: readonly News[],
+  open: readonly Incident[],
+  outcomes: readonly Outcome[],
+) {
   const failedRuns = recentNews.filter(({ kind }) => isFailedBackup(kind));
   const failed = distinctAffectedGuests(failedRuns);
   const failedVmids = new Set(failed.map(({ vmid }) => vmid));
@@ -159,18 +172,25 @@ function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: rea
   const okInFailedRuns = failedRuns.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
   // A guest may have two jobs, one of which failed.
   const backedUp = new Set([...notes.backedUp, ...okInFailedRuns.map(({ vmid }) => vmid)]).difference(failedVmids);
-  const successfulRuns = notes.counts['backup-succeeded'] ?? 0;
+  const successfulRuns = backedUp.size === 0 ? (notes.counts['backup-succeeded'] ?? 0) : 0;
+  // A backup that was made in the night may be gone or damaged by now.
+  const lost = outcomes
+    .flatMap(({ question, state, guest }) => (question === 'backup' && state === 'bad' && guest ? [guest.vmid] : []))
+    .filter((vmid) => backedUp.delete(vmid));
+  const isNamed = (vmid: number) => [...tooOld, ...withoutJob].some((guest) => guest.vmid === vmid);
+  const unusable = lost.filter((vmid) => !isNamed(vmid)).map((vmid) => ({ vmid }));
 
   const parts: string[] = [];
   if (backedUp.size > 0) parts.push(`${countOf(backedUp.size, 'guest')} OK`);
   else if (successfulRuns > 0) parts.push(`${countOf(successfulRuns, 'run')} OK`);
   if (failed.length > 0) parts.push(`${failed.length} failed (${listVmidsAndNames(failed)})`);
   if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${listVmidsAndNames(tooOld)})`);
+  if (unusable.length > 0) parts.push(`${unusable.length} missing (${listVmidsAndNames(unusable)})`);
   if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
   return {
     line: `Backups: ${parts.join(', ') || 'none seen'}`,
     backedUp: backedUp.size,
-    hasProblems: failed.length + tooOld.length + withoutJob.length > 0,
+    hasProblems: failed.length + tooOld.length + unusable.length + withoutJob.length > 0,
   };
 }
 
@@ -195,12 +215,12 @@ function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
 }
 
 /** The oldest replica and the oldest backup show what would be lost if everything failed now. */
-export function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly string[] {
+export function oldestCopyLines({ vitals, now, zone }: DailyReportFacts): readonly string[] {
   const { replication, backup } = vitals ?? {};
-  const age = (at: number) => `${formatDuration(toSeconds(now) - at)} old`;
+  const from = (at: number) => `from ${formatDayNear(toMs(at), now, zone)}`;
   const lines: string[] = [];
-  if (replication) lines.push(`Oldest replica: ${replication.job}, ${age(replication.lastSync)}`);
-  if (backup) lines.push(`Oldest backup: ${vmidAndName(backup)}, ${age(backup.at)}`);
+  if (replication) lines.push(`Oldest replica: ${replication.job}, ${from(replication.lastSync)}`);
+  if (backup) lines.push(`Oldest backup: ${vmidAndName(backup)}, ${from(backup.at)}`);
   return lines;
 }
 

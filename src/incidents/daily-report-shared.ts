@@ -1,5 +1,6 @@
 import { alertSince, cardIdOf, isAboutSilentCluster } from '../core/alerts/incident.ts';
 import { keepOffText } from '../core/alerts/keep-off.ts';
+import { checkedLines } from '../core/alerts/outcome-text.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import type { Card, CardFile, CardText } from '../core/chat/card.ts';
 import { cardText, cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
@@ -30,7 +31,11 @@ const isSilent = ({ open, scene }: ClusterReport): boolean => scene.isUnchecked 
 export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyReportFacts[]]): Card {
   const reports = scenes.map((scene) => ({ ...reportSections(scene), scene }));
   const silent = reports.filter(isSilent);
-  const healthy = reports.filter((report) => !isSilent(report) && report.open.length + report.unproven.length === 0);
+  const answering = reports.filter((report) => !isSilent(report));
+  const doubtful = answering.filter(({ outcomes }) => outcomes.tone !== 'good');
+  const healthy = answering.filter(
+    ({ open, outcomes, unproven }) => open.length + unproven.length === 0 && outcomes.tone === 'good',
+  );
   // Alerts that share a card have one cause.
   const openCount = new Set(reports.flatMap(({ open }) => open.map(cardIdOf))).size;
 
@@ -38,12 +43,14 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
     ...withClusters(reports, ({ scene }) => (scene.keepOff ?? []).map((order) => keepOffText(order))),
     ...silentLines(silent),
     ...openLines(reports),
+    ...withClusters(answering, ({ outcomes }) => outcomes.doubts),
     ...withClusters(reports, ({ unproven }) => unproven),
     ...withClusters(reports, ({ backups }) => (backups.hasProblems ? [backups.line] : [])),
     ...withClusters(reports, ({ remarks }) => remarks),
   ];
   const summary = [
     ...(healthy.length > 0 ? [`No open problems: ${namesOf(healthy)}`] : []),
+    ...checkedLines(reports.map(({ outcomes }) => outcomes.counts)),
     ...backupLines(reports),
     ...weeklyLines(reports.filter(({ scene }) => isWeeklyReportDay(scene.now, scene.zone))),
     ...(openCount > 0 ? ['Next: {root}alert list'] : []),
@@ -51,8 +58,10 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
   const details = [...oldestCopies(reports), ...withClusters(reports, ({ history }) => history)];
 
   const unknown = silent.length > 0 ? `, ${silent.length} NOT answering` : '';
+  const state =
+    openCount === 0 && doubtful.length > 0 ? `${doubtful.length} NOT confirmed OK` : openProblems(openCount);
   return {
-    title: `Daily report, ${countOf(scenes.length, 'cluster')}${unknown}: ${openProblems(openCount)}`,
+    title: `Daily report, ${countOf(scenes.length, 'cluster')}${unknown}: ${state}`,
     tone: healthy.length === reports.length ? 'good' : 'plain',
     ...fitIntoRoom(problems, summary, details),
     footer: reportFooter(scenes[0]),

@@ -12,6 +12,7 @@ import { eachInSlices } from '../core/waiting/slices.ts';
 import { placeKey } from '../messages/places.ts';
 import type { BackupNightRecorder } from './backup-nights.ts';
 import type { CatchUp } from './catch-up.ts';
+import { currentOutcomes } from './current-outcomes.ts';
 import {
   type BackupTestResult,
   type DailyReportFacts,
@@ -174,6 +175,7 @@ export class DailyReport {
       silences,
       nameOf,
       isUnchecked: this.#catchUp.awaitsCheck(cluster),
+      outcomes: currentOutcomes(this.#parts, cluster, open),
       vitals: vitals?.(cluster),
       keepOff: (await this.#orders.of(cluster)).keepOff,
       tests: await this.#backupTests(cluster, notes.since),

@@ -4,7 +4,6 @@ import {
   type Escalation,
   type Incident,
   readActiveSilences,
-  type Silence,
   type TestAlertResult,
 } from '../core/alerts/incident.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
@@ -22,25 +21,28 @@ import { isNoteOnCopies, loadAlertsOfNotes } from './alert-copies.ts';
 import { AlertSaver } from './alert-saver.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { CatchUp } from './catch-up.ts';
+import { currentOutcomes } from './current-outcomes.ts';
 import { DailyReport } from './daily-report.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './escalation.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping.ts';
+import { type Excuses, findHold, NO_EXCUSES } from './holds.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
 import { IncidentMessages } from './messages.ts';
-import { isExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
-import { recurringReason, reviewMutes, withRepeats } from './mutes.ts';
+import { isExisting, MonitoringStarted } from './monitoring-started.ts';
+import { reviewMutes, withRepeats } from './mutes.ts';
 import { postNodeFullyBack } from './node-fully-back.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
-import { overdueRebootNews, type PlannedDowntime, plannedReason, readPlannedDowntimes } from './planned-downtime.ts';
+import { overdueRebootNews, readPlannedDowntimes } from './planned-downtime.ts';
 import { QuietSummary } from './quiet-hours-summary.ts';
 import { isReminderDue } from './reminders.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 import { SharedAlerts } from './shared-alerts.ts';
-import { endSilencesOfRemovedGuests, silencedReason } from './silences.ts';
+import { endSilencesOfRemovedGuests } from './silences.ts';
 import { postTestAlert, testIncident } from './test-alert.ts';
 import { withThreadAdvice } from './thread-cards.ts';
+import { UncoveredOutcomes } from './uncovered-outcomes.ts';
 
 export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
@@ -64,6 +66,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #quietSummary: QuietSummary;
   readonly #nights: BackupNightRecorder;
   readonly #catchUp: CatchUp;
+  readonly #uncovered: UncoveredOutcomes;
 
   /** A test alert reaches these services as well. */
   pagers: Pick<Pagers, 'test'> | undefined;
@@ -71,6 +74,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   constructor(parts: IncidentParts) {
     this.#parts = parts;
     this.#catchUp = new CatchUp(parts);
+    this.#uncovered = new UncoveredOutcomes(parts);
     this.#orders = new KeepOffOrders(parts);
     this.#shared = new SharedAlerts(parts);
     this.#messages = new IncidentMessages(parts, this.#orders, this.#shared);
@@ -89,9 +93,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   take(cluster: string, news: readonly News[]): Promise<void> {
     return this.#clusterQueue.run(cluster, async () => {
       const at = this.#parts.clock.now();
-      const baseline = await this.#monitoringStarted.baseline(cluster, at);
+      await this.#monitoringStarted.baseline(cluster, at);
       // News may have waited in the store since before an upgrade.
-      if (news.length > 0) await this.#handleNews(cluster, news.map(readStoredNews), baseline, at);
+      if (news.length > 0) await this.#handleNews(cluster, news.map(readStoredNews), at);
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;
       await this.#monitoringStarted.recordFirstCheck(cluster, at);
@@ -99,8 +103,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     });
   }
 
-  async #handleNews(cluster: string, news: readonly News[], baseline: StartUpPhase, at: number): Promise<void> {
+  async #handleNews(cluster: string, news: readonly News[], at: number): Promise<void> {
     const { store } = this.#parts;
+    const baseline = await this.#monitoringStarted.baseline(cluster, at);
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY), limit: 5000 });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
@@ -115,6 +120,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
       const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
       const hold = findHold(incident, isOld, excuses, at);
+      if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
       await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
     }
     await this.#dailyReport.note(cluster, notes, at);
@@ -174,8 +180,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       if (this.isStale(incident)) continue;
       await this.#runIsolated(incident.id, () => this.#tickIncident(incident, excuses, at));
     }
-    if (overdue.length > 0)
-      await this.#handleNews(cluster, overdue, await this.#monitoringStarted.baseline(cluster, at), at);
+    if (overdue.length > 0) await this.#handleNews(cluster, overdue, at);
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
       await this.#runIsolated(id, () => this.#showResolved(id, cluster));
     }
@@ -183,6 +188,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#runIsolated('quiet hours', () => this.#quietSummary.postIfDue(cluster, at));
     // Monitoring has yet to see the backups of a night in which the bot was down.
     if (this.#catchUp.awaitsCheck(cluster)) return;
+    await this.#runIsolated('the outcomes', async () => {
+      const news = this.#uncovered.findNews(cluster, open, at);
+      if (news.length > 0) await this.#handleNews(cluster, news, at);
+    });
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
   }
 
@@ -331,6 +340,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return this.#parts.systems?.(cluster);
   }
 
+  async outcomes(cluster: string) {
+    return currentOutcomes(this.#parts, cluster, await this.list({ cluster, states: ['open'], limit: 5000 }));
+  }
+
   backupNights(cluster: string) {
     return this.#nights.of(cluster, this.#parts.clock.now());
   }
@@ -367,20 +380,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   settled(): Promise<void> {
     return this.#clusterQueue.settled();
   }
-}
-
-/** People have announced this trouble. */
-type Excuses = { readonly silences: readonly Silence[]; readonly downtimes: readonly PlannedDowntime[] };
-const NO_EXCUSES: Excuses = { silences: [], downtimes: [] };
-
-function findHold(incident: Incident, isOld: boolean, { silences, downtimes }: Excuses, at: number) {
-  const holds = [
-    { heldFor: 'existing', held: isOld ? 'existed when monitoring started' : undefined },
-    { heldFor: 'planned', held: plannedReason(incident, downtimes, at) },
-    { heldFor: 'silenced', held: silencedReason(incident, silences) },
-    { heldFor: 'recurring', held: recurringReason(incident, at) },
-  ] as const;
-  return holds.find(({ held }) => held) ?? { heldFor: undefined, held: undefined };
 }
 
 function refuse(action: string, why: string): never {

@@ -51,6 +51,7 @@ export interface MonitoringStart {
 export function predatesMonitoring(news: News, start: MonitoringStart): boolean {
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.nature === 'data' && news.severity === 'critical') return false;
+  if (news.facts?.isFromBefore) return true;
   if (hasTrait(news.kind, 'lasting')) return !beganAfterFirstCheck(news, start);
   const happenedAt = news.endedAt ?? news.at ?? news.startedAt;
   // Proxmox counts whole seconds, so what ended in the same second may have ended after the start.
@@ -60,7 +61,7 @@ export function predatesMonitoring(news: News, start: MonitoringStart): boolean 
 function beganAfterFirstCheck(news: News, { looked }: MonitoringStart): boolean {
   const { kind, incident, guest, phase, startedAt, at } = news;
   if (phase !== 'opens') return false;
-  // Only a guest that monitoring has seen running counts as down.
+  // Monitoring has seen this guest running.
   if (kind === 'guest-down' && guest && incident === `guest/${guest.vmid}`) return true;
   const beganAt = startedAt ?? at;
   if (looked === undefined || beganAt === undefined) return false;

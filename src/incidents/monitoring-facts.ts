@@ -10,7 +10,10 @@ import type { IncidentParts } from './parts.ts';
 /** Incidents and commands ask monitoring for these facts, besides getting its news. */
 export type MonitoringFacts = ClusterMemories &
   Required<
-    Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp' | 'remoteStorages'>
+    Pick<
+      IncidentParts,
+      'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'outcomes' | 'systems' | 'nodesUp' | 'remoteStorages'
+    >
   > & {
     readonly lostBackups: (cluster: string) => readonly LostBackup[];
     readonly incompleteBackups: (cluster: string) => IncompleteBackups;
@@ -23,6 +26,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),
+  outcomes: (cluster) => poller.outcomes(cluster),
   systems: (cluster) => poller.systems(cluster),
   nodesUp: (cluster) => poller.nodesUp(cluster),
   remoteStorages: (cluster) => remoteStoragesOf(poller.memory(cluster)?.parts),

@@ -2,6 +2,7 @@ import type { Incident } from '../core/alerts/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../core/alerts/keep-off.ts';
 import type { News } from '../core/alerts/news.ts';
 import { isKind } from '../core/alerts/news-kinds.ts';
+import { checkedLines, type OutcomeSummary } from '../core/alerts/outcome-text.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
 import { cardText } from '../core/text/card-text.ts';
@@ -22,6 +23,8 @@ export interface FirstLook {
   readonly since: number | undefined;
   /** These alerts are not posted, because they are older than monitoring. */
   readonly existing: readonly Incident[];
+  readonly hasNewAlerts: boolean;
+  readonly outcomes: OutcomeSummary;
   /** The cluster does not answer, or an alert says that something is not monitored. */
   readonly hasGap: boolean;
   readonly size: ClusterSize;
@@ -29,6 +32,7 @@ export interface FirstLook {
 }
 
 const MAX_ROWS = 30;
+const MAX_DOUBTS_EACH = 3;
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
 
 /** This is the bot's first message, so it suggests three commands that change nothing. */
@@ -60,15 +64,20 @@ const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
 
 export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
 
-function cardBeforeOrders({ cluster, existing, hasGap, size, orders }: FirstLook): Card {
+function cardBeforeOrders({ cluster, existing, hasGap, outcomes, size, orders }: FirstLook): Card {
   const problems = existing.flatMap(problemsOf);
-  const intro = size ? [sizeLine(size), ONLY_CHANGES] : [ONLY_CHANGES];
+  const intro = [
+    ...outcomes.doubts,
+    ...(size ? [sizeLine(size)] : []),
+    ...checkedLines([outcomes.counts]),
+    ONLY_CHANGES,
+  ];
   const [first] = problems;
   if (!first && hasGap)
     return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
   if (!first) {
-    const title = `${MONITORING_STARTED}: no problems on cluster ${cluster}`;
-    return { title, tone: 'good', lines: [...intro, commandsToTry(size)] };
+    const title = `${MONITORING_STARTED}: ${outcomes.headline ?? 'no problems'} on cluster ${cluster}`;
+    return { title, tone: outcomes.tone, lines: [...intro, commandsToTry(size)] };
   }
 
   const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
@@ -103,22 +112,34 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
     .flatMap(({ cluster, existing }) => existing.flatMap(problemsOf).map((problem) => ({ ...problem, cluster })))
     .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
   const unknown = looks.filter(({ hasGap, size }) => hasGap || !size);
-  const healthy = looks.filter((look) => look.existing.length === 0 && !unknown.includes(look));
+  const known = looks.filter((look) => !unknown.includes(look));
+  const healthy = known.filter(({ existing, outcomes }) => existing.length === 0 && outcomes.tone === 'good');
   const names = (some: readonly FirstLook[]) => some.map(({ cluster }) => cluster).join(', ');
   const total = (what: 'nodes' | 'guests') => looks.reduce((sum, { size }) => sum + (size?.[what] ?? 0), 0);
   const [first] = problems;
 
   const lines = looks.flatMap(keepOffLines);
+  for (const { cluster, outcomes } of known)
+    lines.push(...outcomes.doubts.slice(0, MAX_DOUBTS_EACH).map((line) => cardText`${cluster}: ${line}`));
   if (unknown.length > 0) lines.push(`State unknown so far: ${names(unknown)}`);
   if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
   if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
-  lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }), ONLY_CHANGES);
+  lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }));
+  lines.push(...checkedLines(looks.map(({ outcomes }) => outcomes.counts)), ONLY_CHANGES);
   if (first) lines.push(`Next: {root}alert show id:${first.id}, or all of them with {root}alert list`);
   lines.push(commandsToTry(undefined));
 
   const clusters = countOf(looks.length, 'cluster');
-  if (!first && unknown.length === 0)
+  if (healthy.length === looks.length)
     return { title: `${MONITORING_STARTED}: no problems on ${clusters}`, tone: 'good', lines };
+  if (!first && unknown.length === 0) {
+    const tone = looks.some(({ outcomes }) => outcomes.tone === 'warning') ? 'warning' : 'plain';
+    return {
+      title: `${MONITORING_STARTED}: ${looks.length - healthy.length} of ${clusters} NOT confirmed OK`,
+      tone,
+      lines,
+    };
+  }
   if (!first)
     return {
       title: `${MONITORING_STARTED}: state of ${unknown.length} of ${clusters} UNKNOWN`,

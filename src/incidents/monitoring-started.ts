@@ -1,10 +1,12 @@
 import { z } from 'zod';
 import { type Incident, isMonitoringGap } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
-import { toMs } from '../core/basics/time-units.ts';
+import { summarizeOutcomes } from '../core/alerts/outcome-text.ts';
+import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { placeKey } from '../messages/places.ts';
+import { currentOutcomes } from './current-outcomes.ts';
 import { openMembers } from './grouping.ts';
 import type { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from './kinds.ts';
@@ -23,11 +25,14 @@ export type StartUpPhase = z.infer<typeof baselineSchema> & MonitoringStart;
 
 /** Within this time every endpoint is asked twice. */
 const START_UP_MS = toMs(150);
+/** A problem that was there at the first look may take this long to be confirmed, and still goes on the first card. */
+const LATE_FINDINGS_MS = toMs(30 * MINUTE);
 
 /** An alert that existed when monitoring started is held until it gets worse, changes, or affects another guest. */
 export function isExisting(incident: Incident, before: Incident | undefined, phase: StartUpPhase, at: number): boolean {
   const isStartingUp = at < phase.until;
-  if (!before) return isStartingUp && incident.news.every((news) => predatesMonitoring(news, phase));
+  const isInTime = (news: News) => isStartingUp || (news.facts?.isFromBefore && at < phase.since + LATE_FINDINGS_MS);
+  if (!before) return incident.news.every((news) => isInTime(news) && predatesMonitoring(news, phase));
   if (before.heldFor !== 'existing' || before.severity !== incident.severity) return false;
   const added = incident.news.filter((news) => !before.news.includes(news));
   const hasChanged = added.some((news) => !predatesMonitoring(news, phase) || (!isStartingUp && widens(before, news)));
@@ -60,6 +65,8 @@ export class MonitoringStarted {
   readonly #baselines = new Map<string, StartUpPhase>();
   /** Each cluster renews its own entry, so that a card about many clusters does not read them all again. */
   readonly #looks = new Map<string, FirstLook>();
+  /** For each cluster whose card is not complete, when to look again. */
+  readonly #dueAt = new Map<string, number>();
   readonly #placeQueue = new KeyedQueue();
 
   constructor(parts: IncidentParts, orders: KeepOffOrders) {
@@ -99,12 +106,23 @@ export class MonitoringStarted {
     if (at < baseline.until) await this.#parts.store.saveSetting(`incidents/${cluster}/looked`, String(at));
   }
 
-  /** The card is updated during the start-up phase. After that it stays as it is. */
+  /** An alert was held as existing, so the card is the only place where people see it. */
+  noteExisting(cluster: string): void {
+    this.#dueAt.set(cluster, 0);
+  }
+
+  /** The card is updated during the start-up phase, and a while longer if it waits for an answer. Then it stays as it is. */
   async show(cluster: string, at: number): Promise<void> {
     if (!this.#baselines.has(cluster)) return;
-    const { until } = await this.baseline(cluster, at);
-    if (at >= until) return;
-    this.#looks.set(cluster, await this.#readLook(cluster));
+    const { since, until } = await this.baseline(cluster, at);
+    const dueAt = this.#dueAt.get(cluster) ?? Number.POSITIVE_INFINITY;
+    if (at >= until && (at < dueAt || at >= since + LATE_FINDINGS_MS)) return;
+    const look = await this.#readLook(cluster);
+    this.#dueAt.delete(cluster);
+    // What has happened since has cards of its own.
+    if (at >= until && dueAt > 0 && look.hasNewAlerts) return;
+    if (look.outcomes.doubts.length > 0) this.#dueAt.set(cluster, at + toMs(MINUTE));
+    this.#looks.set(cluster, look);
     const { config } = this.#parts;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) await this.#placeQueue.run(key, () => this.#showAt(place, cluster));
@@ -136,12 +154,17 @@ export class MonitoringStarted {
   }
 
   async #readLook(cluster: string): Promise<FirstLook> {
-    const { isSilent, size, store } = this.#parts;
+    const { clock, config, isSilent, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
+    const existing = open.filter(({ heldFor }) => heldFor === 'existing');
+    const scene = { now: clock.now(), zone: config.clusters[cluster]?.zone ?? 'UTC' };
+    const isListed = (alert: string) => existing.some(({ id }) => id === alert);
     return {
       cluster,
       since: (this.#baselines.get(cluster) ?? (await this.#load(cluster)))?.since,
-      existing: open.filter(({ heldFor }) => heldFor === 'existing'),
+      existing,
+      hasNewAlerts: existing.length < open.length,
+      outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, open), scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       orders: await this.#orders.of(cluster),

@@ -1,5 +1,6 @@
 import type { DetectorWorld } from '../core/alerts/news.ts';
 import type { Outcome } from '../core/alerts/outcome.ts';
+import { HOUR } from '../core/basics/time-units.ts';
 import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
 
 /** Answers one question from the memories of the detectors, and changes none of them. */
@@ -11,5 +12,14 @@ const JUDGES: readonly Judge[] = [];
 /** `at` is in epoch seconds. */
 export function outcomesIn(memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS): Outcome[] {
   const world = worldOf(memory, limits);
-  return JUDGES.flatMap((judge) => judge(memory.parts, world, Math.floor(at)));
+  return JUDGES.flatMap((judge) => judge(memory.parts, world, Math.floor(at))).map((outcome) => asOf(at, outcome));
+}
+
+/** No excuse outlasts its end, and no promise is printed that a backup does not keep, as after a change of its job. */
+function asOf(at: number, outcome: Outcome): Outcome {
+  if (outcome.state === 'excused' && outcome.until < Math.floor(at))
+    return { ...outcome, state: 'unknown', why: `the wait for ${outcome.by} has passed` };
+  const { lastSuccessAt = at, promisedAge } = outcome;
+  if (promisedAge === undefined || at - lastSuccessAt <= promisedAge) return outcome;
+  return { ...outcome, promisedAge: Math.ceil((at - lastSuccessAt) / HOUR) * HOUR };
 }

@@ -1,4 +1,5 @@
 import type { Observation } from '../core/alerts/news.ts';
+import { allUnknown, type Outcome } from '../core/alerts/outcome.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { LostLead } from '../core/store/store.ts';
 import { ClusterPoller } from './cluster-poller.ts';
@@ -6,6 +7,8 @@ import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodesOnlineSince } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { POLL_PATIENCE_MS } from './late-answers.ts';
+import { monitoringLimitsOf } from './limits.ts';
+import { outcomesIn } from './outcomes.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { systemReports } from './systems/index.ts';
 
@@ -67,6 +70,24 @@ export class Poller {
   systems(cluster: string) {
     const memory = this.memory(cluster);
     return memory && systemReports(memory.parts);
+  }
+
+  /** `listedAt` is when the guests were last listed, in epoch seconds. Before the first time, there is no result. */
+  outcomes(cluster: string): { readonly listedAt: number; readonly all: readonly Outcome[] } | undefined {
+    const { clock, config, log } = this.#parts;
+    const memory = this.memory(cluster);
+    const listedAt = memory?.world.listedAt;
+    if (!memory || listedAt === undefined) return undefined;
+    try {
+      return { listedAt, all: outcomesIn(memory, toSeconds(clock.now()), monitoringLimitsOf(config, cluster)) };
+    } catch (error) {
+      // Alerts and reports must still go out.
+      log.error(
+        { cluster, error: String((error as Error).stack) },
+        'an error in Bascule: outcomes could not be judged',
+      );
+      return { listedAt, all: allUnknown('Bascule met an error, which is in its log') };
+    }
   }
 
   /** Returns a guest as it was last seen. */

@@ -1,3 +1,4 @@
+import type { Outcome } from '../core/alerts/outcome.ts';
 import { readStoredReport } from '../core/alerts/stored-news.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
@@ -25,6 +26,8 @@ interface Pulse {
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
   readonly isSilent?: boolean;
+  /** The good outcomes of guests are many and seldom change, so they are with the guests instead. */
+  readonly outcomes?: ReturnType<MonitoringFacts['outcomes']>;
 }
 
 interface Guest extends GuestRoutingFacts {
@@ -33,6 +36,7 @@ interface Guest extends GuestRoutingFacts {
   /** The last successful backup was made at this time, in epoch seconds. */
   readonly lastGood?: number;
   readonly template?: true;
+  readonly good?: readonly Pick<Outcome, 'question' | 'subject' | 'promisedAge'>[];
   /** The rest of what commands show of it while its cluster is silent. */
   readonly state?: Pick<LastSeenGuest, 'type' | 'node' | 'status' | 'hastate'>;
 }
@@ -47,6 +51,8 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
   const states = new Map(
     seen?.guests.map(({ vmid, type, node, status, hastate }) => [vmid, { type, node, status, hastate }]),
   );
+  const outcomes = facts.outcomes(cluster);
+  const byGuest = Map.groupBy(outcomes?.all ?? [], ({ state, guest }) => (state === 'good' ? guest?.vmid : undefined));
   const guests = Object.values(memory.world.guests).map(({ vmid, name, node, type, tags, pool }): Guest => {
     const template = nonTemplates.has(vmid) ? undefined : true;
     return {
@@ -58,6 +64,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
       pool,
       lastGood: facts.lastGood(cluster, vmid),
       template,
+      good: byGuest.get(vmid)?.map(({ question, subject, promisedAge }) => ({ question, subject, promisedAge })),
       state: states.get(vmid),
     };
   });
@@ -72,6 +79,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     systems: facts.systems(cluster),
     lastSeen: seen && withoutGuests(seen),
     isSilent: facts.isSilent(cluster),
+    outcomes: outcomes && { ...outcomes, all: byGuest.get(undefined) ?? [] },
   };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
 }
@@ -107,6 +115,7 @@ export class ClusterSummaries {
     lostBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.lostBackups ?? [],
     incompleteBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.incompleteBackups ?? {},
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
+    outcomes: (cluster) => outcomesOf(this.#byCluster.get(cluster)),
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,
   };
@@ -144,6 +153,15 @@ function lastSeenOf(summary: ClusterSummary | undefined): LastSeenCluster | unde
     state ? [{ ...state, vmid, name, tags, pool, template: false, backupAt: lastGood }] : [],
   );
   return { ...summary.pulse.lastSeen, guests };
+}
+
+function outcomesOf(summary: ClusterSummary | undefined): Pulse['outcomes'] {
+  if (!summary?.pulse.outcomes) return undefined;
+  const { listedAt, all } = summary.pulse.outcomes;
+  const ofGuests = [...summary.guests.values()].flatMap(({ vmid, name, good = [] }) =>
+    good.map((outcome): Outcome => ({ ...outcome, state: 'good', guest: { vmid, name } })),
+  );
+  return { listedAt, all: [...all, ...ofGuests] };
 }
 
 const indexByVmid = (guests: readonly Guest[]) => new Map(guests.map((guest) => [guest.vmid, guest]));

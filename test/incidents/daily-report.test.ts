@@ -89,7 +89,7 @@ test('the report names the oldest copies: what would be lost if everything faile
   expect(dailyReportCard({ ...scene, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: none seen'],
-    details: ['Oldest replica: 104-0, 15 min old', 'Oldest backup: 117 wiki, 1 d 6 h old'],
+    details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
   });
 });
 

@@ -11,6 +11,7 @@ import { listAtMost } from '../text/format.ts';
 import type { Wording } from './advice.ts';
 import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
+import type { ShownOutcome } from './outcome.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
 export const ACKNOWLEDGE_LABEL = 'Acknowledge';
@@ -203,6 +204,8 @@ export interface AlertReader {
   orders(cluster: string): Promise<NodeOrders>;
   /** The silences that are in force now. */
   silences(cluster: string): Promise<readonly Silence[]>;
+  /** Whether guests run and their copies are current. What monitoring has not checked is unknown, never left out. */
+  outcomes(cluster: string): Promise<readonly ShownOutcome[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
   /**

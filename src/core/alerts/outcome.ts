@@ -30,3 +30,16 @@ export type Outcome = Verdict & {
   /** The keys of other alerts that make its own needless, such as that of its node. */
   readonly alsoCoveredBy?: readonly string[];
 };
+
+/** An outcome as cards get it. `alert` is the id of the open alert that tells of it. */
+export type ShownOutcome = Outcome & { readonly alert?: string };
+
+/** It stays the same while the verdict changes. */
+export const outcomeId = ({ question, guest, subject }: Outcome): string =>
+  [question, guest?.vmid ?? '', subject ?? ''].join('/');
+
+/** Whether it stands for all guests and jobs of its question, since not even their list is known. */
+export const isAboutWholeQuestion = ({ guest, subject }: Outcome): boolean => !guest && subject === undefined;
+
+export const allUnknown = (why: string): Outcome[] =>
+  QUESTIONS.map((question) => ({ question, state: 'unknown', why }));

@@ -46,7 +46,7 @@ export class Channels implements Chat {
 
 /** As it was first, or as it stands now; without how long it had lasted. */
 export const titleOf = ({ states }: Message, state = -1): string =>
-  states.at(state)!.card.title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?/, '');
+  states.at(state)!.card.title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?|, since \w+ [\d:]+/, '');
 
 /** Its first post called somebody; an edit calls nobody. */
 export const woke = ({ states }: Message): boolean => (states[0]!.card.mentions ?? []).length > 0;

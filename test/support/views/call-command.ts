@@ -167,6 +167,7 @@ export const noAlerts: AlertReader = {
   card: async ({ id }) => ({ title: id, tone: 'plain' }),
   silences: async () => [],
   systems: async () => [],
+  outcomes: async () => [],
   backupNights: async () => ({ last: '', guests: {} }),
 };
 const noBooks: KeptRecords = { entries: async () => [], entry: async () => undefined };

@@ -1,7 +1,7 @@
 import type { Severity } from '../../../core/alerts/news.ts';
 import { severityRank } from '../../../core/alerts/severity.ts';
-import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { DAY, MINUTE, toMs } from '../../../core/basics/time-units.ts';
+import { countOf, formatDateWithYear } from '../../../core/text/format.ts';
 import { driveCause } from '../smartd-mail.ts';
 import type { DetectedTrouble, SystemContext, TroubleAdvice } from '../system.ts';
 import { DRIVE_STEADY_DAYS, type MonitoredDrive } from './drive.ts';
@@ -152,7 +152,8 @@ function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: Syst
     };
   const days = driveDaysLeft(wear, readAt);
   let says = 'A worn SSD may fail or stop taking writes.';
-  if (days !== undefined && life !== 0) says += ` At this pace it is used up in ${roughTimeLeft(days)}.`;
+  if (days !== undefined && life !== 0)
+    says += ` At this pace it is used up ${roughDate(readAt, days, world.limits.zone)}.`;
   const isUrgent = life <= NEARLY_NONE;
   let next = { id: 'order-drive', says: 'order a new drive.' };
   if (isUrgent) next = REPLACE_STEP;
@@ -169,11 +170,9 @@ function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: Syst
   };
 }
 
-function roughTimeLeft(days: number): string {
-  if (days < IN_DAYS_BELOW) return `about ${countOf(Math.max(Math.round(days), 1), 'day')}`;
-  if (days < IN_WEEKS_BELOW) return `about ${Math.round(days / 7)} weeks`;
-  return `about ${Math.round(days / 30)} months`;
-}
+/** The card stays open for weeks, so it gives a date and no time that is left. */
+const roughDate = (from: number, days: number, zone: string): string =>
+  `around ${formatDateWithYear(toMs(from + days * DAY), zone)}`;
 
 export const driveTroubleKey = (node: string, { id }: Pick<MonitoredDrive, 'id'>): string =>
   `storage/drives/${node}/${id}`;

@@ -1,5 +1,7 @@
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
-import { formatAge, listFirstNames } from '../../../core/text/format.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
+import { timePart } from '../../../core/text/parts.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { KUBERNETES_HEALING_TIME, type KubernetesMemory } from './memory.ts';
 
@@ -82,12 +84,12 @@ function certificateTrouble(
 ): DetectedTrouble | undefined {
   if (!served || served.ends - at > world.limits.certificate) return undefined;
   const left = served.ends - at;
-  const when = left > 0 ? `In ${formatAge(left)}` : 'Now';
+  const when = cardText`${left > 0 ? 'From' : 'Since'} ${timePart(served.ends, world.limits.zone)}`;
   return {
     key: 'kubernetes/certificate',
     severity: left > DAY ? 'warning' : 'error',
     title: `Kubernetes certificate ${describeExpiry(left)}`,
-    means: [`${when} nodes and kubectl can no longer connect to its API.`],
+    means: [cardText`${when}, nodes and kubectl can no longer connect to its API.`],
     next: { id: 'renew-certificate', says: 'renew the certificates on each control plane node.' },
     subject: 'Kubernetes certificate',
     over: 'Kubernetes certificate was renewed',
@@ -105,7 +107,7 @@ function snapshotTrouble({ snapshots }: KubernetesMemory, { world }: SystemConte
     key: 'kubernetes/snapshot',
     severity: 'warning',
     title: 'Kubernetes etcd snapshot TOO OLD',
-    means: [`If etcd is lost now, ${formatAge(at - facts.newest)} of changes are lost.`],
+    means: [cardText`If etcd is lost, so are all changes since ${timePart(facts.newest, world.limits.zone)}.`],
     next: { id: 'check-snapshots', says: `check why ${facts.by ?? 'etcd'} takes no snapshots.` },
     subject: 'etcd snapshot',
     over: 'Kubernetes has a new etcd snapshot',

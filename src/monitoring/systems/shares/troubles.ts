@@ -1,7 +1,10 @@
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import type { CardText } from '../../../core/chat/card.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatAge, listFirstNames } from '../../../core/text/format.ts';
+import { timePart } from '../../../core/text/parts.ts';
 import type { MonitoredBackupJob } from '../../detectors/backups/jobs.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isUsualAbsence } from '../usual-absence.ts';
@@ -118,11 +121,11 @@ export function shareTrouble(
   const isUsualPause = !doGuestsHang && absence && since !== undefined && isUsualAbsence(absence, since, context.at);
   const why = broken.find(({ mount }) => mount?.why)?.mount?.why;
 
-  const means: string[] = [];
+  const means: CardText[] = [];
   if (doGuestsHang) means.push('Running guests cannot read or write their disks on it.');
   means.push(why ? `${why}. ${says}` : says);
   if (isUsualPause) means.push('The share was unavailable at this hour before, and came back.');
-  if (job) means.push(`Backup job ${job.id} needs it ${describeNextRun(job, context.at)}.`);
+  if (job) means.push(cardText`Backup job ${job.id} needs it on ${timePart(job.nextRun, context.world.limits.zone)}.`);
 
   let key = doGuestsHang ? `${shareTroubleKey(name)}/disks` : shareTroubleKey(name);
   if (state === 'away') key = `storage/${name}`;

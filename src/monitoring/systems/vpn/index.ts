@@ -112,7 +112,9 @@ function vpnTroubles(
       .map((tunnel) =>
         stoppedTunnelTrouble(tunnel, endsByTunnel.get(tunnel)?.map(({ name }) => name) ?? [], causes.has(tunnel)),
       ),
-    ...[...Map.groupBy(outside, ({ name }) => name)].flatMap(([name, ends]) => vpnPeerTrouble(name, ends) ?? []),
+    ...[...Map.groupBy(outside, ({ name }) => name)].flatMap(
+      ([name, ends]) => vpnPeerTrouble(name, ends, context) ?? [],
+    ),
   ];
 }
 

@@ -1,7 +1,8 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import type { CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { formatAge, listFirstNames } from '../../../core/text/format.ts';
-import { nodePart } from '../../../core/text/parts.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
+import { nodePart, timePart } from '../../../core/text/parts.ts';
 import { quoteForShell } from '../../../core/text/shell-word.ts';
 import type { TroubleWithAffected } from '../affected.ts';
 import type { SystemContext, TroubleAdvice } from '../system.ts';
@@ -59,7 +60,7 @@ export function meshTrouble(mesh: VpnMesh, memory: VpnMemory, context: SystemCon
     ...times,
     key,
     about: [...nodes, ...lastingPairs(mesh)],
-    means: [...means, ...silenceLines(times)],
+    means: [...means, ...silenceLines(times, context)],
     next: stopped
       ? { id: 'start-tunnel', says: `read the log of ${nameTunnel(stopped)}, then start it.`, needs: [stopped.node] }
       : words.next,
@@ -84,9 +85,9 @@ export function areProvedConnected(about: readonly string[], ends: readonly Tunn
   return up.length > 0 && about.every((name) => connected.has(name));
 }
 
-function silenceLines({ since, seenAt }: { since?: number; seenAt: number }): string[] {
+function silenceLines({ since, seenAt }: { since?: number; seenAt: number }, { world }: SystemContext): CardText[] {
   if (since === undefined || seenAt - since < MINUTE) return [];
-  return [`No contact for ${formatAge(seenAt - since)}.`];
+  return [cardText`No contact since ${timePart(since, world.limits.zone)}.`];
 }
 
 function describeSplit({ parts, ends }: VpnMesh, { world }: SystemContext) {
@@ -152,7 +153,11 @@ function describeDetour(broken: readonly TunnelEnd[]) {
 }
 
 /** `ends` are all those that lead to one peer outside the cluster. */
-export function vpnPeerTrouble(name: string, ends: readonly TunnelEnd[]): VpnTrouble | undefined {
+export function vpnPeerTrouble(
+  name: string,
+  ends: readonly TunnelEnd[],
+  context: SystemContext,
+): VpnTrouble | undefined {
   const isReached = ends.some(({ peer }) => peer.state === 'up');
   const broken = ends.filter(({ peer, tunnel }) => peer.down && !(isReached && tunnel.role === 'server'));
   const [first] = broken;
@@ -167,7 +172,7 @@ export function vpnPeerTrouble(name: string, ends: readonly TunnelEnd[]): VpnTro
     severity: isReached ? 'warning' : 'error',
     brief: 'Peer UNREACHABLE',
     title: `VPN peer UNREACHABLE: ${name}`,
-    means: [meaning, ...silenceLines(times)],
+    means: [meaning, ...silenceLines(times, context)],
     next: { id: 'check-peer', says: `check that ${name} runs, then the line to it.`, needs: [] },
     commands: [inspectionCommand(first.tunnel)],
     nodes,

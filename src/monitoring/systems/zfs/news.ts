@@ -1,6 +1,8 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectedNews, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
-import { cardTextAsString } from '../../../core/text/card-text.ts';
+import type { CardText } from '../../../core/chat/card.ts';
+import { cardText, cardTextAsString } from '../../../core/text/card-text.ts';
+import { timePart } from '../../../core/text/parts.ts';
 import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
 import {
   alertPartOfDisk,
@@ -17,7 +19,7 @@ import { type FullZfsMemory, splitPoolKey } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */
 
-function findingFields(finding: PoolFinding, node: string, lines: readonly string[]) {
+function findingFields(finding: PoolFinding, node: string, lines: readonly CardText[]) {
   const { kind = 'zfs-degraded', severity, title, says, next } = finding;
   return { kind, severity, node, ...worded(title, [says, ...lines], { needs: [node], ...next }) };
 }
@@ -62,8 +64,9 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
 
   const wasDegraded = lastPost?.wasDegraded || health !== 'ONLINE' || finding.word === 'DEGRADED';
   pool.told = { gist, health, details: [...oldDetails, ...newDetails], isNameless, unnamed, meant, wasDegraded };
-  const lines = poolDiskLines(state, memory.labels, at);
-  if (resilver) lines.push(resilver);
+  const lines: CardText[] = poolDiskLines(state, memory.labels, at);
+  // The card is not edited as the resilver goes on. Chats show the time in the reader's zone.
+  if (resilver) lines.push(cardText`${resilver} That was on ${timePart(at, 'UTC')}.`);
   const names = [...new Set(disks.map(poolDiskName))].filter(Boolean);
   return [
     {

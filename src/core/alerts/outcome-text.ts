@@ -1,0 +1,166 @@
+import { DAY, HOUR, toMs } from '../basics/time-units.ts';
+import type { CardText, Tone } from '../chat/card.ts';
+import { cardText, cardTimeNear } from '../text/card-text.ts';
+import { capitalize, countOf, listFirstNames } from '../text/format.ts';
+import { guestsPart, timePart, vmidAndName } from '../text/parts.ts';
+import { isAboutWholeQuestion, type Outcome, QUESTIONS, type Question, type ShownOutcome } from './outcome.ts';
+
+/** Every card that may be green words the outcomes here, so that no two disagree. */
+
+export interface OutcomeSummary {
+  /** It is `good` only if every outcome is. */
+  readonly tone: Extract<Tone, 'good' | 'plain' | 'warning'>;
+  /** A few words for a title, such as `1 guest DOWN`. There are none if all is good. */
+  readonly headline: string | undefined;
+  /** What is bad, unknown or excused, in that order. */
+  readonly doubts: readonly CardText[];
+  readonly counts: GoodCounts;
+}
+
+/** What was found good on one cluster. */
+interface GoodCounts {
+  readonly running: number;
+  readonly backedUp: number;
+  /** The guests that run are the very ones that should have a backup, and each has one. */
+  readonly areAllBackedUp: boolean;
+  /** No good backup is older than these seconds. */
+  readonly backupAge: number;
+  readonly replicas: number;
+  readonly jobs: number;
+}
+
+type Doubt = Exclude<Outcome, { state: 'good' }>;
+
+const MAX_NAMED = 4;
+const MAX_LINES = 8;
+
+const WORDS: Readonly<Record<Question, { noun: string; bad: string; last: string }>> = {
+  'guest-runs': { noun: 'guest', bad: 'DOWN', last: 'Last seen running' },
+  backup: { noun: 'backup', bad: 'MISSING', last: 'Last usable backup' },
+  replica: { noun: 'replica', bad: 'TOO OLD', last: 'Last copy' },
+  'backup-server-job': { noun: 'Backup Server job', bad: 'LATE', last: 'Last success' },
+};
+
+/**
+ * `now` is in epoch milliseconds. A card that lists alerts says by `isListed` which ones, and their bad outcomes then get
+ * no second line.
+ */
+export function summarizeOutcomes(
+  outcomes: readonly ShownOutcome[],
+  { now, zone }: { readonly now: number; readonly zone: string },
+  isListed: (alert: string) => boolean = () => false,
+): OutcomeSummary {
+  const bad = outcomes.filter((outcome) => outcome.state === 'bad');
+  const unknown = outcomes.filter((outcome) => outcome.state === 'unknown');
+  const excused = outcomes.filter((outcome) => outcome.state === 'excused');
+  const unlisted = bad.filter(({ alert }) => alert === undefined || !isListed(alert));
+  const lines = doubtLines([...unlisted, ...unknown, ...excused], now, zone);
+  const more = lines.length > MAX_LINES ? [`and ${countOf(lines.length - MAX_LINES, 'more line')} like these`] : [];
+  const words = { doubts: [...lines.slice(0, MAX_LINES), ...more], counts: countGood(outcomes) };
+  if (bad.length > 0) return { tone: 'warning', headline: badHeadline(bad), ...words };
+  if (unknown.length > 0) {
+    const headline = unknown.length === outcomes.length ? 'state UNKNOWN' : 'state partly UNKNOWN';
+    return { tone: 'plain', headline, ...words };
+  }
+  if (excused.length > 0) return { tone: 'plain', headline: `${countOf(excused.length, 'check')} PENDING`, ...words };
+  return { tone: 'good', headline: undefined, ...words };
+}
+
+function badHeadline(bad: readonly Outcome[]): string {
+  const byQuestion = [...Map.groupBy(bad, ({ question }) => WORDS[question])];
+  return byQuestion.map(([words, { length }]) => `${countOf(length, words.noun)} ${words.bad}`).join(', ');
+}
+
+/** Outcomes with the same verdict share a line, which has the oldest success and the latest end of an excuse. */
+export function doubtLines(doubts: readonly Doubt[], now: number, zone: string): CardText[] {
+  const reasonOf = (doubt: Doubt) => (doubt.state === 'excused' ? doubt.by : doubt.why);
+  const groups = Map.groupBy(doubts, (doubt) =>
+    [doubt.state, reasonOf(doubt), isAboutWholeQuestion(doubt) ? '' : doubt.question].join(),
+  );
+  return [...groups.values()].map((group) => {
+    // `groupBy` makes no empty group.
+    const first = group[0]!;
+    const what = namesOfOutcomes(group);
+    if (first.state === 'excused') {
+      const until = group.reduce((latest, doubt) => Math.max(latest, 'until' in doubt ? doubt.until : 0), 0);
+      return cardText`${what}: waiting for ${first.by}, until ${cardTimeNear(toMs(until), now, zone)} at most.`;
+    }
+    if (first.state === 'unknown') return cardText`${what}: unknown (${first.why}).`;
+    return cardText`${what}: ${first.why}.${lastSuccess(group, zone)}`;
+  });
+}
+
+function lastSuccess(group: readonly Outcome[], zone: string): CardText {
+  const [first] = group;
+  const oldest = group.reduce((at, { lastSuccessAt = 0 }) => Math.min(at, lastSuccessAt), Number.POSITIVE_INFINITY);
+  // The time of the others would make one that never succeeded look better than it is.
+  if (!first || oldest === 0) return '';
+  const label = `${WORDS[first.question].last}${group.length > 1 ? ', for the oldest' : ''}`;
+  return cardText` ${label}: ${timePart(oldest, zone)}.`;
+}
+
+/** Writes `Guest 103 db`, `Replicas of 103 db on pve2, 104 web on pve2`, or `Guests, backups`. */
+function namesOfOutcomes(group: readonly Outcome[]): CardText {
+  const [first] = group;
+  if (!first || isAboutWholeQuestion(first)) {
+    if (group.length === QUESTIONS.length) return 'Guests, backups and replicas';
+    return capitalize(group.map(({ question }) => `${WORDS[question].noun}s`).join(', '));
+  }
+  const { noun } = WORDS[first.question];
+  const label = `${capitalize(noun)}${group.length > 1 ? 's' : ''}`;
+  if (first.question === 'backup-server-job') return cardText`Backup Server, ${listOutcomes(group)}`;
+  if (!first.guest) return cardText`${capitalize(noun)}s on ${listOutcomes(group)}`;
+  return cardText`${label}${first.question === 'guest-runs' ? '' : ' of'} ${listOutcomes(group)}`;
+}
+
+export function listOutcomes(group: readonly Outcome[], limit = MAX_NAMED): CardText {
+  const names = group.map(({ guest, subject }) => [guest && vmidAndName(guest), subject].filter(Boolean).join(' on '));
+  const guests = group.flatMap(({ guest }) => guest ?? []);
+  return [guestsPart(guests, listFirstNames(names, limit))];
+}
+
+function countGood(outcomes: readonly Outcome[]): GoodCounts {
+  const about = (wanted: Question, isGood: boolean) =>
+    outcomes.filter(({ question, state }) => question === wanted && (state === 'good') === isGood);
+  const vmidsOf = (some: readonly Outcome[]) => new Set(some.flatMap(({ guest }) => guest?.vmid ?? []));
+  const running = vmidsOf(about('guest-runs', true));
+  // A guest with two jobs counts only if both keep their promise.
+  const backedUp = vmidsOf(about('backup', true)).difference(vmidsOf(about('backup', false)));
+  return {
+    running: running.size,
+    backedUp: backedUp.size,
+    areAllBackedUp: backedUp.symmetricDifference(running).size === 0 && about('backup', false).length === 0,
+    backupAge: about('backup', true).reduce((most, { promisedAge = 0 }) => Math.max(most, promisedAge), 0),
+    replicas: about('replica', true).length,
+    jobs: about('backup-server-job', true).length,
+  };
+}
+
+/**
+ * Says what was found good on one or more clusters, in one line or none: `18 guests run. All have a backup from the last
+ * 26 hours, and 6 replicas are current.`
+ */
+export function checkedLines(clusters: readonly GoodCounts[]): string[] {
+  const total = (field: 'running' | 'backedUp' | 'replicas' | 'jobs') =>
+    clusters.reduce((sum, counts) => sum + counts[field], 0);
+  const say = (count: number, noun: string, one: string, several: string) =>
+    count === 0 ? '' : `${countOf(count, noun)} ${count === 1 ? one : several}`;
+  const backup = describeBackup(Math.max(0, ...clusters.map(({ backupAge }) => backupAge)));
+  const areAll = total('backedUp') > 1 && clusters.every(({ areAllBackedUp }) => areAllBackedUp);
+  const copies = [
+    areAll ? `all have ${backup}` : say(total('backedUp'), 'guest', `has ${backup}`, `have ${backup}`),
+    say(total('replicas'), 'replica', 'is current', 'are current'),
+  ];
+  const sentences = [
+    say(total('running'), 'guest', 'runs', 'run'),
+    capitalize(copies.filter(Boolean).join(', and ')),
+    say(total('jobs'), 'Backup Server job', 'is on schedule', 'are on schedule'),
+  ].filter(Boolean);
+  return sentences.length > 0 ? [`${sentences.join('. ')}.`] : [];
+}
+
+function describeBackup(age: number): string {
+  if (age === 0) return 'a current backup';
+  const span = age <= 3 * DAY ? countOf(Math.ceil(age / HOUR), 'hour') : countOf(Math.ceil(age / DAY), 'day');
+  return `a backup from the last ${span}`;
+}
