@@ -132,7 +132,9 @@ function nextId(call: RouteCall): string {
 function clusterTasks(call: RouteCall): ApiRow[] {
   if (!hasPrivilege(call, '/', 'Sys.Audit')) return [];
   const endOf = (task: SimulatedTask) => task.endtime ?? Number.MAX_SAFE_INTEGER;
-  const tasks = [...call.world.nodes.values()].flatMap((node) => call.tasks.of(node.name).slice(0, 25));
+  const tasks = [...call.world.nodes.values()].flatMap((node) =>
+    call.tasks.of(node.name).filter(({ status }, index) => index < 25 || status === 'running'),
+  );
   tasks.sort((a, b) => endOf(b) - endOf(a) || b.starttime - a.starttime);
   return tasks.map(clusterTaskRow);
 }

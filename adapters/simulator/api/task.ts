@@ -1,4 +1,5 @@
 import type { SimulatedTask } from '../cluster/types.ts';
+import { simulatedTaskType } from '../cluster/world.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -67,9 +68,21 @@ function matchesFilters(task: SimulatedTask, params: RouteCall['params']): boole
   return !isRunning && splitList(statusfilter.toLowerCase()).includes(statusClass(task));
 }
 
+function pastShutdownOf({ state, params, node }: RouteCall): SimulatedTask[] {
+  const guest = state.guests.get(Number(params.vmid));
+  if (guest?.shutDownAt === undefined || guest.node !== node.name) return [];
+  const { shutDownAt: starttime, vmid } = guest;
+  const [type, user] = [simulatedTaskType(guest, 'shutdown'), 'root@pam'];
+  const upid = `UPID:${node.name}:00000400:00000001:${starttime.toString(16).toUpperCase()}:${type}:${vmid}:${user}:`;
+  const task = { upid, node: node.name, pid: 1024, pstart: 1, starttime, type, id: String(vmid), user, log: [] };
+  return [{ ...task, status: 'stopped', endtime: starttime + 4, exitstatus: 'OK' }];
+}
+
 function listTasks(call: RouteCall): PagedRows {
   const seesAll = mayAuditNode(call);
-  const visibleTasks = call.tasks.of(call.node.name).filter((task) => seesAll || isOwnTask(call, task));
+  const visibleTasks = [...call.tasks.of(call.node.name), ...pastShutdownOf(call)].filter(
+    (task) => seesAll || isOwnTask(call, task),
+  );
   const tasks = visibleTasks.filter((task) => matchesFilters(task, call.params));
   const start = Number(call.params.start ?? 0);
   const limit = Number(call.params.limit ?? 50);

@@ -274,6 +274,7 @@ function buildGuest(
     running,
     pid: running ? 2000 + spec.vmid : undefined,
     startedAt: running ? clock.now() - toMs((1 + (spec.vmid % 40)) * HOUR) : undefined,
+    ...(spec.shutDownDaysAgo && { shutDownAt: nowInSeconds(clock) - spec.shutDownDaysAgo * DAY }),
     snapshots: [],
     template: spec.template ?? false,
     startFails: spec.startFails ? START_ERRORS[kind] : undefined,

@@ -135,7 +135,7 @@ export const demoWorld = (pve: '8.4' | '9.2'): WorldSpec => ({
       disk: 20,
       config: { cores: 2, memory: 4096 },
     },
-    { vmid: 115, node: 'ovh3', name: 'matomo', tags: 'data;web', pool: 'data', running: false },
+    { vmid: 115, node: 'ovh3', name: 'matomo', tags: 'data;web', pool: 'data', running: false, shutDownDaysAgo: 2 },
     { vmid: 117, node: 'ovh1', name: 'wiki', tags: 'web', protection: true, pool: 'web' },
     { vmid: 120, node: 'ovh4', name: 'staging', tags: 'dev' },
     { vmid: 200, kind: 'qemu', node: 'ovh4', name: 'docker-staging', tags: 'dev', disk: 80, config: { cores: 8 } },

@@ -31,6 +31,8 @@ export interface SimulatedGuest {
   pid?: number;
   /** Epoch milliseconds of the start. */
   startedAt?: number;
+  /** Epoch seconds of a shutdown before the simulation began. Only the list of its own tasks shows it. */
+  shutDownAt?: number;
   /** Oldest first. */
   snapshots: SimulatedSnapshot[];
   /** The snapshot from which the guest's current state descends. */

@@ -115,6 +115,8 @@ export interface GuestSpec {
   tags?: string;
   protection?: boolean;
   onboot?: boolean;
+  /** Somebody shut it down this many days ago. */
+  shutDownDaysAgo?: number;
   lock?: string;
   pool?: string;
   template?: boolean;
