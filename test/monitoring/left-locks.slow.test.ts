@@ -72,18 +72,21 @@ describe('a task that does not end', () => {
     ['snapshot', 'qmsnapshot', 2],
     ['migrate', 'qmigrate', 12],
   ])('is posted when it has held the lock %s for too long, and then hides no crash', (lock, type, limit) => {
-    const { polls, last } = cluster(['pve']);
+    const { polls, last, all } = cluster(['pve']);
     const hanging = task(type, '502');
     const tasks = { data: [hanging] };
     expect(polls((limit - 1) * HOURS - 5, { lock }, tasks)).toEqual([]);
-    expect(polls(4, { lock, status: 'stopped' }, tasks)).toEqual([]);
-    expect(polls(2, { lock, status: 'stopped' }, tasks)).toEqual([LOCKED]);
-    expect(last().text).toContain(`The guest’s task (${type}) has been running for ${limit} h`);
+    expect(polls(4, { lock }, tasks)).toEqual([]);
+    expect(polls(2, { lock }, tasks)).toEqual([LOCKED]);
+    expect(last().text).toContain(`The guest’s task (${type}) has been running since`);
     expect(last().offers).toEqual([{ label: 'Stop the task', command: 'task stop', options: { id: hanging.upid } }]);
     expect(polls(30, { lock, status: 'stopped' }, tasks)).toEqual([DOWN]);
     expect(polls(3, { lock, status: 'stopped' }, { status: 500 })).toEqual([]);
-    expect(polls(1, { lock, status: 'stopped' })).toEqual(['guest-locked warning goes-on']);
-    expect(last().offers).toMatchObject([{ command: 'vm unlock' }]);
+    expect(polls(1, { lock, status: 'stopped' })).toEqual([
+      'guest-locked warning goes-on',
+      'guest-down warning goes-on',
+    ]);
+    expect(all().at(-2)?.offers).toMatchObject([{ command: 'vm unlock' }]);
   });
 
   test('hides no crash either if it is a move that began just before the guest went down', () => {
@@ -91,8 +94,7 @@ describe('a task that does not end', () => {
     const tasks = { data: [task('qmigrate', '502', 'pve', 0)] };
     const down = { lock: 'migrate', status: 'stopped' };
     polls(2, { lock: 'migrate' }, tasks);
-    expect(polls(11 * HOURS, down, tasks)).toEqual([]);
-    expect(polls(2 * HOURS, down, tasks)).toEqual([LOCKED, DOWN]);
+    expect([polls(20, down, tasks), polls(1, down, tasks)]).toEqual([[], [DOWN]]);
   });
 
   test.each([
@@ -105,28 +107,27 @@ describe('a task that does not end', () => {
     expect(last().offers).toBeUndefined();
   });
 
-  test('hides no crash after a day if it is a backup, which has an alert of its own', () => {
+  test('is not posted as a lock if it is a backup, which has an alert of its own', () => {
     const { polls, all } = cluster();
     const tasks = { data: [task('vzdump', '')] };
     polls(1, {});
-    expect(polls(24 * HOURS, { lock: 'backup', status: 'stopped' }, tasks)).toEqual([]);
-    expect(polls(30, { lock: 'backup', status: 'stopped' }, tasks)).toEqual([DOWN]);
+    expect(polls(24 * HOURS + 30, { lock: 'backup', status: 'stopped' }, tasks)).toEqual([DOWN]);
     expect(all().filter(({ kind }) => kind === 'backup-hangs')).toHaveLength(1);
   });
 
-  test('hides the crash of a guest that the backup has not locked for an hour at most', () => {
+  test('hides the crash of a guest that the backup has not locked for 20 minutes at most', () => {
     const { polls } = cluster();
     const tasks = { data: [task('vzdump', '', 'pve', 0)] };
     polls(1, {});
-    expect(polls(55, { status: 'stopped' }, tasks)).toEqual([]);
+    expect(polls(20, { status: 'stopped' }, tasks)).toEqual([]);
     expect(polls(10, { status: 'stopped' }, tasks)).toEqual([DOWN]);
   });
 
   test('hides no crash of a guest that was first seen running during a backup', () => {
     const { polls } = cluster();
     const tasks = { data: [task('vzdump', '')] };
-    polls(3 * HOURS, {}, tasks);
-    expect(polls(5, { status: 'stopped' }, tasks)).toEqual([DOWN]);
+    polls(30, {}, tasks);
+    expect(polls(21, { status: 'stopped' }, tasks)).toEqual([DOWN]);
   });
 });
 
@@ -165,11 +166,11 @@ test.each([
 });
 
 test.each([{ status: 500 }, { data: '<html>' }, { data: [{ upid: 'cut off' }] }, { data: [null] }])(
-  'a list of tasks that is %j neither proves that a lock was left, nor lets it excuse a crash',
+  'a list of tasks that is %j neither proves that a lock was left, nor lets it excuse a crash for long',
   (answer) => {
     const { polls } = cluster();
     polls(3, { lock: 'snapshot' }, { data: [task('qmsnapshot', '502')] });
-    expect(polls(15, { lock: 'snapshot', status: 'stopped' }, answer)).toEqual([DOWN]);
-    expect(polls(5, { lock: 'snapshot', status: 'stopped' })).toEqual([]);
+    expect(polls(21, { lock: 'snapshot', status: 'stopped' }, answer)).toEqual([DOWN]);
+    expect(polls(5, { lock: 'snapshot', status: 'stopped' })).not.toContain(LOCKED);
   },
 );

@@ -56,7 +56,7 @@ describe('of a recorded trouble the channel says', () => {
   test('that a backup hangs, at whom, and what it holds up', () => {
     const said = saidOf('26').find((one) => one.includes('backup-hangs'));
     expect(said).toMatch(
-      /^error opens backup-hangs: Backup still RUNNING after 12 h.*: 101 mail on pve1\nUntil this backup ends, nothing else is backed up on pve1\./,
+      /^error opens backup-hangs: Backup still RUNNING: 101 mail on pve1\nIt began .*\. Until this backup ends, nothing else is backed up on pve1\./,
     );
   });
 

@@ -229,8 +229,19 @@ export interface DetectorWorld {
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */
   readonly posted: readonly { readonly key: string; readonly nodes?: readonly string[] }[];
+  backupActivity(node: string): BackupActivity;
   /** A storage has one alert for being full and for being offline, which ends only when it is neither. */
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };
+}
+
+/** What vzdump does on one node. Times are epoch seconds. */
+export interface BackupActivity {
+  /** When the running task began, or its log last grew. */
+  readonly movedAt?: number;
+  /** Where none runs, when the last one ended. */
+  readonly endedAt?: number | undefined;
+  /** It has run long enough for its log to be read, and is at this guest. */
+  readonly longTask?: { readonly start: number; readonly vmid: number | undefined };
 }
 
 export interface MonitoringLimits {

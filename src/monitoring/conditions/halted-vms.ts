@@ -38,6 +38,8 @@ const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next'
   },
 };
 
+export const isHaltedState = (state: string): boolean => Object.hasOwn(HALTED_STATES, state);
+
 export const haltedVmsDetector = defineCondition<object, Told>({
   name: 'halted',
   kinds: { bad: 'guest-down', ok: 'guest-up' },
@@ -49,7 +51,7 @@ export const haltedVmsDetector = defineCondition<object, Told>({
     // A node whose statistics hang says nothing of its guests, and one list may lack a guest.
     const isUnknown = (key: string) => {
       const state = world.guests[Number(ALERT_KEYS.haltedVm.read(key)?.vmid)]?.status ?? '';
-      return state === 'unknown' || state in HALTED_STATES;
+      return state === 'unknown' || isHaltedState(state);
     };
     return { troubles: guestRows(data).flatMap(haltedVm), isUnknown, endOf: (told) => endOfHalt(told, world) };
   },

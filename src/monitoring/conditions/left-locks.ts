@@ -6,8 +6,7 @@ import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/loc
 import { GUEST_TOOL } from '../../core/pve/type-words.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
-import { formatDuration } from '../../core/text/format.ts';
-import { guestPart } from '../../core/text/parts.ts';
+import { guestPart, timePart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { type GuestRow, guestRows } from '../detectors/resources.ts';
 import { hasTaskEnded, TASK_LIST_PATH, taskRows } from '../detectors/task-rows.ts';
@@ -20,8 +19,6 @@ interface LockedGuest extends Pick<GuestRow, 'vmid' | 'type' | 'name' | 'node'> 
   readonly lock: string;
   /** This is when a list of tasks was first read while it had the lock. */
   seenAt?: number;
-  /** The last list of tasks could be read, and had one that explains the lock and does not hang. */
-  isExplained?: boolean;
   /** This is the time of the first whole list without such a task, or the start of the one that hangs. */
   since?: number;
   /** Whole lists have had no such task for long enough. */
@@ -41,11 +38,15 @@ const ALL_TASKS = '/cluster/tasks';
 /** `pct mount` and `pct fstrim` work without a task, so they get longer. */
 const waitFor = (lock: string): number => (lock === 'mounted' || lock === 'fstrim' ? HOUR : 10 * MINUTE);
 
-/** A task hangs when it has held a lock for this long. Those that copy whole disks do take hours. */
+/** A task hangs when it has held a lock for this long, and makes no progress. Those that copy whole disks do take hours. */
 function hangsAfter(lock: string): number {
   if (lock === 'backup') return DAY;
   return ['migrate', 'clone', 'create', 'disk'].includes(lock) ? 12 * HOUR : 2 * HOUR;
 }
+
+/** A large disk may take this long for one line of progress. */
+export const isMoving = (upid: string, { power }: DetectorWorld, at: number): boolean =>
+  at - (power.running?.[upid]?.movedAt ?? 0) < HOUR;
 
 export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
   name: 'locks',
@@ -56,16 +57,16 @@ export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
     const path = pathWithoutQuery(endpoint);
     return path === '/cluster/resources' || TASK_LIST_PATH.test(path);
   },
-  readAnswer(memory, observation, { at, world }) {
+  readAnswer(memory, observation, { world }) {
     if (TASK_LIST_PATH.test(pathWithoutQuery(observation.endpoint))) {
-      seeTasks(Object.values(memory.locked), observation);
+      seeTasks(Object.values(memory.locked), observation, world);
       return undefined;
     }
     if (observation.status !== 200) return undefined;
     seeLocks(memory, guestRows(observation.data), world);
     // A backup that hangs has an alert of its own by then.
     const left = Object.values(memory.locked).filter((guest) => guest.isLeft && guest.hangingTask?.type !== 'vzdump');
-    return { troubles: left.map((guest) => leftLock(guest, at, world)), endOf: (told) => endOfLock(told, world) };
+    return { troubles: left.map((guest) => leftLock(guest, world)), endOf: (told) => endOfLock(told, world) };
   },
 });
 
@@ -91,7 +92,11 @@ const isOutOfSight = ({ node, status }: Pick<GuestRow, 'node' | 'status'>, { nod
   status === 'unknown' || nodes[node]?.online === false;
 
 /** Any list can show a task that runs. Only that of all tasks, with every row readable, shows that none does. */
-function seeTasks(guests: readonly LockedGuest[], { endpoint, status, data, at }: Observation): void {
+function seeTasks(
+  guests: readonly LockedGuest[],
+  { endpoint, status, data, at }: Observation,
+  world: DetectorWorld,
+): void {
   if (guests.length === 0) return;
   const rows = status === 200 ? taskRows(data) : [];
   const running = rows
@@ -106,23 +111,24 @@ function seeTasks(guests: readonly LockedGuest[], { endpoint, status, data, at }
     guest.seenAt = seenAt;
     const holders = running.filter((task) => task && taskExplainsLock(task, guest));
     // A backup of several guests may have begun long before it came to this one.
-    const isExplained = holders.some((task) => task && at - (task.id ? task.start : seenAt) < hangsAfter(guest.lock));
-    if (!isExplained && endpoint !== ALL_TASKS) continue;
-    guest.isExplained = isExplained;
-    if (!isExplained && !isWhole) continue;
+    const isExplained = holders.some(
+      (task) =>
+        task && (at - (task.id ? task.start : seenAt) < hangsAfter(guest.lock) || isMoving(task.upid, world, at)),
+    );
+    if (!isExplained && (endpoint !== ALL_TASKS || !isWhole)) continue;
     guest.hangingTask = isExplained ? undefined : holders[0];
     guest.since = isExplained ? undefined : Math.min(guest.since ?? at, guest.hangingTask?.start ?? at);
     guest.isLeft = at - (guest.since ?? at) >= waitFor(guest.lock);
   }
 }
 
-function leftLock(locked: LockedGuest, at: number, world: DetectorWorld): Trouble<Told> {
+function leftLock(locked: LockedGuest, world: DetectorWorld): Trouble<Told> {
   const { vmid, type, name, node, lock, since, hangingTask: task } = locked;
   const title = cardText`Guest LOCKED: ${guestPart(locked)} on ${node} (${lock})`;
   const why = task
-    ? `The guest’s task (${task.type}) has been running for ${formatDuration(at - task.start)}.`
+    ? cardText`The guest’s task (${task.type}) has been running since ${timePart(task.start, world.limits.zone)}.`
     : 'No running task holds this lock.';
-  const means = `${why} Until the lock is lifted, its backups, snapshots and moves fail.`;
+  const means = cardText`${why} Until the lock is lifted, its backups, snapshots and moves fail.`;
   return {
     key: `guest/${vmid}/locked`,
     told: { vmid, lock, node, hangs: task !== undefined },
@@ -130,19 +136,26 @@ function leftLock(locked: LockedGuest, at: number, world: DetectorWorld): Troubl
     since,
     guest: { vmid, type, name },
     node,
+    explainedBy: [`guest/${vmid}`],
     ...worded(title, [means], howToLift(locked, world)),
     facts: { lock },
   };
 }
 
-function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, { limits }: DetectorWorld): Advice {
-  if (task) {
-    // `task stop` takes the task of a single guest, and stops those of others through the node program.
-    const canStop = task.id === `${vmid}` && limits.withAgent.includes(task.node);
-    const command = canStop ? { label: 'Stop the task', command: 'task stop', options: { id: task.upid } } : undefined;
-    const says = `read the log of that task on ${task.node}. If it stands still, stop it${canStop ? '' : ' in Proxmox'}.`;
-    return { id: 'stop-task', says, needs: [task.node], command };
-  }
+export function adviceToStopTask(
+  task: Pick<Upid, 'id' | 'node'> & { readonly upid: string },
+  vmid: number,
+  { limits }: DetectorWorld,
+): Advice {
+  // `task stop` takes the task of a single guest, and stops those of others through the node program.
+  const canStop = task.id === `${vmid}` && limits.withAgent.includes(task.node);
+  const command = canStop ? { label: 'Stop the task', command: 'task stop', options: { id: task.upid } } : undefined;
+  const says = `read the log of that task on ${task.node}. If it stands still, stop it${canStop ? '' : ' in Proxmox'}.`;
+  return { id: 'stop-task', says, needs: [task.node], command };
+}
+
+function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, world: DetectorWorld): Advice {
+  if (task) return adviceToStopTask(task, vmid, world);
   const advice = { id: 'unlock-guest', needs: [node] };
   if (!(lock in HALF_DONE)) {
     const line = `${GUEST_TOOL[type]} ${lock === 'mounted' ? 'unmount' : 'unlock'} ${vmid}`;

@@ -1,261 +1,308 @@
-import { worded } from '../../core/alerts/advice.ts';
-import { NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/alerts/news.ts';
-import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
-import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import type { DetectorWorld } from '../../core/alerts/news.ts';
+import type { Outcome, Verdict } from '../../core/alerts/outcome.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
 import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
-import { readUpid, type Upid } from '../../core/pve/upid.ts';
-import { cardText } from '../../core/text/card-text.ts';
-import { guestPart } from '../../core/text/parts.ts';
-import {
-  type FailedTask,
-  failedTaskLogToAsk,
-  guestTaskOfLog,
-  hasTaskFailed,
-  rememberFailedTask,
-  seeFailedTaskLog,
-} from '../detectors/failed-task.ts';
-import { startErrorLines } from '../detectors/ha/start-error.ts';
+import { taskBeganBefore } from '../../core/pve/upid.ts';
+import { hasTaskFailed, rememberFailedTask, seeFailedTaskLog } from '../detectors/failed-task.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
-import { startGuestOffer } from '../detectors/start-offer.ts';
-import { hasTaskEnded, TASK_LIST_PATH, tasksWithUpid } from '../detectors/task-rows.ts';
-import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { TASK_LIST_PATH } from '../detectors/task-rows.ts';
+import type { Assessment, OpenTroubles, Trouble } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
-import { heldLock } from './left-locks.ts';
+import {
+  type Downtime,
+  downtimeTrouble,
+  endOfDowntime,
+  type ListedGuest,
+  nameOfTask,
+  type ToldDowntime,
+  whyDown,
+} from './guest-downtime/card.ts';
+import type { DownGuest, GuestTask, RunningTask, StoppedGuestsMemory } from './guest-downtime/memory.ts';
+import { downAlertKey, seeGuestConfig, seeGuests } from './guest-downtime/polls.ts';
+import { seeTaskLog, taskOfLog } from './guest-downtime/progress.ts';
+import {
+  holderOf,
+  REPLACING_TASK,
+  rememberTask,
+  runningOn,
+  STARTING_TASK,
+  STOP_TAKES,
+  seeTaskList,
+} from './guest-downtime/tasks.ts';
+import { isHaltedState } from './halted-vms.ts';
 
 /**
- * Detects a guest that should run and does not: it starts with its node (`onboot`), its node is OK, and no backup, move
- * or person stopped it. Guests that HA manages are left to the detector of HA.
+ * Decides whether every guest runs that should run, from the present state alone. A guest should run if HA wants it to,
+ * if it has “Start at boot” and nobody has stopped it since its node booted, or if a task took it down only in passing.
  */
 
-interface DownGuest {
-  /** This is when it was first seen stopped. */
-  since: number;
-  /** This counts the polls that showed it stopped. */
-  looks: number;
-  node: string;
-  type: 'lxc' | 'qemu';
-  /** It is absent until its config was read. */
-  onboot?: boolean;
-  /** This is when its own tasks were last read. */
-  askedAt?: number;
-  /** This start has failed since it last ran, as when its node booted. */
-  failedStart?: FailedTask;
-  /** This counts the polls in a row that lacked it. */
-  missed?: number;
-}
-
-type Told = Pick<GuestRow, 'vmid' | 'type' | 'node'>;
-type Context = ConditionContext<Told>;
-
-export interface StoppedGuestsMemory {
-  /** This says for each vmid when it was last seen running. */
-  ran: Record<number, number>;
-  down: Record<number, DownGuest>;
-  /** This says for each vmid when a task last stopped, removed or moved it. */
-  stops: Record<number, number>;
-  /** This says for each running backup, by UPID, when it began. */
-  backups: Record<string, number>;
-  /** This says for each node when its last backup ended. */
-  backedUp: Record<string, number>;
-}
-
-/** A guest must be down for these seconds and polls before that is reported. */
+/** A guest that nothing excuses must be down for these seconds and polls. */
 const REPORT_AFTER = 90;
 const POLLS_TO_CONFIRM = 3;
-/** After this many polls, nothing more is asked about it. */
-const MAX_POLLS_WITH_QUESTIONS = 5;
-const ASK_FOR_TASKS_EVERY = 20;
-const QUIET_AFTER_BACKUP = 10 * MINUTE;
-/** A stop still counts if it was asked for up to this long before the guest was last seen running. */
-const STOP_TAKES = 15 * MINUTE;
-/** After this time, a running backup excuses only the guest that it has locked. */
-const QUIET_DURING_BACKUP = HOUR;
+/** HA notices, starts, tries again and gives up within this time. */
+const HA_TAKES = 5 * MINUTE;
+/** A start, or the boot of a node up to the start of its guests, may take this long. */
+const START_TAKES = 10 * MINUTE;
+/** Nothing excuses a guest for longer than this without progress. */
+const LONGEST_EXCUSE = 20 * MINUTE;
+/** The list of guests may lag behind a task for this long. */
+const LIST_LAG = MINUTE;
 
-const STOPPING_TASK =
-  /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
+const HA_WANTS_OFF = /^(stopped|disabled|request_stop)$/;
 
-export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, Told>({
+type Context = ConditionContext<ToldDowntime>;
+
+export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, ToldDowntime>({
   name: 'guests',
   kinds: { bad: 'guest-down', ok: 'guest-up' },
-  postsAgainOn: [],
-  initialMemory: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
+  postsAgainOn: ['holder', 'error'],
+  initialMemory: { ran: {}, down: {}, stops: {}, backedUp: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
-    if (guestTaskOfLog(endpoint)) return true;
+    if (taskOfLog(endpoint)) return true;
     return path === '/cluster/resources' || TASK_LIST_PATH.test(path) || GUEST_CONFIG_PATH.test(path);
   },
   readAnswer(memory, observation, context) {
-    const logged = guestTaskOfLog(observation.endpoint);
-    if (logged) {
-      seeFailedTaskLog(memory.down[logged.vmid]?.failedStart, observation);
-      return undefined;
-    }
     const path = pathWithoutQuery(observation.endpoint);
+    const upid = taskOfLog(observation.endpoint);
     const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
-    if (vmidOfConfig) seeConfig(memory.down[Number(vmidOfConfig)], observation);
-    if (vmidOfConfig || observation.status !== 200) return undefined;
-    if (!TASK_LIST_PATH.test(path)) return assessGuests(memory, guestRows(observation.data), context);
-    seeTaskList(memory, observation);
+    if (upid) {
+      const task = memory.running?.[upid];
+      if (task) seeTaskLog(task, observation);
+      for (const { failedStart } of Object.values(memory.down)) seeFailedTaskLog(failedStart, observation);
+    } else if (vmidOfConfig) seeGuestConfig(memory.down[Number(vmidOfConfig)], observation);
+    else if (TASK_LIST_PATH.test(path)) seeTaskList(memory, observation);
+    else if (observation.status === 200 && guestRows(observation.data).length > 0) {
+      seeGuests(memory, observation.data, context);
+      return assessGuests(memory, context, guestRows(observation.data));
+    }
     return undefined;
   },
+  // While the cluster does not answer, nobody knows whether a guest is still down.
+  passTime: (memory, context) =>
+    context.at - (memory.listedAt ?? 0) <= LIST_LAG ? assessGuests(memory, context) : undefined,
 });
 
-function seeConfig(down: DownGuest | undefined, { status, data }: Observation): void {
-  const isRefused = status >= 400 && status < 595;
-  if (!down || (status !== 200 && !isRefused)) return;
-  // Without its config, it cannot be known whether the guest should run.
-  if (isRefused) down.onboot = false;
-  const config = GuestConfigAnswer.safeParse(data).data;
-  if (config) down.onboot = startsAtBoot(config) ?? false;
-}
-
-function seeTaskList(memory: StoppedGuestsMemory, { endpoint, data, at }: Observation): void {
-  const askedAbout = memory.down[Number(/[?&]vmid=(\d+)/.exec(endpoint)?.[1])];
-  if (askedAbout) askedAbout.askedAt = at;
-  for (const row of tasksWithUpid(data)) {
-    const task = readUpid(row.upid);
-    if (!task) continue;
-    if (STOPPING_TASK.test(task.type)) {
-      for (const vmid of vmidsStoppedBy(task, memory))
-        memory.stops[vmid] = Math.max(memory.stops[vmid] ?? 0, task.start);
-    }
-    if (/^(vz|qm)start$/.test(task.type) && hasTaskFailed(row)) seeFailedStart(memory, task, row);
-    if (task.type !== 'vzdump') continue;
-    if (hasTaskEnded(row)) {
-      delete memory.backups[row.upid];
-      memory.backedUp[task.node] = Math.max(memory.backedUp[task.node] ?? 0, row.endtime ?? at);
-    } else {
-      memory.backups[row.upid] = task.start;
-    }
+/** Alerts end only with a fresh list of guests. Without one it is the end of a poll, whose questions are answered. */
+function assessGuests(memory: StoppedGuestsMemory, context: Context, listed?: readonly GuestRow[]) {
+  const { at, world, open } = context;
+  const troubles: Trouble<ToldDowntime>[] = [];
+  for (const [vmid, down] of Object.entries(memory.down)) {
+    const guest = world.guests[Number(vmid)];
+    if (!guest || down.missed || !isSeenDown(memory, guest, world)) continue;
+    const downtime = followDowntime(memory, guest, down, context);
+    if (!down.shouldRun) continue;
+    const excuse = excuseOf(memory, downtime, world, at);
+    down.heldUntil = downtime.holder && excuse?.until;
+    const isTold = downAlertKey(guest.vmid) in open;
+    // The card stays as it is while somebody tries to start the guest.
+    if (isTold ? isFreshStart(downtime.holder, at) : excuse) continue;
+    if (!isTold && (world.alertSayingDown?.(guest.vmid) || (listed && mayHaveMoved(downtime.holder, at)))) continue;
+    troubles.push(downtimeTrouble(memory, downtime, world));
   }
+  const endOf: Assessment<ToldDowntime>['endOf'] = (told) => {
+    const row = listed?.find(({ vmid }) => vmid === told.vmid);
+    const down = memory.down[told.vmid];
+    const isMeantOff = down?.shouldRun === false && row?.status === 'stopped' && !row.template;
+    return listed && (!down || isMeantOff) ? endOfDowntime(told, row) : undefined;
+  };
+  return { troubles, endOf };
 }
 
-function seeFailedStart(memory: StoppedGuestsMemory, task: Upid, row: { upid: string; status?: string }): void {
-  const down = memory.down[Number(task.id)];
-  const newerThan = readUpid(down?.failedStart?.upid)?.start ?? memory.ran[Number(task.id)] ?? 0;
-  if (down && task.start > newerThan)
-    down.failedStart = rememberFailedTask(down.failedStart, { ...row, node: task.node });
+const isFreshStart = (task: RunningTask | undefined, at: number): boolean =>
+  task !== undefined && STARTING_TASK.test(task.type) && at - task.start < START_TAKES;
+
+/** After a pause, its log is read again before it is called stuck. */
+const mayHaveMoved = (task: RunningTask | undefined, at: number): boolean =>
+  task?.readAt !== undefined && at - task.readAt > 2 * MINUTE;
+
+/** A container that a backup has frozen is listed as running. */
+function isSeenDown({ down }: StoppedGuestsMemory, { vmid, type, status, node }: ListedGuest, world: DetectorWorld) {
+  if (!(vmid in down) || status === 'unknown' || world.nodes[node]?.online === false) return false;
+  return status === 'running' ? type === 'lxc' : !isHaltedState(status);
 }
 
-/** `stopall` names no guest: it stops all of its node. */
-function vmidsStoppedBy(task: Upid, { down }: StoppedGuestsMemory): number[] {
-  if (/^\d+$/.test(task.id)) return [Number(task.id)];
-  const onItsNode = Object.entries(down).filter(([, { node }]) => node === task.node);
-  return onItsNode.map(([vmid]) => Number(vmid));
-}
-
-function assessGuests(
-  memory: StoppedGuestsMemory,
-  listed: readonly GuestRow[],
-  context: Context,
-): Assessment<Told> | undefined {
-  if (listed.length === 0) return undefined;
-  const troubles: Trouble<Told>[] = [];
-  for (const down of Object.values(memory.down)) down.missed = (down.missed ?? 0) + 1;
-  for (const row of listed) {
-    if (row.template) continue;
-    delete memory.down[row.vmid]?.missed;
-    if (row.status === 'stopped') troubles.push(...seeStoppedGuest(memory, row, context));
-    else if (row.status !== 'unknown') seeStartedGuest(memory, row, context);
+/** Brings what is remembered of a guest up to date with its tasks. */
+function followDowntime(memory: StoppedGuestsMemory, guest: ListedGuest, down: DownGuest, { at, world }: Context) {
+  const { vmid } = guest;
+  const holder = holderOf(memory, guest, world);
+  if (holder?.type === 'vzdump') rememberTask(memory, vmid, holder, at);
+  const downtime = downtimeOf(memory, guest, down, world);
+  const { culprit } = downtime;
+  down.failedStart = culprit && hasTaskFailed(culprit) ? rememberFailedTask(down.failedStart, culprit) : undefined;
+  down.isManagedByHa = haRequestOf(guest, world) !== undefined || undefined;
+  if (hasInterrupted(holder ?? culprit, down, world)) down.isInterrupted ??= true;
+  down.shouldRun = shouldRun(memory, downtime, world);
+  if (down.shouldRun === false) down.offAt = at;
+  delete down.heldUntil;
+  const { order } = memory.last?.[vmid] ?? {};
+  if (Math.max(order?.start ?? 0, memory.bootedAt?.[guest.node] ?? 0) > down.since) delete down.isFromBefore;
+  if (guest.status === 'stopped' && isStoppedOnPurpose(memory, downtime, world)) delete memory.ran[vmid];
+  if (holder && down.shouldRun) {
+    holder.readEvery = MINUTE;
+    down.heldAt = at;
+    if (holder.movedAt) down.movedAt = Math.max(down.movedAt ?? 0, holder.movedAt);
   }
-  // A guest that was down, and then was removed or made into a template, is no longer waited for.
-  for (const [vmid, { missed = 0 }] of Object.entries(memory.down)) {
-    if (missed < POLLS_TO_CONFIRM) continue;
-    delete memory.down[Number(vmid)];
-    delete memory.ran[Number(vmid)];
-  }
-  return { troubles, endOf: (told) => (told.vmid in memory.down ? undefined : endOfDowntime(told, listed)) };
+  return downtime;
 }
 
-function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world, open }: Context): void {
-  const { vmid, node } = row;
-  // Proxmox starts a VM that is off only to back it up, and stops it again.
-  const wasOff = memory.ran[vmid] === undefined;
-  if (heldLock(vmid, world) === 'backup' && (memory.down[vmid] || wasOff)) {
-    // The list may show it running for a moment after the lock has gone.
-    if (wasOff && world.locks[vmid]?.isExplained) memory.stops[vmid] = at;
-    return;
-  }
-  if (wasOff && isInBackupWindow(memory, node, at)) return;
-  // A guest that is paused or halted does not count as running again.
-  if (row.status !== 'running' && open[`guest/${vmid}`]) return;
-  memory.ran[vmid] = at;
-  delete memory.down[vmid];
+/** A task that began later, such as the move of a stopped guest, did not take it down. */
+function hasInterrupted(task: GuestTask | undefined, { since }: DownGuest, world: DetectorWorld): boolean {
+  if (!task || !/(start|reboot|migrate|rollback|vzdump)$/.test(task.type)) return false;
+  return botTimeOf(task, task.start, world) <= since + (STARTING_TASK.test(task.type) ? LIST_LAG : 0);
 }
 
-function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world, open }: Context): Trouble<Told>[] {
-  const { vmid, type, name, node } = row;
-  const key = `guest/${vmid}`;
+function downtimeOf(memory: StoppedGuestsMemory, guest: ListedGuest, down: DownGuest, world: DetectorWorld): Downtime {
+  const { order, work } = memory.last?.[guest.vmid] ?? {};
+  const newest = order && work && taskBeganBefore(order.upid, work.upid) ? work : (order ?? work);
+  const task = newest === order && isPartOfWork(order, work) ? work : newest;
+  const notBefore = Math.max((memory.ran[guest.vmid] ?? 0) - LIST_LAG, memory.bootedAt?.[guest.node] ?? 0);
+  const isRecent = task?.end !== undefined && botTimeOf(task, task.end, world) >= notBefore;
+  const hasLeftItDown = isRecent && (hasTaskFailed(task) || /reboot$|migrate$|^vzdump$/.test(task.type));
+  return { guest, down, holder: holderOf(memory, guest, world), culprit: hasLeftItDown ? task : undefined };
+}
+
+const botTimeOf = ({ node }: GuestTask, time: number, { nodes }: DetectorWorld): number =>
+  time + (nodes[node]?.skew ?? 0);
+
+/** A backup stops a VM in a task of its own, as root. Nobody else can stop a guest that is locked. */
+function isPartOfWork(order: GuestTask | undefined, work: GuestTask | undefined): boolean {
+  if (order?.who !== 'root@pam' || !/(shutdown|pause|suspend)$/.test(order.type) || !work) return false;
+  if (REPLACING_TASK.test(work.type) || taskBeganBefore(order.upid, work.upid)) return false;
+  return order.start <= (work.end ?? order.start);
+}
+
+/** It is undefined for a guest that HA leaves alone. */
+function haRequestOf({ vmid, hastate }: ListedGuest, world: DetectorWorld): string | undefined {
+  if (hastate === undefined || hastate === 'ignored') return undefined;
+  const request = world.haRequest?.(vmid) ?? hastate;
+  return request === 'ignored' ? undefined : request;
+}
+
+/** The result is undefined while that is not known. */
+function shouldRun(memory: StoppedGuestsMemory, downtime: Downtime, world: DetectorWorld): boolean | undefined {
+  const { guest, down } = downtime;
+  if (isStoppedOnPurpose(memory, downtime, world)) return false;
+  if (haRequestOf(guest, world) !== undefined) return true;
+  // Without “Start at boot”, a guest that stops by itself may have been shut down from inside.
+  if (guest.vmid in memory.ran) return down.isInterrupted || down.onboot;
+  if (!down.onboot) return down.onboot;
+  // “Start at boot” speaks of the last boot, and any stop since then is in the guest's tasks.
+  return down.hasHistory && guest.node in (memory.bootedAt ?? {}) ? true : undefined;
+}
+
+function isStoppedOnPurpose(memory: StoppedGuestsMemory, { guest, down, holder }: Downtime, world: DetectorWorld) {
+  const { vmid, node, status, lock } = guest;
+  if (lock === HIBERNATED_LOCK || (status !== 'stopped' && !down.lock)) return true;
+  const request = haRequestOf(guest, world);
+  if (request !== undefined) return HA_WANTS_OFF.test(request);
+  // A stop within a reboot, of the guest or of its node, is not the last word.
+  const leftOffAt = /^stopall$|reboot$/.test(holder?.type ?? '') ? undefined : whenLeftOff(memory, vmid, down, world);
+  if (leftOffAt === undefined) return false;
+  // A boot starts it again, unless it came to this node only afterwards.
+  const { work } = memory.last?.[vmid] ?? {};
+  const cameAt = Math.max(down.arrivedAt ?? 0, work?.type.endsWith('migrate') ? work.start : 0);
+  return down.onboot === false || (memory.bootedAt?.[node] ?? 0) <= Math.max(leftOffAt, cameAt);
+}
+
+/** Returns when somebody stopped the guest, or created, restored or rolled it back without starting it. */
+function whenLeftOff(memory: StoppedGuestsMemory, vmid: number, down: DownGuest, world: DetectorWorld) {
+  const { order, work } = memory.last?.[vmid] ?? {};
   const ranAt = memory.ran[vmid];
-  // Of a guest that was never seen running, nothing says that it should run.
-  if (ranAt === undefined) return [];
-  const previous = memory.down[vmid];
-  // A move takes a guest down only in passing, so one that hangs or broke off explains nothing.
-  const isMoving = row.lock === 'migrate';
-  const isMoveStuck = isMoving && world.locks[vmid]?.isLeft;
-  const wasStoppedByTask = !isMoveStuck && (memory.stops[vmid] ?? 0) >= ranAt - STOP_TAKES;
-  const isExplained =
-    row.lock === HIBERNATED_LOCK ||
-    world.locks[vmid]?.isExplained ||
-    row.hastate !== undefined ||
-    node in world.trouble ||
-    world.nodes[node]?.online === false ||
-    (previous !== undefined && previous.node !== node) ||
-    isInBackupWindow(memory, node, at) ||
-    wasStoppedByTask;
-  if (isExplained) {
-    if (open[key]) return [];
-    delete memory.down[vmid];
-    if (wasStoppedByTask && !isMoving) delete memory.ran[vmid];
-    return [];
+  const isStop = order !== undefined && !STARTING_TASK.test(order.type) && !isPartOfWork(order, work);
+  if (work && REPLACING_TASK.test(work.type) && !(order && taskBeganBefore(work.upid, order.upid))) {
+    const endedAt = botTimeOf(work, work.end ?? 0, world);
+    if (work.end !== undefined && !hasTaskFailed(work)) return endedAt + LIST_LAG >= (ranAt ?? 0) ? endedAt : undefined;
+    // Who stops a guest just to restore it wants it back.
+    const isReplaced = isStop && work.type.endsWith('restore') && !order.type.endsWith('destroy');
+    if (isReplaced && work.start - order.start <= STOP_TAKES) return undefined;
   }
-
-  const down = previous ?? { since: at, looks: 0, node, type };
-  down.looks += 1;
-  memory.down[vmid] = down;
-  if (down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
-  const guest = { vmid, type, name };
-  const means = [
-    ...startErrorLines(guest, down.failedStart?.error),
-    'The guest has “Start at boot”, and no task in Proxmox stopped it.',
-  ];
-  if (row.lock) means.push(`The guest is also locked (${row.lock}), and no task is known to be making progress on it.`);
-  const command = startGuestOffer(guest);
-  const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node], command };
-  const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);
-  return [{ key, told: { vmid, type, node }, severity: 'warning', since: ranAt, guest, node, ...words }];
+  if (!order) return ranAt === undefined ? down.arrivedAt : undefined;
+  const stoppedAt = botTimeOf(order, order.start, world);
+  return isStop && stoppedAt >= (ranAt ?? 0) - STOP_TAKES ? stoppedAt : undefined;
 }
 
-function endOfDowntime({ vmid, type, node }: Told, listed: readonly GuestRow[]): TroubleEnd {
-  const row = listed.find((guest) => guest.vmid === vmid);
-  if (row?.status === 'running' && !row.template) {
-    const words = worded(cardText`${guestPart(row)} runs again on ${row.node}`);
-    return { ...PROVEN_WELL, guest: { vmid, type: row.type, name: row.name }, node: row.node, ...words };
+/** Returns what still excuses a guest that should run. */
+function excuseOf(memory: StoppedGuestsMemory, downtime: Downtime, world: DetectorWorld, at: number) {
+  const { guest, down, holder, culprit } = downtime;
+  const { node } = guest;
+  const backAt = Math.max(down.awayAt ?? 0, memory.bootedAt?.[node] ?? 0);
+  const downAt = Math.max(down.since, down.offAt ?? 0, backAt);
+  const limit = Math.max(downAt, down.movedAt ?? 0) + LONGEST_EXCUSE;
+  const excuses: [until: number, by: string][] = [];
+  if (holder) {
+    const startEndsAt = botTimeOf(holder, holder.start, world) + START_TAKES;
+    excuses.push([STARTING_TASK.test(holder.type) ? startEndsAt : limit, nameOfTask(holder)]);
+  } else {
+    if (!down.failedStart) excuses.push([backAt + START_TAKES, 'the start of its node']);
+    if (down.isManagedByHa) excuses.push([Math.max(downAt, down.heldAt ?? 0) + HA_TAKES, 'its start by HA']);
+    if (node in world.trouble && world.nodes[node]?.state !== 'node-maintenance') excuses.push([limit, 'its node']);
+    // A backup of several guests shows which one it has stopped only by a lock, and that may not be listed yet.
+    const backup = culprit ? undefined : runningOn(memory, node, 'vzdump');
+    if (backup && !down.isFromBefore && ['', `${guest.vmid}`].includes(backup.id))
+      excuses.push([limit, 'a running backup']);
+    const { order, work } = memory.last?.[guest.vmid] ?? {};
+    const lastEnd = Math.max(order?.end ?? 0, work?.end ?? 0);
+    const quietSince = down.isFromBefore ? Math.min(lastEnd, down.since) : Math.max(down.since, down.offAt ?? 0);
+    excuses.push([Math.max(quietSince, down.heldAt ?? 0) + REPORT_AFTER, 'the next check']);
   }
-  const title = row ? cardText`${guestPart(row)}, which is a template now` : `${vmid}, which was removed from ${node}`;
-  return { ...NO_LONGER_SEEN, guest: { vmid, type }, node, ...worded(title), facts: { removed: true } };
+  if (!down.isFromBefore && down.looks < POLLS_TO_CONFIRM) excuses.push([limit, 'the next check']);
+  return excuses.map(([until, by]) => ({ until: Math.min(until, limit), by })).find(({ until }) => until > at);
 }
 
-/** A backup in stop or suspend mode takes guests down, and starts them again. */
-function isInBackupWindow(memory: StoppedGuestsMemory, node: string, at: number): boolean {
-  const lastEndedAt = memory.backedUp[node];
-  if (lastEndedAt !== undefined && at - lastEndedAt < QUIET_AFTER_BACKUP) return true;
-  return Object.entries(memory.backups).some(
-    ([upid, start]) => readUpid(upid)?.node === node && at - start < QUIET_DURING_BACKUP,
-  );
-}
-
-/** For each guest that seems down, its config says whether it should run, and its tasks whether somebody stopped it. */
-export function stoppedGuestsToAsk(memory: StoppedGuestsMemory, at: number): string[] {
-  const endpoints: string[] = [];
-  for (const [vmid, { node, type, onboot, looks, askedAt, failedStart }] of Object.entries(memory.down)) {
-    if (onboot) endpoints.push(...failedTaskLogToAsk(failedStart));
-    if (onboot === false || looks > MAX_POLLS_WITH_QUESTIONS) continue;
-    if (onboot === undefined) endpoints.push(`/nodes/${node}/${type}/${vmid}/config`);
-    if (looks <= POLLS_TO_CONFIRM && at - (askedAt ?? 0) >= ASK_FOR_TASKS_EVERY) {
-      endpoints.push(`/nodes/${node}/tasks?vmid=${vmid}&source=all&limit=20`);
+/** Answers “Does it run?” for each guest that should. */
+export function guestOutcomes(
+  memory: StoppedGuestsMemory & { readonly open: OpenTroubles<ToldDowntime> },
+  world: DetectorWorld,
+  at: number,
+): Outcome[] {
+  const outcomes: Outcome[] = [];
+  for (const guest of Object.values(world.guests)) {
+    const { vmid, type, name, node, status } = guest;
+    const verdict = verdictOn(memory, guest, world, at);
+    if (!verdict) continue;
+    const about = {
+      question: 'guest-runs',
+      guest: { vmid, type, name },
+      node,
+      lastSuccessAt: memory.ran[vmid],
+    } as const;
+    if (verdict.state !== 'bad') outcomes.push({ ...about, ...verdict });
+    else {
+      const others = [world.alertSayingDown?.(vmid), downAlertKey(vmid)].flatMap((key) => key ?? []);
+      const alertKey = isHaltedState(status) ? ALERT_KEYS.haltedVm.of({ vmid }) : downAlertKey(vmid);
+      outcomes.push({ ...about, ...verdict, alertKey, alsoCoveredBy: others.filter((key) => key !== alertKey) });
     }
   }
-  return endpoints;
+  return outcomes;
+}
+
+function verdictOn(
+  memory: Parameters<typeof guestOutcomes>[0],
+  guest: ListedGuest,
+  world: DetectorWorld,
+  at: number,
+): Verdict | undefined {
+  const { vmid, node, status, lastStatus = status } = guest;
+  const down = memory.down[vmid];
+  const isTold = downAlertKey(vmid) in memory.open;
+  if (status === 'unknown' || world.nodes[node]?.online === false) {
+    // A template is listed as stopped, and is not among the guests that are down.
+    const isMeantOff = down ? down.shouldRun === false : lastStatus === 'stopped';
+    return isMeantOff ? undefined : { state: 'unknown', why: 'its node does not report its state' };
+  }
+  if (isHaltedState(status)) return { state: 'bad', why: 'QEMU has halted it' };
+  if (isTold && down && status !== 'stopped' && !down.lock) return { state: 'bad', why: 'it has not run again' };
+  if (!down || !isSeenDown(memory, guest, world)) {
+    // A VM that was seen stopped before runs only for its backup.
+    return status === 'running' && !down?.looks ? { state: 'good' } : undefined;
+  }
+  const downtime = downtimeOf(memory, guest, down, world);
+  const isWanted = shouldRun(memory, downtime, world);
+  if (isWanted === false) return undefined;
+  if (isWanted === undefined) return { state: 'unknown', why: 'it is stopped, and may be meant to run' };
+  const excuse = isTold ? undefined : excuseOf(memory, downtime, world, at);
+  return excuse ? { state: 'excused', ...excuse } : { state: 'bad', why: whyDown(downtime) };
 }

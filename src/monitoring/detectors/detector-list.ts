@@ -3,12 +3,13 @@ import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { certificatesDetector } from '../conditions/certificates.ts';
 import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
 import { datastoreMaintenanceDetector } from '../conditions/datastore-maintenance.ts';
+import { stoppedGuestsToAsk } from '../conditions/guest-downtime/polls.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
-import { stoppedGuestsDetector, stoppedGuestsToAsk } from '../conditions/stopped-guests.ts';
+import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { votesDetector } from '../conditions/votes.ts';
 import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
 import { systemDetectors } from '../systems/index.ts';
@@ -100,8 +101,8 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),
     ...secondCopiesToAsk(memoryOf(memories, runningTwiceDetector), at),
-    ...stoppedGuestsToAsk(memoryOf(memories, stoppedGuestsDetector), at),
     ...zfsPoolEndpointsDue(memoryOf(memories, zfsDetector)),
     ...packageVersionsToAsk(memoryOf(memories, updatesDetector)),
+    ...stoppedGuestsToAsk(memoryOf(memories, stoppedGuestsDetector), at),
   ];
 }

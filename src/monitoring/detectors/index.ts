@@ -16,13 +16,17 @@ import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 import { archiveRows } from './backups/archives.ts';
+import { backupRunsDetector } from './backups/index.ts';
+import { backupActivityOn } from './backups/node-activity.ts';
 import { allDetectors, memoryOf, postedAlerts } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { haDetector, nodeTables } from './ha/index.ts';
+import { sidOfVmid } from './ha/memory.ts';
 import { maskObservation } from './mask-observation.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
+import { findAlertSayingDown } from './told-down.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -242,6 +246,16 @@ class World implements DetectorWorld {
     return memoryOf(this.#parts, stoppedGuestsDetector);
   }
 
+  haRequest(vmid: number) {
+    const ha = memoryOf(this.#parts, haDetector);
+    return ha.disarm ? 'ignored' : ha.services[sidOfVmid(ha, vmid)]?.request;
+  }
+
+  alertSayingDown(vmid: number) {
+    const restarts = memoryOf(this.#parts, restartedGuestsDetector);
+    return findAlertSayingDown(vmid, memoryOf(this.#parts, haDetector), restarts, this.systems);
+  }
+
   get locks() {
     return memoryOf(this.#parts, leftLocksDetector).locked;
   }
@@ -252,6 +266,10 @@ class World implements DetectorWorld {
 
   get posted() {
     return postedAlerts(this.#parts);
+  }
+
+  backupActivity(node: string) {
+    return backupActivityOn(memoryOf(this.#parts, backupRunsDetector), node);
   }
 
   storageAlert(id: string) {

@@ -14,6 +14,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
+import { isHeldByTask } from '../conditions/guest-downtime/tasks.ts';
 import { guestList } from './guest-names.ts';
 import { isQuorateByAnswer } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
@@ -85,7 +86,7 @@ export const restartedGuestsDetector: Detector<RestartedGuestsMemory> = {
   passTime(memory, at, world) {
     const { outage } = memory;
     if (!outage) return endAlertsOfStartedGuests(memory, at, world);
-    if (!isReadyToReport(outage, at)) return [];
+    if (!isReadyToReport(outage, at, world)) return [];
     delete memory.outage;
     return reportOutage(memory, outage, at);
   },
@@ -93,10 +94,11 @@ export const restartedGuestsDetector: Detector<RestartedGuestsMemory> = {
 
 const ongoingOutage = ({ outage }: RestartedGuestsMemory) => (outage?.backAt === undefined ? outage : undefined);
 
-function isReadyToReport({ backAt, down, up }: Outage, at: number): boolean {
+function isReadyToReport({ backAt, down, up }: Outage, at: number, world: DetectorWorld): boolean {
   if (backAt === undefined || at - backAt < MIN_WAIT_FOR_GUESTS) return false;
   const areAllUp = Object.keys(down).every((vmid) => up[Number(vmid)] !== undefined);
-  return areAllUp || at - backAt >= MAX_WAIT_FOR_GUESTS;
+  const isStarting = Object.values(down).some((guest) => isHeldByTask(guest, world, at));
+  return areAllUp || (at - backAt >= MAX_WAIT_FOR_GUESTS && !isStarting);
 }
 
 /** The alert about guests that stayed down ends when none of them is down any more. */

@@ -172,7 +172,7 @@ describe('a site of the proxy', () => {
     expect(web.card).toMatchInlineSnapshot(`
       "2 sites DOWN: docs, wiki
       docs answers with error 502.
-      Behind it is 117 wiki on ovh1. That guest is stopped, and no task in Proxmox did that.
+      Behind it is 117 wiki on ovh1. That guest is stopped, and nobody is known to have wanted that.
       Next: check the log of 117 wiki in Proxmox, then start it."
     `);
     expect(web.news[0]).toMatchObject({

@@ -9,8 +9,10 @@ import {
 import { DAY, HOUR } from '../../../core/basics/time-units.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { vmidAndName } from '../../../core/text/parts.ts';
+import { guestPart, timePart, vmidAndName } from '../../../core/text/parts.ts';
+import { isMoving } from '../../conditions/left-locks.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 
@@ -22,22 +24,29 @@ import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 /** A backup whose log has gone quiet may still run this long, since a container writes no line while it is copied. */
 const MAX_RUNNING_TIME_IF_QUIET = 12 * HOUR;
 const QUIET_AFTER = 4 * HOUR;
+/** A log may grow without any progress. With progress, this is the end even for the largest guest. */
 const MAX_RUNNING_TIME = DAY;
+const MAX_RUNNING_TIME_IF_MOVING = 3 * DAY;
 /** That Proxmox called it running longer ago than this proves nothing about now. */
 const STATUS_VALID_FOR = HOUR;
 
 export function reportHangingBackups({ tasks }: BackupTasksMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const task of Object.values(tasks)) {
-    if (task.long || task.node in world.trouble || !runsTooLong(task, at)) continue;
+    if (task.long || task.node in world.trouble || !runsTooLong(task, at, world)) continue;
     task.long = true;
     news.push(hangsNews(task, at, world));
   }
   return news;
 }
 
-function runsTooLong({ exit, runsAt = 0, start, grewAt = start }: BackupTask, at: number): boolean {
+function runsTooLong(
+  { upid, exit, runsAt = 0, start, grewAt = start }: BackupTask,
+  at: number,
+  world: DetectorWorld,
+): boolean {
   if (exit !== undefined || at - runsAt > STATUS_VALID_FOR) return false;
+  if (isMoving(upid, world, at)) return at - start >= MAX_RUNNING_TIME_IF_MOVING;
   const isQuiet = at - grewAt >= QUIET_AFTER;
   const limit = isQuiet ? MAX_RUNNING_TIME_IF_QUIET : MAX_RUNNING_TIME;
   return at - start >= limit;
@@ -51,6 +60,10 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
   const storageWords = storage ? `storage ${storage}` : 'its storage';
   // `task stop` knows the task's guest by its lock, and stops the tasks of others through the node program.
   const canStop = guest && world.guests[guest.vmid]?.lock === 'backup' && world.limits.withAgent.includes(task.node);
+  const began = timePart(task.start, world.limits.zone);
+  const lines = [cardText`It began ${began}. Until this backup ends, nothing else is backed up on ${task.node}.`];
+  if (guest && world.guests[guest.vmid]?.status === 'stopped')
+    lines.push(cardText`${guestPart(guest)} is stopped, and cannot be started until then.`);
   return {
     kind: 'backup-hangs',
     severity: 'error',
@@ -60,16 +73,12 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
     guest,
     startedAt: task.start,
     at,
-    ...worded(
-      `Backup still RUNNING after ${formatDuration(at - task.start)}: ${where}`,
-      [`Until this backup ends, nothing else is backed up on ${task.node}.`],
-      {
-        id: 'stop-backup',
-        says: `check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
-        needs: [task.node],
-        command: canStop ? { label: 'Stop the backup', command: 'task stop', options: { id: task.upid } } : undefined,
-      },
-    ),
+    ...worded(`Backup still RUNNING: ${where}`, lines, {
+      id: 'stop-backup',
+      says: `check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
+      needs: [task.node],
+      command: canStop ? { label: 'Stop the backup', command: 'task stop', options: { id: task.upid } } : undefined,
+    }),
     facts: { upid: task.upid, storage: storage || undefined },
   };
 }

@@ -133,6 +133,8 @@ export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: 
     commands: first.commands,
     nodes: [node],
     guests: { says: 'Not started', all: guestsDown(reboot) },
+    // A start that failed was posted at once, with its error.
+    explainedBy: missing.length === 1 ? guestsDown(reboot).map(({ vmid }) => awaitedGuestKey(vmid)) : undefined,
     since: reboot.backAt,
     seenAt: reboot.seenAt,
     after: 0,

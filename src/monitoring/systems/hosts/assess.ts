@@ -6,6 +6,7 @@ import { NODES_UNREACHABLE } from '../../../core/systems/systems.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart, nodesIn } from '../../../core/text/parts.ts';
+import { isHeldByTask } from '../../conditions/guest-downtime/tasks.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, isReadingAbsent, isReadingRefused, type LastReading } from '../readings.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
@@ -255,6 +256,9 @@ function followReboot(
   if (unknown.length > 0) due += REBOOT_CHECK_LEAD;
   if (isWanted && (!context.world.nodes[node]?.online || reboot.seenAt < due)) return [];
   const missing = isWanted ? missingAfterReboot(reboot, checked) : [];
+  // Guests that wait for their turn in `startall` are not missing yet.
+  const isStarting = !reboot.missed && reboot.waiting.some((guest) => isHeldByTask(guest, context.world, context.at));
+  if (isStarting && missing.length === 1 && missing[0]?.key === 'guests') return [];
   if (missing.length === 0) {
     delete memory.reboots[node];
     if (isWanted && !reboot.trouble) return [allBackNews(reboot, checked, context.at)];

@@ -36,7 +36,7 @@ export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Di
   if (guest && listed?.status === 'stopped' && !excuse)
     return {
       means: [
-        `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
+        `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and nobody is known to have wanted that.`,
       ],
       next: { id: 'start-guest', says: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.` },
       offers: [startGuestOffer(guest)],

@@ -90,7 +90,7 @@ function whyDown(proxy: ProxyStatus): Pick<DetectedTrouble, 'means' | 'next' | '
   const { dead, invalid, stoppedSince } = proxy.memory;
   if (stoppedSince !== undefined)
     return {
-      means: ['The proxy’s container is stopped, and no task in Proxmox did that.'],
+      means: ['The proxy’s container is stopped, and nobody is known to have wanted that.'],
       next: { id: 'start-guest', says: `check the log of ${vmidAndName(proxy.guest)} in Proxmox, then start it.` },
       offers: [startGuestOffer(proxy.guest)],
     };

@@ -1,0 +1,123 @@
+import { worded } from '../../../core/alerts/advice.ts';
+import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
+import type { CardText } from '../../../core/chat/card.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
+import { vzdumpLockCause } from '../../detectors/backups/diagnosis.ts';
+import { startErrorLines } from '../../detectors/ha/start-error.ts';
+import type { GuestRow } from '../../detectors/resources.ts';
+import { startGuestOffer } from '../../detectors/start-offer.ts';
+import type { Trouble, TroubleEnd } from '../../systems/tracking.ts';
+import { adviceToStopTask } from '../left-locks.ts';
+import type { DownGuest, GuestTask, RunningTask, StoppedGuestsMemory } from './memory.ts';
+import { downAlertKey } from './polls.ts';
+
+/** Words the alert that a guest is down: since when, and what holds it. */
+
+export type ListedGuest = DetectorWorld['guests'][number];
+
+export interface ToldDowntime extends Pick<DownGuest, 'type' | 'node'> {
+  readonly vmid: number;
+  /** The UPID of the task that holds it, and the error of one that failed. Each is empty if there is none. */
+  readonly holder?: string;
+  readonly error?: string;
+}
+
+export interface Downtime {
+  readonly guest: ListedGuest;
+  readonly down: DownGuest;
+  readonly holder?: RunningTask;
+  /** This task has ended, and should have left the guest running. */
+  readonly culprit?: GuestTask;
+}
+
+const TASK_NAMES: readonly (readonly [RegExp, string])[] = [
+  [/^startall$/, 'the start of all guests of its node'],
+  [/^stopall$/, 'the shutdown of its node'],
+  [/start$/, 'its start'],
+  [/reboot$/, 'its reboot'],
+  [/^vzdump$/, 'its backup'],
+  [/migrate$/, 'its migration'],
+  [/restore$/, 'its restore'],
+  [/rollback$/, 'its rollback'],
+];
+
+export const nameOfTask = ({ type }: GuestTask): string =>
+  TASK_NAMES.find(([pattern]) => pattern.test(type))?.[1] ?? `its task ${type}`;
+
+/** One phrase, for lists of outcomes. */
+export function whyDown({ down, holder, culprit }: Downtime): string {
+  if (holder) return `${nameOfTask(holder)} makes no progress`;
+  if (!culprit) return 'it should run, and is stopped';
+  return down.failedStart ? `${nameOfTask(culprit)} failed` : `it did not start after ${nameOfTask(culprit)}`;
+}
+
+export function downtimeTrouble(
+  { ran, firstLookAt }: StoppedGuestsMemory,
+  downtime: Downtime,
+  world: DetectorWorld,
+): Trouble<ToldDowntime> {
+  const { guest: listed, down, holder } = downtime;
+  const { vmid, name, node, status } = listed;
+  const guest = { vmid, type: down.type, name };
+  const ranAt = ran[vmid];
+  const state = status === 'stopped' ? 'down' : 'paused';
+  // A frozen container was listed as running all the time.
+  const isBound = ranAt === undefined || status === 'running';
+  const time = timePart(ranAt ?? down.since, world.limits.zone);
+  const lines = [
+    cardText`The guest has been ${state} since ${time}${isBound ? ' or earlier' : ''}.`,
+    ...causeLines(downtime, world),
+  ];
+  const says = 'check its log in Proxmox, then start it.';
+  const advice = holder
+    ? adviceToStopTask(holder, vmid, world)
+    : { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
+  let cause = holder && `task/${holder.upid}`;
+  if (holder?.type === 'vzdump') cause = vzdumpLockCause(node);
+  const isFromBefore = down.isFromBefore && down.since === firstLookAt;
+  return {
+    key: downAlertKey(vmid),
+    told: { vmid, type: down.type, node, holder: holder?.upid ?? '', error: down.failedStart?.error ?? '' },
+    severity: 'warning',
+    since: ranAt ?? down.since,
+    guest,
+    node,
+    cause,
+    ...worded(cardText`Guest DOWN: ${guestPart(guest)} on ${node}`, lines, advice),
+    facts: isFromBefore ? { isFromBefore } : undefined,
+  };
+}
+
+function causeLines({ guest, down, holder, culprit }: Downtime, { limits }: DetectorWorld): CardText[] {
+  if (holder) {
+    const began = timePart(holder.start, limits.zone);
+    const task = `${nameOfTask(holder)} (${holder.type})`;
+    return [cardText`It is held by ${task}, which began ${began} and shows no progress.`];
+  }
+  const error = down.failedStart?.error;
+  const lines: CardText[] = [];
+  if (culprit?.type.endsWith('start') && error) lines.push(...startErrorLines(guest, error));
+  else if (culprit && error) lines.push(cardText`It stayed down when ${nameOfTask(culprit)} failed: ${quoted(error)}`);
+  else if (culprit) lines.push(`It did not start again after ${nameOfTask(culprit)}.`);
+  else if (down.isManagedByHa) lines.push('Its requested state in HA is “started”, but HA is not starting it.');
+  else lines.push('It has “Start at boot”, and no task was found that should keep it stopped.');
+  if (guest.lock) lines.push(`It is also locked (${guest.lock}), and no running task is known to hold that lock.`);
+  return lines;
+}
+
+/** Takes a guest that is no longer among those that are down, or that is now meant to be off. */
+export function endOfDowntime({ vmid, type, node }: ToldDowntime, row: GuestRow | undefined): TroubleEnd {
+  if (!row) {
+    const words = worded(`${vmid}, which was removed from ${node}`);
+    return { ...NO_LONGER_SEEN, guest: { vmid, type }, node, ...words, facts: { removed: true } };
+  }
+  if (row.template) {
+    const words = worded(cardText`${guestPart(row)}, which is a template now`);
+    return { ...NO_LONGER_SEEN, guest: { vmid, type }, node, ...words, facts: { removed: true } };
+  }
+  const about = { guest: { vmid, type, name: row.name }, node: row.node };
+  if (row.status === 'running')
+    return { ...PROVEN_WELL, ...about, ...worded(cardText`${guestPart(row)} runs again on ${row.node}`) };
+  return { ...NO_LONGER_SEEN, ...about, ...worded(cardText`${guestPart(row)}, which is meant to stay off now`) };
+}

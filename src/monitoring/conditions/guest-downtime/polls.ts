@@ -1,0 +1,145 @@
+import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
+import { GuestConfigAnswer, startsAtBoot } from '../../../core/pve/answers/guest-config.ts';
+import { taskExplainsLock } from '../../../core/pve/locks.ts';
+import { failedTaskLogToAsk, guestTaskOfLog } from '../../detectors/failed-task.ts';
+import { type GuestRow, guestRows, nodeRows } from '../../detectors/resources.ts';
+import type { OpenTroubles } from '../../systems/tracking.ts';
+import { isHaltedState } from '../halted-vms.ts';
+import { heldLock } from '../left-locks.ts';
+import type { DownGuest, StoppedGuestsMemory } from './memory.ts';
+import { seeStorageGrowth, taskLogsToAsk } from './progress.ts';
+import { forgetOldTasks, runningOn, STARTING_TASK } from './tasks.ts';
+
+/** Keeps which guests do not run, and asks for what is needed to judge them. */
+
+const POLLS_TO_COUNT_AS_REMOVED = 3;
+/** The list of guests may lag behind the end of a backup for this long. */
+const LAG_AFTER_BACKUP = 2 * MINUTE;
+const ASK_AGAIN_AFTER = 5 * MINUTE;
+/** The task behind a lock that lasts this long is read now and then, also while its guest runs. */
+const LONG_LOCK = 5 * MINUTE;
+
+export const downAlertKey = (vmid: number): string => `guest/${vmid}`;
+
+interface Look {
+  readonly at: number;
+  readonly world: DetectorWorld;
+  readonly open: Readonly<OpenTroubles<object>>;
+}
+
+/** Takes `/cluster/resources`. */
+export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look): void {
+  const { at, world } = look;
+  memory.firstLookAt ??= at;
+  memory.listedAt = at;
+  memory.bootedAt ??= {};
+  memory.unseen ??= {};
+  for (const { node, status, uptime } of nodeRows(data))
+    if (status === 'online' && uptime) memory.bootedAt[node] = at - uptime;
+  seeStorageGrowth(memory, data, at);
+  const frozen = followLongLocks(memory, look);
+
+  for (const down of Object.values(memory.down)) down.missed = (down.missed ?? 0) + 1;
+  for (const row of guestRows(data)) {
+    if (row.template) continue;
+    const { vmid, status } = row;
+    delete memory.down[vmid]?.missed;
+    if (status === 'unknown' && at === memory.firstLookAt) memory.unseen[vmid] = true;
+    if (status === 'unknown' || (isHaltedState(status) && look.open[downAlertKey(vmid)])) continue;
+    if (status === 'stopped' || frozen.has(vmid) || (status !== 'running' && !isHaltedState(status)))
+      seeDownGuest(memory, row, at).looks += 1;
+    else if (runsOnlyForBackup(memory, row, look)) seeDownGuest(memory, { ...row, lock: undefined }, at);
+    else seeRunningGuest(memory, vmid, at);
+    delete memory.unseen[vmid];
+  }
+  for (const [vmid, down] of Object.entries(memory.down)) {
+    if (world.nodes[down.node]?.online === false) down.awayAt = at;
+    if ((down.missed ?? 0) < POLLS_TO_COUNT_AS_REMOVED) continue;
+    delete memory.down[Number(vmid)];
+    delete memory.ran[Number(vmid)];
+  }
+  forgetOldTasks(memory, at);
+}
+
+/** Has the tasks behind lasting locks read. It returns the containers that a backup has frozen. */
+function followLongLocks({ running = {} }: StoppedGuestsMemory, { at, world }: Look): Set<number> {
+  const frozen = new Set<number>();
+  const tasks = Object.values(running);
+  for (const task of tasks) delete task.readEvery;
+  for (const [vmid, { seenAt = at }] of Object.entries(world.locks)) {
+    const guest = world.guests[Number(vmid)];
+    if (!guest || at - seenAt < LONG_LOCK) continue;
+    for (const task of tasks.filter((task) => taskExplainsLock(task, guest))) {
+      task.readEvery = LONG_LOCK;
+      if (task.hasFrozen && guest.type === 'lxc') frozen.add(guest.vmid);
+    }
+  }
+  return frozen;
+}
+
+function seeRunningGuest(memory: StoppedGuestsMemory, vmid: number, at: number): void {
+  memory.ran[vmid] = at;
+  delete memory.down[vmid];
+}
+
+function seeDownGuest(memory: StoppedGuestsMemory, { vmid, node, type, lock }: GuestRow, at: number): DownGuest {
+  let down = memory.down[vmid];
+  if (!down) {
+    down = { since: at, looks: 0, node, type, lock };
+    const wasThere = at === memory.firstLookAt || memory.unseen?.[vmid];
+    if (!(vmid in memory.ran) && wasThere) down.isFromBefore = true;
+    else if (!(vmid in memory.ran)) down.arrivedAt = at;
+    memory.down[vmid] = down;
+  }
+  if (down.looks === 0) down.since = at;
+  if (down.node !== node) Object.assign(down, { node, arrivedAt: at });
+  return down;
+}
+
+/** Proxmox starts a VM that is off only to back it up, and stops it again. */
+function runsOnlyForBackup(memory: StoppedGuestsMemory, { vmid, type, node }: GuestRow, { at, world }: Look): boolean {
+  const down = memory.down[vmid];
+  const hasRun = vmid in memory.ran;
+  if (type !== 'qemu' || (hasRun && (!down || down.lock === 'backup'))) return false;
+  if (heldLock(vmid, world) === 'backup') return true;
+  if (!down || hasRun || STARTING_TASK.test(memory.last?.[vmid]?.order?.type ?? '')) return false;
+  return runningOn(memory, node, 'vzdump') !== undefined || at - (memory.backedUp[node] ?? 0) < LAG_AFTER_BACKUP;
+}
+
+export function seeGuestConfig(down: DownGuest | undefined, { status, data, at }: Observation): void {
+  if (!down) return;
+  down.configAskedAt = at;
+  const config = status === 200 ? GuestConfigAnswer.safeParse(data).data : undefined;
+  if (!config) return;
+  const onboot = startsAtBoot(config) ?? false;
+  if (down.onboot && !onboot) down.isInterrupted = false;
+  down.onboot = onboot;
+}
+
+/**
+ * The config of a guest that is down says whether it should run, and its tasks whether somebody stopped it. A guest that
+ * is meant to be off costs no further question until its node boots.
+ */
+export function stoppedGuestsToAsk(memory: StoppedGuestsMemory, at: number): string[] {
+  const endpoints = taskLogsToAsk(memory, at);
+  const others: string[] = [];
+  for (const [vmid, down] of Object.entries(memory.down)) {
+    const { node, type, onboot, shouldRun, configAskedAt, askedAt, awayAt = 0 } = down;
+    if (awayAt > at - MINUTE || down.missed || down.looks === 0) continue;
+    const hasRun = vmid in memory.ran;
+    const isDue = (lastAt: number | undefined) =>
+      lastAt === undefined || (shouldRun !== false && Math.abs(at - lastAt) >= ASK_AGAIN_AFTER);
+    const changedAt = Math.max(memory.bootedAt?.[node] ?? 0, memory.last?.[Number(vmid)]?.order?.start ?? 0);
+    const mayHaveChanged = configAskedAt !== undefined && changedAt > configAskedAt && at - configAskedAt >= MINUTE;
+    // At the first look there may be hundreds, which must not delay one that has just gone down.
+    const list = hasRun ? endpoints : others;
+    if (!down.isManagedByHa && (isDue(configAskedAt) || mayHaveChanged))
+      list.push(`/nodes/${node}/${type}/${vmid}/config`);
+    if (isDue(askedAt) && (hasRun || onboot || shouldRun))
+      list.push(`/nodes/${node}/tasks?vmid=${vmid}&source=all&limit=${hasRun ? 20 : 500}`);
+    // The detector of HA reads those of its guests.
+    if (shouldRun && !down.isManagedByHa) list.push(...failedTaskLogToAsk(down.failedStart).filter(guestTaskOfLog));
+  }
+  return [...endpoints, ...others];
+}

@@ -1,0 +1,26 @@
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import type { SystemReport } from '../../core/systems/systems.ts';
+import { unfinishedFailoverOf } from './ha/failover.ts';
+import { type HaMemory, sidOfVmid } from './ha/memory.ts';
+import type { RestartedGuestsMemory } from './restarted-guests.ts';
+
+/** Returns the key of an open alert of HA, a node or an outage that already says that this guest is down. */
+export function findAlertSayingDown(
+  vmid: number,
+  ha: HaMemory,
+  { stillDown = {} }: RestartedGuestsMemory,
+  systems: readonly SystemReport[],
+): string | undefined {
+  const sid = sidOfVmid(ha, vmid);
+  const service = ha.services[sid];
+  const failedNode = service?.stalled ? service.node : unfinishedFailoverOf(service)?.from;
+  const { open, unsolved } = ha.nodes[failedNode ?? ''] ?? {};
+  if (failedNode && (open ?? unsolved)) return ALERT_KEYS.node.of({ node: failedNode });
+  if (service?.error !== undefined && !service.move?.failed) return `ha/${sid}`;
+
+  const isNamed = (guests: readonly { readonly vmid: number }[] = []) => guests.some((guest) => guest.vmid === vmid);
+  const afterBoot = systems
+    .flatMap(({ troubles }) => troubles)
+    .find(({ key, guests }) => ALERT_KEYS.ofNode.read(key)?.matter === 'reboot' && isNamed(guests?.all));
+  return afterBoot?.key ?? Object.keys(stillDown).find((key) => isNamed(stillDown[key]));
+}
