@@ -1,26 +1,25 @@
-import { isOwnBackup, notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
+import { notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import {
   backupClaim,
   backupClaims,
   describeBackupDamage,
+  describeLostChunks,
   isUsableBackup,
-  newestUsableBackup,
 } from '../../src/core/backups/usable-backups.ts';
-import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
-import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
+import { DAY, HOUR, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardText, Fact, Table } from '../../src/core/chat/card.ts';
-import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
+import type { Backup, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { capitalize, countOf, formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
-import { inSlices, mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
 import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import { disksNotBackedUp, isFirstBackupDue, maxBackupAge, volumesNotBackedUp } from '../guest/backups.ts';
+import { disksNotBackedUp, volumesNotBackedUp } from '../guest/backups.ts';
 import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
 import { guestOption, optional } from '../options/index.ts';
 import {
@@ -29,15 +28,9 @@ import {
   CANNOT_READ_BACKUPS,
   readBackupInventory,
 } from './inventory/all-backups.ts';
+import { backupsByGuest, type GuestBackupState, readBackupStates } from './inventory/backup-state.ts';
 import { formatBackupSize } from './inventory/known-backups.ts';
-import {
-  confirmNewestOwners,
-  findNewerOfUnknownOwner,
-  isOfAnotherCluster,
-  OWNER_NOTES,
-  withoutOtherClusters,
-} from './inventory/owners.ts';
-import { backupJobStorage } from './inventory/storages.ts';
+import { confirmNewestOwners, isOfAnotherCluster, OWNER_NOTES, withoutOtherClusters } from './inventory/owners.ts';
 
 export const backupList = defineCommand({
   name: 'backup list',
@@ -60,95 +53,29 @@ export const backupList = defineCommand({
     lastSeenCopies(vmid === undefined ? seen.guests : [seen.findGuest(vmid)], seen, context),
 });
 
-interface GuestBackupState {
-  readonly guest: Guest;
-  /** Its last successful backup. */
-  readonly last: Backup | undefined;
-  /** Its jobs, in words. */
-  readonly job: string;
-  readonly overdue: boolean;
-  /** No recent backup was seen, but there may be one where the bot cannot look. */
-  readonly isUnknown: boolean;
-  /** It has no recent backup of its own, but there is one of which nobody can tell the owner. */
-  readonly isOwnerUnknown: boolean;
-  /** A backup of its own is damaged, and no usable one was made since. */
-  readonly hasNewerDamaged: boolean;
-  /** No enabled job backs it up. */
-  readonly uncovered: boolean;
-  /** It has no backup, and none has been due since it was created. */
-  readonly isNew: boolean;
+const needsAttention = ({ uncovered, overdue, isUnknown, flaw }: GuestBackupState): boolean =>
+  uncovered || overdue || isUnknown || flaw !== undefined;
+
+/** What is excused gets no tick either. */
+function toneOf(rows: readonly GuestBackupState[], { unread }: BackupInventory): Card['tone'] {
+  if (rows.some(needsAttention) || unread.length > 0) return 'warning';
+  return rows.some(({ excuse }) => excuse) ? 'plain' : 'good';
 }
 
-const byGuest = cachePerObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
-
-function backupStateOf(guest: Guest, inventory: BackupInventory, now: number, isNew: boolean): GuestBackupState {
-  const { backups, jobs } = inventory;
-  const ofVmid = byGuest(backups).get(guest.vmid) ?? [];
-  const last = newestUsableBackup(ofVmid);
-  const ownJobs = jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
-  const job = jobs ? describeJobs(ownJobs) : 'unknown';
-  const lacksRecent = last ? now - last.at > maxBackupAge(ownJobs) : !isNew;
-  const doubtful = lacksRecent ? findNewerOfUnknownOwner(ofVmid) : undefined;
-  const isOwnerUnknown = doubtful !== undefined && now - doubtful.at <= maxBackupAge(ownJobs);
-  const isUnknown = isOwnerUnknown || (lacksRecent && mayHaveUnseenBackup(ownJobs, last, inventory));
-  const uncovered = jobs !== undefined && !ownJobs.some(({ enabled }) => enabled);
-  const hasNewerDamaged = ofVmid.some((backup) => isOwnBackup(backup) && backup.at > (last?.at ?? 0));
-  return {
-    guest,
-    last,
-    job,
-    hasNewerDamaged,
-    overdue: lacksRecent && !isUnknown,
-    isUnknown,
-    isOwnerUnknown,
-    isNew,
-    uncovered,
-  };
+function excuseLines(rows: readonly GuestBackupState[], { clock, zone }: ReadContext): string[] {
+  const describe = ({ excuse }: GuestBackupState) =>
+    excuse && `Waiting for ${excuse.by} until ${formatDayNear(toMs(excuse.until), clock.now(), zone)}`;
+  return [...Map.groupBy(rows, describe)]
+    .flatMap(([says, some]) => (says ? `${says}: ${nameGuests(some)}` : []))
+    .slice(0, MAX_NAMED);
 }
 
-/** Logs that show an old backup would show a newer one too. Logs that show none may have been rotated away. */
-function mayHaveUnseenBackup(
-  ownJobs: readonly BackupJob[],
-  last: Backup | undefined,
-  { tokenCannotSee, withGaps, onlyLogged }: BackupInventory,
-): boolean {
-  if (tokenCannotSee) return true;
-  const doubtful = last ? [...withGaps] : [...withGaps, ...onlyLogged];
-  if (ownJobs.length === 0) return doubtful.length > 0;
-  return ownJobs.some((job) => doubtful.includes(backupJobStorage(job)));
+function lostChunksLines(rows: readonly GuestBackupState[], { backups }: BackupInventory): string[] {
+  const unproven = rows
+    .flatMap(({ guest }) => backupsByGuest(backups).get(guest.vmid) ?? [])
+    .filter(({ isUnproven }) => isUnproven);
+  return [...new Set(unproven.map(({ storage }) => storage))].map(describeLostChunks);
 }
-
-/** Each guest costs a request. Of more guests without a backup, those with the highest vmids are likely the new ones. */
-const MAX_ASKED = 30;
-
-/** Returns the vmids of guests whose first backup was not due yet. A guest whose node does not say so is not new. */
-async function findNewGuests(
-  guests: readonly Guest[],
-  inventory: BackupInventory,
-  context: ReadContext,
-): Promise<ReadonlySet<number>> {
-  if (inventory.tokenCannotSee) return new Set();
-  const now = toSeconds(context.clock.now());
-  const withoutBackup = guests.filter(
-    ({ vmid, status }) => status !== 'unknown' && !byGuest(inventory.backups).get(vmid)?.some(isOwnBackup),
-  );
-  const vmids = await mapWithLimit(withoutBackup.slice(-MAX_ASKED), async (guest) => {
-    const jobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
-    const createdAt = answerOf(await attempt(() => context.reader.guestCreatedAt(guest, now - maxBackupAge(jobs))));
-    if (createdAt === undefined || isFirstBackupDue(createdAt, jobs, now, context.zone)) return [];
-    return [guest.vmid];
-  });
-  return new Set(vmids.flat());
-}
-
-function describeJobs(jobs: readonly BackupJob[]): string {
-  if (jobs.length === 0) return 'no backup job';
-  const enabled = jobs.filter((job) => job.enabled);
-  if (enabled.length > 0) return enabled.map((job) => job.id).join(', ');
-  return `only disabled: ${jobs.map((job) => job.id).join(', ')}`;
-}
-
-const NOT_DUE = 'new, no backup due yet';
 
 const LOOK_IN_PROXMOX = 'Next: look in Proxmox, under Backup of the guest.';
 
@@ -164,23 +91,17 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
-  const [configured, newGuests] = await Promise.all([
+  const [configured, rows] = await Promise.all([
     mapWithLimit(guests, (guest) => readConfiguration(guest, reader)),
-    findNewGuests(guests, inventory, context),
+    readBackupStates(guests, inventory, context),
   ]);
   const details = configured.filter((detail) => detail !== undefined);
   const leftOutDisks = new Map(details.map((detail) => [detail.vmid, volumesNotBackedUp(detail.volumes)]));
-  const rows = await inSlices(guests, (slice) =>
-    slice.map((guest) => backupStateOf(guest, inventory, now, newGuests.has(guest.vmid))),
-  );
   rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
-  const isBad =
-    rows.some((row) => row.uncovered || row.overdue || row.isUnknown || row.hasNewerDamaged) ||
-    inventory.unread.length > 0;
   return {
     title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
-    tone: isBad ? 'warning' : 'good',
+    tone: toneOf(rows, inventory),
     lines: overviewLines(rows, details, inventory, context),
     facts: sourceFacts(inventory),
     table: {
@@ -200,25 +121,50 @@ function overviewLines(
 ): CardText[] {
   if (inventory.tokenCannotSee) return [CANNOT_READ_BACKUPS];
   const overdue = rows.filter((row) => row.overdue);
-  const missing = overdue.filter(({ last, hasNewerDamaged }) => !last && !hasNewerDamaged);
-  const damaged = rows.filter(({ hasNewerDamaged }) => hasNewerDamaged);
-  const late = overdue.filter(({ last }) => last);
-  const lines: CardText[] = [];
-  if (missing.length > 0) lines.push(`No backup found: ${nameGuests(missing)}`);
-  if (damaged.length > 0) lines.push(`The newest backup is damaged: ${nameGuests(damaged)}`);
-  if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
+  const lines: CardText[] = lostChunksLines(rows, inventory);
+  const name = (finding: string, some: readonly GuestBackupState[]) => {
+    if (some.length > 0) lines.push(`${finding}: ${nameGuests(some)}`);
+  };
+  name(
+    'No backup found',
+    overdue.filter(({ last, flaw }) => !last && !flaw),
+  );
+  name(
+    'The newest backup is damaged',
+    rows.filter(({ flaw }) => flaw === 'damaged'),
+  );
+  name(
+    'The newest backup is not verified since the loss',
+    rows.filter(({ flaw }) => flaw === 'unproven'),
+  );
+  name(
+    'Last successful backup too old',
+    overdue.filter(({ last, lacksOn }) => last && lacksOn.length === 0),
+  );
+  for (const storage of new Set(overdue.flatMap(({ lacksOn }) => lacksOn)))
+    name(
+      `No recent backup on ${storage}`,
+      overdue.filter(({ lacksOn }) => lacksOn.includes(storage)),
+    );
+  lines.push(...excuseLines(rows, context));
+  if (toneOf(rows, inventory) === 'good') {
+    const oldest = rows.reduce((most, { promisedAge }) => Math.max(most, promisedAge), 0);
+    lines.push(
+      `All have a usable backup from the last ${oldest > 2 * DAY ? countOf(Math.ceil(oldest / DAY), 'day') : countOf(Math.ceil(oldest / HOUR), 'hour')}.`,
+    );
+  }
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
-  if (unknown.length > 0) lines.push(`Unknown if there is a recent backup: ${nameGuests(unknown)}`);
+  name('Unknown if there is a recent backup', unknown);
   lines.push(...sharedNumberLines(rows, inventory), ...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
-  if (worst) lines.push(backupAdvice(worst.guest, inventory, context));
+  if (worst) lines.push(backupAdvice(worst, inventory, context));
   else if (unknown.length > 0) lines.push(LOOK_IN_PROXMOX);
   return lines;
 }
 
 function sharedNumberLines(rows: readonly GuestBackupState[], { backups }: BackupInventory): readonly string[] {
   const lines = rows.some(({ isOwnerUnknown }) => isOwnerUnknown) ? [UNKNOWN_OWNER_LINE] : [];
-  const twins = rows.filter(({ guest }) => byGuest(backups).get(guest.vmid)?.some(isOfAnotherCluster));
+  const twins = rows.filter(({ guest }) => backupsByGuest(backups).get(guest.vmid)?.some(isOfAnotherCluster));
   if (twins.length === 0) return lines;
   return [
     `Another cluster has backups under the same number: ${nameGuests(twins)}. They do not count here, and the jobs of each cluster may delete those of the other.`,
@@ -227,14 +173,15 @@ function sharedNumberLines(rows: readonly GuestBackupState[], { backups }: Backu
 }
 
 function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], now: number): string[] {
-  const { guest, last, job, overdue, isUnknown, isNew } = row;
+  const { guest, last, job, overdue, isUnknown, lacksOn, flaw, excuse } = row;
   const notes: string[] = [];
-  if (overdue && (last || !row.uncovered)) notes.push('overdue');
+  if (overdue && (last || !row.uncovered))
+    notes.push(lacksOn.length > 0 ? `overdue on ${lacksOn.join(', ')}` : 'overdue');
   if (row.uncovered) notes.push(job);
   if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
   else if (isUnknown && last) notes.push('a newer one may exist');
-  if (row.hasNewerDamaged) notes.push('newest: damaged');
-  if (isNew) notes.push(NOT_DUE);
+  if (flaw) notes.push(flaw === 'damaged' ? 'newest: damaged' : 'newest: not verified');
+  if (excuse) notes.push('not due yet');
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
   const name = `${guest.vmid} ${guest.name}`;
@@ -242,7 +189,8 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   const activeJob = row.uncovered ? '' : job;
   if (last)
     return [name, stated.backupAge(backupClaim(last), now).says, note, last.storage, formatBackupSize(last), activeJob];
-  return [name, isUnknown ? 'unknown' : 'none found', note, '', '', activeJob];
+  const none = flaw ? 'none usable' : 'none found';
+  return [name, isUnknown ? 'unknown' : none, note, '', '', activeJob];
 }
 
 /** The configuration says which disks no backup holds. It is undefined where the node does not answer. */
@@ -261,11 +209,13 @@ function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unre
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
   const unknown = rows.filter((row) => row.isUnknown).length;
   if (unknown > 0) return `Backup UNKNOWN for ${unknown} ${ofAll}`;
-  const damaged = rows.filter((row) => row.hasNewerDamaged).length;
+  const damaged = rows.filter((row) => row.flaw === 'damaged').length;
   if (damaged > 0) return `Newest backup DAMAGED for ${damaged} ${ofAll}`;
+  const unproven = rows.filter((row) => row.flaw === 'unproven').length;
+  if (unproven > 0) return `Newest backup NOT VERIFIED for ${unproven} ${ofAll}`;
   if (unread.length > 0) return `Backups OK, but ${countOf(unread.length, 'storage')} could not be read`;
-  const newGuests = rows.filter(({ isNew }) => isNew).length;
-  if (newGuests > 0) return `No backup is overdue, ${newGuests} ${ofAll} ${newGuests === 1 ? 'is' : 'are'} new`;
+  const excused = rows.filter(({ excuse }) => excuse).length;
+  if (excused > 0) return `No backup is overdue, ${excused} ${ofAll} ${excused === 1 ? 'waits' : 'wait'} for one`;
   return `Backups OK, ${countOf(rows.length, 'guest')}`;
 }
 
@@ -292,18 +242,22 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   const now = toSeconds(clock.now());
   const backups = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader);
   const inventory = { ...listed, backups };
-  const [detail, newGuests] = await Promise.all([
+  const [detail, rows] = await Promise.all([
     readConfiguration(guest, context.reader),
-    findNewGuests([guest], inventory, context),
+    readBackupStates([guest], inventory, context),
   ]);
-  const row = backupStateOf(guest, inventory, now, newGuests.has(guest.vmid));
+  // There is one row for each guest.
+  const row = rows[0]!;
   const { last, job, overdue, isUnknown, uncovered } = row;
 
-  const lines: CardText[] = [];
-  lines.push(...sharedNumberLines([row], inventory));
+  const lines: CardText[] = [
+    ...lostChunksLines(rows, inventory),
+    ...excuseLines(rows, context),
+    ...sharedNumberLines(rows, inventory),
+  ];
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
-  else if (overdue || uncovered || row.hasNewerDamaged) lines.push(backupAdvice(guest, inventory, context));
+  else if (overdue || uncovered || row.flaw) lines.push(backupAdvice(row, inventory, context));
   else if (isUnknown) lines.push(LOOK_IN_PROXMOX);
 
   const facts: Fact[] = [];
@@ -318,10 +272,9 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   if (leftOutDisks.length > 0) facts.push({ label: 'Not backed up', value: leftOutDisks.join(', ') });
   facts.push(...sourceFacts(inventory));
 
-  const isBad = overdue || row.hasNewerDamaged || isUnknown || uncovered || inventory.unread.length > 0;
   return {
     title: `${guestTitle(row, withoutOtherClusters(backups).length, inventory)}: ${guestLabel(guest)}`,
-    tone: isBad ? 'warning' : 'good',
+    tone: toneOf(rows, inventory),
     lines,
     facts,
     table: backups.length > 0 ? backupsTable(backups, context) : undefined,
@@ -329,15 +282,17 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
 }
 
 function guestTitle(
-  { last, isNew, overdue, isUnknown, hasNewerDamaged }: GuestBackupState,
+  { last, excuse, overdue, lacksOn, isUnknown, flaw }: GuestBackupState,
   backups: number,
   { tokenCannotSee }: BackupInventory,
 ): string {
   if (tokenCannotSee) return 'Backups cannot be read';
   if (isUnknown) return 'Last backup UNKNOWN';
-  if (backups === 0) return isNew ? capitalize(NOT_DUE) : 'NO backup found';
+  if (backups === 0) return excuse ? 'No backup due yet' : 'NO backup found';
   if (!last) return `${countOf(backups, 'backup')}, but NO usable one`;
-  if (hasNewerDamaged && !overdue) return `${countOf(backups, 'backup')}, the newest is DAMAGED`;
+  if (flaw && !overdue)
+    return `${countOf(backups, 'backup')}, the newest is ${flaw === 'damaged' ? 'DAMAGED' : 'NOT VERIFIED'}`;
+  if (lacksOn.length > 0) return `${countOf(backups, 'backup')}, but NO recent one on ${lacksOn.join(', ')}`;
   if (overdue) return `${countOf(backups, 'backup')}, the last successful one is too old`;
   return countOf(backups, 'backup');
 }
@@ -358,11 +313,18 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
   };
 }
 
-const backupAdvice = (guest: Guest, inventory: BackupInventory, { mayRun }: ReadContext): CardText =>
-  cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator to run '}${backupRunCommand(guest, inventory)}`;
+function backupAdvice(row: GuestBackupState, inventory: BackupInventory, { mayRun }: ReadContext): CardText {
+  // A new backup would take over the lost chunks.
+  if (lostChunksLines([row], inventory).length > 0) return 'Next: verify the backups on the Backup Server.';
+  return cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator to run '}${backupRunCommand(row, inventory)}`;
+}
 
-/** The command has to name a storage where no job does and the guest's node has several. */
-function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory): CardText {
+/** The command has to name a storage where only one lacks a backup, or no job names any and the node has several. */
+function backupRunCommand(
+  { guest, lacksOn: [storage] }: GuestBackupState,
+  { jobs, places }: BackupInventory,
+): CardText {
+  if (storage) return commandText('backup run', { vmid: guest.vmid, storage });
   const command = commandText('backup run', { vmid: guest.vmid });
   const jobNamesStorage = jobs?.some((job) => backupJobIncludes(job, guest) && job.storage !== undefined) ?? true;
   const reachable = [...places.values()].filter(({ node, storage }) => storage.shared || node === guest.node);
@@ -376,6 +338,7 @@ function backupNote(backup: Backup): string {
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
   if (damage) notes.push(`damaged: ${damage}`);
+  else if (backup.isUnproven) notes.push('may be damaged: not checked since chunks were lost');
   else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');

@@ -1,31 +1,8 @@
-import { DAY, HOUR } from '../../src/core/basics/time-units.ts';
 import type { BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
-import { scheduledRunsWithin } from '../../src/core/pve/calendar-event.ts';
 import { dataBindMountsOf } from './bind-mounts.ts';
 
-/** These functions say what a backup leaves out, and when the last successful backup of a guest is too old. */
-
-/** A backup takes its time, and a day has up to 25 hours. */
-const GRACE = 2 * HOUR;
-
-/** Returns the seconds after which a guest's last backup is overdue. The enabled job that runs most often decides. */
-export function maxBackupAge(jobs: readonly BackupJob[]): number {
-  const gaps = jobs.filter((job) => job.enabled).map((job) => longestGapBetweenRuns(job.schedule));
-  if (gaps.length === 0) return DAY + GRACE;
-  return Math.min(...gaps) + GRACE;
-}
-
-/** Whether a guest that was created at `createdAt` should have a backup by now. Without a job it gets a day. */
-export function isFirstBackupDue(createdAt: number, jobs: readonly BackupJob[], now: number, zone: string): boolean {
-  const enabled = jobs.filter((job) => job.enabled);
-  if (now - createdAt > maxBackupAge(enabled)) return true;
-  const days = Math.ceil((now - createdAt) / DAY);
-  return enabled.some(({ schedule = '' }) =>
-    scheduledRunsWithin(schedule, createdAt, days, zone).some((at) => at + GRACE < now),
-  );
-}
+/** These functions say what a backup leaves out. */
 
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */
 export const volumesNotBackedUp = (volumes: readonly Volume[]): readonly string[] =>

@@ -1,13 +1,20 @@
 import type { DetectorWorld } from '../core/alerts/news.ts';
 import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
+import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
+import { memoryOf } from './detectors/detector-list.ts';
 import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
+import { replicationDetector } from './detectors/replication/index.ts';
+import { replicaOutcomes } from './detectors/replication/outcomes.ts';
 
 /** Answers one question from the memories of the detectors, and changes none of them. */
 type Judge = (parts: DetectorMemory['parts'], world: DetectorWorld, at: number) => readonly Outcome[];
 
 /** Each detector raises its alert from the same judgement. */
-const JUDGES: readonly Judge[] = [];
+const JUDGES: readonly Judge[] = [
+  (parts, world, at) => backupOutcomes(memoryOf(parts, backupCoverageDetector), world, at),
+  (parts, world, at) => replicaOutcomes(memoryOf(parts, replicationDetector), world, at),
+];
 
 /** `at` is in epoch seconds. */
 export function outcomesIn(memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS): Outcome[] {

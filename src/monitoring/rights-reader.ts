@@ -10,6 +10,7 @@ import {
   readRightsTable,
 } from '../core/site/monitoring-rights.ts';
 import type { WorldMemory } from './detectors/world.ts';
+import { ARCHIVE_LIST_PATH } from './systems/backups/memory.ts';
 
 /** Reads the rights of the cluster's token as soon as a list lacks something, so that detectors know them first. */
 
@@ -42,7 +43,8 @@ export class ClusterRightsReader {
   /** Returns undefined if the rights that are known will do for this answer. */
   async readFor(answer: Observation, world: WorldMemory): Promise<Observation | undefined> {
     const { endpoint, data, at } = answer;
-    if (!FILTERED_LISTS.includes(endpoint) || !Array.isArray(data)) return undefined;
+    const isFiltered = FILTERED_LISTS.includes(endpoint) || ARCHIVE_LIST_PATH.test(endpoint);
+    if (!isFiltered || !Array.isArray(data)) return undefined;
     const listed = new Set(data.map((row) => String(row?.vmid ?? row?.guest ?? row?.storage)));
     const isResources = endpoint === RESOURCES;
     const known = isResources

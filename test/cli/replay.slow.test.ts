@@ -290,7 +290,7 @@ test('the replay shows how a message stood in the end, also where its title stay
   await replayMessages([join(folder, 'input.json')], undefined, { line, complain: line });
   expect(out.filter((text) => text.includes('Backup TOO OLD: 210 shop'))).toHaveLength(2);
   expect(out.at(-1)).toContain('(edited)');
-  expect(out.at(-1)).toContain('last successful backup on offsite 2 d');
+  expect(out.at(-1)).toContain('last successful backup on offsite');
 });
 
 describe('a recording that cannot be read', () => {

@@ -115,8 +115,10 @@ const ROWS: Record<keyof typeof stated, readonly Row[]> = {
   ],
   backupAge: [
     one('10 min ago', backup, (claim) => stated.backupAge(claim, NOW)),
-    one('10 min 30 s ago', backup, (claim) => stated.backupAge(claim, NOW, { isExact: true })),
     one('10 min ago on attic', backup, (claim) => stated.backupAge(claim, NOW, { namesStorage: true })),
+  ],
+  backupTime: [
+    one('last successful backup on attic Wed 13 Jan 08:59 UTC', backup, (claim) => stated.backupTime(claim, 'UTC', true)),
   ],
   backupTimes: [
     backupTimes('Wed 09:59', 630, true),

@@ -35,7 +35,7 @@ describe('of recorded backups the channel says', () => {
     const said = saidOf('11');
     expect(said).toHaveLength(1);
     expect(said[0]).toMatch(
-      /^warning opens backup-too-old: Backup TOO OLD: 500 dns\n500 dns: last successful backup 1 d 2 h ago\n/,
+      /^warning opens backup-too-old: Backup TOO OLD: 500 dns\n500 dns: last successful backup \w{3} \d+ Dec \d\d:\d\d \w+\n/,
     );
   });
 
@@ -63,7 +63,7 @@ test('a dead job to another site does not hide behind the local one', () => {
   const [told, ...more] = watch.waits(NOW + 60);
   expect(more).toEqual([]);
   expect(told!.text).toBe(
-    'Backup TOO OLD: 210 shop\n210 shop: last successful backup on offsite 9 d ago\nNext: check the backup job in Proxmox, Datacenter → Backup.',
+    'Backup TOO OLD: 210 shop\n210 shop: last successful backup on offsite Mon 9 Nov 11:06 UTC\nNext: check the backup job in Proxmox, Datacenter → Backup.',
   );
   lists(watch, 'offsite', NOW + HOUR, [
     [210, NOW + HOUR],

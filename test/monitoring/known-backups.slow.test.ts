@@ -180,6 +180,6 @@ test('a container that was created a minute ago is not overdue, and leaves the c
   await post('/cluster/replication', { id: '130-0', target: 'ovh3', type: 'local' });
   await root.close();
   world.simulator.world.reports.catchUp();
-  await answerTo('backup list 130', 'New, no backup due yet');
+  await answerTo('backup list 130', 'No backup due yet');
   expect(await answerTo('cluster status', '130-0 is new, and waits for its first run')).toMatch(/^✅/);
 });

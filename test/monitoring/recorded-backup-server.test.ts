@@ -48,7 +48,13 @@ test.each(['before', 'after'])(
     if (order === 'after') expect(hear()).toEqual([]);
     const damaged = () => backupsWithMissingChunks(memoryOf(watch.memory.parts, pbsDetector));
     expect(damaged()).toEqual([
-      { server: 'vault', datastore: 'main', namespace: 'off', name: 'ct/117/2026-12-29T06:13:56Z' },
+      {
+        server: 'vault',
+        datastore: 'main',
+        namespace: 'off',
+        name: 'ct/117/2026-12-29T06:13:56Z',
+        foundAt: expect.any(Number),
+      },
     ]);
     const clean = { upid: upid.replace('6B340A77', '6B341A77'), status: 'OK', endtime: at + 5000 };
     expect(gistOf(watch.sees(TASKS, [clean], at + 5000, PBS))).toEqual(['datastore-gc-finished info ends']);

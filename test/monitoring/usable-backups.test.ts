@@ -3,7 +3,8 @@ import { newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { DAY, HOUR } from '../../src/core/basics/time-units.ts';
 import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
 import { backupsFrom } from '../../src/core/pve/answers/storage.ts';
-import { assessBackupAges, type BackupAgeMemory } from '../../src/monitoring/conditions/backup-age.ts';
+import type { BackupAgeMemory } from '../../src/monitoring/conditions/backup-age.ts';
+import { assessBackupAges } from '../../src/monitoring/conditions/backup-age-alert.ts';
 import { rememberArchives } from '../../src/monitoring/detectors/backups/archives.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { withKnownDamage } from '../../src/monitoring/known-backups/lost-chunks.ts';
@@ -26,10 +27,16 @@ const failed = { ...fresh, verification: { state: 'failed' } };
 function monitoring() {
   const jobs = readMonitoredBackupJobs([{ id: 'nightly', all: 1, storage: 'pbs', schedule: '02:30', enabled: 1 }]);
   const memory: BackupAgeMemory = { since: { 102: 0 }, listed: {}, good: {}, begun: 0, jobs };
-  const world = { guests: { 102: guest }, limits: { backupTooOld: 26 * HOUR }, trouble: {} };
+  const world = {
+    guests: { 102: guest },
+    limits: { backupTooOld: 26 * HOUR, zone: 'UTC' },
+    trouble: {},
+    storages: {},
+    backupActivity: () => ({}),
+  };
   const context = { at: NOW, world } as unknown as SystemContext;
   const sees = (data: unknown, more = {}) => {
-    rememberArchives(memory, { cluster: 'off', node: 'pve1', storage: 'pbs', at: NOW, data, ...more }, world.guests);
+    rememberArchives(memory, { cluster: 'off', node: 'pve1', storage: 'pbs', at: NOW, data, ...more }, context.world);
     return assessBackupAges(memory, Object.values(context.world.guests), context).troubles[0]?.text;
   };
   return { memory, sees };
@@ -68,13 +75,18 @@ describe('beside a cluster that was never seen', () => {
   });
 });
 
+const VERIFIED_AT = NOW - DAY;
+const upid = `UPID:vault:0000002E:00033311:0000000C:${VERIFIED_AT.toString(16)}:verificationjob:main:root@pam:`;
+
 test.each([
-  [{}, old],
-  [{ namespace: 'lab' }, fresh],
+  [{}, undefined],
+  [{ namespace: 'lab' }, undefined],
+  [{ foundAt: VERIFIED_AT }, undefined],
+  [{ foundAt: VERIFIED_AT - 1 }, old],
   [{ datastore: 'second' }, fresh],
   [{ server: 'offsite' }, fresh],
-])('lost chunks count only on the storage that has that backup: %o', async (where, last) => {
-  const data = [old, fresh];
+])('in a datastore with lost chunks, only a backup that was verified since counts: %o', async (where, last) => {
+  const data = [{ ...old, verification: { state: 'ok', upid } }, fresh];
   const cluster = {
     observe: async (endpoint: string) => ({ endpoint, status: 200, data }),
     reader: () => ({
@@ -86,11 +98,13 @@ test.each([
   const connection = withKnownDamage(cluster, {
     servers: { vault: { url: 'https://vault.example:8007' }, offsite: { url: 'https://offsite.example:8007' } },
     incompleteBackups: async () => ({}),
-    lostBackups: async () => [{ server: 'vault', datastore: 'main', namespace: '', name: `ct/102/${HOUR}`, ...where }],
+    lostBackups: async () => [
+      { server: 'vault', datastore: 'main', namespace: '', name: 'ct/7/1', foundAt: NOW - 2 * HOUR, ...where },
+    ],
   });
-  expect(newestUsableBackup((await connection.reader().backups(guest)).found)?.at).toBe(last.ctime);
-  expect(newestUsableBackup(await connection.reader().storedBackups('pve1', 'pbs'))?.at).toBe(last.ctime);
+  expect(newestUsableBackup((await connection.reader().backups(guest)).found)?.at).toBe(last?.ctime);
+  expect(newestUsableBackup(await connection.reader().storedBackups('pve1', 'pbs'))?.at).toBe(last?.ctime);
   const { memory, sees } = monitoring();
   sees(data, await connection.observe('/nodes/pve1/storage/pbs/content?content=backup'));
-  expect(memory.good[102]).toBe(last.ctime);
+  expect(memory.good[102]).toBe(last?.ctime);
 });

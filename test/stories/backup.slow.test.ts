@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { maxBackupAge } from '../../handlers/guest/backups.ts';
+import { maxBackupAge } from '../../src/core/backups/backup-verdict.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { PVE_VERSIONS } from '../setup/extent.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';

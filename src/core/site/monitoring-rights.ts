@@ -34,7 +34,7 @@ export const MONITORING_NEEDS: Readonly<Record<ProxmoxProduct, readonly Monitori
   pbs: [
     { path: '/system/tasks', privilege: 'Sys.Audit',       role: 'Audit',       what: 'tasks' },
     { path: '/datastore',    privilege: 'Datastore.Audit', role: 'Audit',       what: 'datastores' },
-    { path: '/remote',       privilege: 'Remote.Audit',    role: 'RemoteAudit', what: 'the removal of sync jobs with a remote', isMinor: true },
+    { path: '/remote',       privilege: 'Remote.Audit',    role: 'RemoteAudit', what: 'schedules of sync jobs with a remote', isMinor: true },
   ],
 };
 
@@ -49,7 +49,7 @@ export const rightsTableFrom = (held: TokenPrivileges): RightsTable =>
   );
 
 /** What is granted lower down takes the place of what is granted above. */
-function privilegesAt(table: RightsTable, path: string): RightsTable[string] {
+export function privilegesAt(table: RightsTable, path: string): RightsTable[string] {
   const granted = table[path];
   if (granted || path === '/') return granted ?? {};
   const above = privilegesAt(table, path.slice(0, path.lastIndexOf('/')) || '/');

@@ -21,7 +21,7 @@ import {
   formatUpperBound,
   listFirstNames,
 } from './format.ts';
-import { bold, guestsPart, nodePart, vmidAndName } from './parts.ts';
+import { bold, guestsPart, nodePart, timePart, vmidAndName } from './parts.ts';
 
 /**
  * Prints statements about outages and backups from their claims, so that a card cannot print one thing and claim
@@ -38,6 +38,7 @@ export const stated = {
   uptime: stateUptime,
   nodeBack: stateNodeBack,
   backupAge: stateBackupAge,
+  backupTime: stateBackupTime,
   backupTimes: stateBackupTimes,
 };
 
@@ -184,9 +185,15 @@ function stateNodeBack(claim: EventClaim<'rejoined'>, { awaySince, isBound, verb
 export const describeAbsence = (seconds: number, isBound: boolean): string =>
   isBound ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
 
-function stateBackupAge(claim: BackupClaim, now: number, { namesStorage = false, isExact = false } = {}): CardClaim {
-  const age = isExact ? formatDuration(now - claim.at) : formatAge(now - claim.at);
+function stateBackupAge(claim: BackupClaim, now: number, { namesStorage = false } = {}): CardClaim {
+  const age = formatAge(now - claim.at);
   return claimed(namesStorage && claim.storage ? `${age} ago on ${claim.storage}` : `${age} ago`, claim);
+}
+
+/** For a card that stays open, on which an age would soon be too small. */
+function stateBackupTime(claim: BackupClaim, zone: string, namesStorage: boolean): CardText {
+  const where = namesStorage && claim.storage ? ` on ${claim.storage}` : '';
+  return [claimed(`last successful backup${where}`, claim), ' ', timePart(claim.at, zone)];
 }
 
 interface BackupTimesPhrasing {

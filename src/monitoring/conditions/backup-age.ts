@@ -1,21 +1,22 @@
-import { type Wording, worded } from '../../core/alerts/advice.ts';
-import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
-import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
-import { HOUR } from '../../core/basics/time-units.ts';
-import type { CardText } from '../../core/chat/card.ts';
-import { backupJobIncludes, longestGapBetweenRuns } from '../../core/pve/backup-jobs.ts';
-import { cardText } from '../../core/text/card-text.ts';
-import { guestPart, guestsPart } from '../../core/text/parts.ts';
-import { stated } from '../../core/text/stated.ts';
+import type { BackupActivity, DetectorWorld } from '../../core/alerts/news.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
+import {
+  BACKUP_RUNNING_TIME,
+  type BackupExcuse,
+  type BackupFlaw,
+  excuseUntilFirstRun,
+  judgeBackup,
+  maxBackupAge,
+} from '../../core/backups/backup-verdict.ts';
+import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
+import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
 import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups/archives.ts';
 import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
-import { guestList } from '../detectors/guest-names.ts';
-import { isGuestOutOfSight } from '../detectors/rights/sight.ts';
+import { isGuestOutOfSight, wouldBackupsBeListed } from '../detectors/rights/sight.ts';
 import type { SystemContext } from '../systems/system.ts';
-import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 
 /**
- * Detects guests whose last successful backup is too old. Each storage that a job of theirs writes to is checked by
+ * Judges from monitoring's memory whether each guest has the backups that its jobs promise. Each storage is judged by
  * itself: a broken job to another site must not hide behind a local one that works.
  */
 
@@ -31,33 +32,37 @@ export interface BackupAgeMemory extends ArchiveMemory {
   jobSince?: Record<string, number>;
   /** This says for each key of `jobSince` when the last runs were due. */
   due?: Record<string, number[]>;
+  /** By storage and vmid, since when a job takes that guest there. 0: it did when monitoring started. */
+  joined?: Record<string, Record<number, number>>;
+  /** The storages that have been judged before. What is bad on another one was never seen well. */
+  judgedOn?: string[];
+  /** When guests were created shortly before monitoring started, as far as the cluster's list of tasks reached. */
+  created?: Record<number, number>;
 }
 
-/** `places` are the keys of the old backups. */
-export type ToldGuests = { readonly vmids: readonly number[]; readonly places?: readonly string[] };
+export type ListedGuest = DetectorWorld['guests'][number];
 
-type ListedGuest = DetectorWorld['guests'][number];
-
-interface OldBackup {
+export type BackupOutcome = Outcome & {
   readonly guest: ListedGuest;
-  readonly storage: string;
-  /** It is undefined where no backup was found. */
-  readonly lastAt: number | undefined;
-  readonly isStorageEmpty: boolean;
-  readonly isFromLogs: boolean;
-  /** There is a newer backup, which may be another cluster's. */
-  readonly isOwnerUnknown: boolean;
-  readonly isNewestDamaged: boolean;
-}
+  readonly subject: string;
+  readonly flaw: BackupFlaw | undefined;
+  /** That the storage lists no backup of the guest would prove that it has none. */
+  readonly isListWhole: boolean;
+};
+
+export const BACKUP_AGE_KEY = 'backup-age';
 
 /** An older list of a storage proves nothing about now. */
 const LIST_VALID_FOR = 6 * HOUR;
-/** A backup may take this long beyond its schedule. */
-const RUNNING_TIME = 2 * HOUR;
-const MAX_LINES = 10;
+/** A backup task counts as making progress for this long after its log has grown. */
+const PROGRESS_VALID_FOR = HOUR;
+/** No task excuses a late backup for longer. */
+const MAX_DELAY = DAY;
+/** After a task has ended, its storage is listed again within this time. */
+const LISTING_TIME = 10 * MINUTE;
 
 const jobKey = ({ id, storage, schedule }: MonitoredBackupJob): string => `${id} ${storage} ${schedule ?? ''}`;
-const backupKey = (vmid: number, storage: string): string => `${vmid} ${storage}`;
+export const backupKey = (vmid: number, storage: string): string => `${vmid} ${storage}`;
 
 /** A job that is new, or writes elsewhere now, gets time to run before its backups are missed. */
 export function rememberBackupJobTimes(memory: BackupAgeMemory, jobs: readonly MonitoredBackupJob[], at: number): void {
@@ -73,170 +78,115 @@ function recentDueTimes(memory: BackupAgeMemory, key: string, at: number): numbe
   const dueTimes = [...(memory.due?.[key] ?? [])];
   const nextRun = memory.jobs?.find((job) => jobKey(job) === key)?.nextRun;
   if (nextRun !== undefined && nextRun <= at) dueTimes.push(nextRun);
-  const lastEndedIndex = dueTimes.findLastIndex((dueAt) => at - dueAt >= RUNNING_TIME);
+  const lastEndedIndex = dueTimes.findLastIndex((dueAt) => at - dueAt >= BACKUP_RUNNING_TIME);
   return dueTimes.slice(Math.max(0, lastEndedIndex));
+}
+
+const joinedAt = ({ joined }: BackupAgeMemory, storage: string, vmid: number, at: number): number =>
+  joined ? (joined[storage]?.[vmid] ?? at) : 0;
+
+/** A guest that joins a job gets time like a new one. */
+export function rememberJobMembers(memory: BackupAgeMemory, outcomes: readonly BackupOutcome[], at: number): void {
+  const joined: NonNullable<BackupAgeMemory['joined']> = {};
+  for (const { guest, subject } of outcomes) {
+    joined[subject] ??= {};
+    joined[subject][guest.vmid] = joinedAt(memory, subject, guest.vmid, at);
+  }
+  memory.joined = joined;
+}
+
+/** Returns one outcome for each guest and each storage that an enabled job of it writes to. */
+export function judgeBackupAges(
+  memory: BackupAgeMemory,
+  guests: readonly ListedGuest[],
+  context: SystemContext,
+): BackupOutcome[] {
+  const enabledJobs = memory.jobs?.filter(({ enabled }) => enabled) ?? [];
+  return [...Map.groupBy(enabledJobs, ({ storage }) => storage)].flatMap(([storage, jobs]) =>
+    judgeStorage(memory, storage, jobs, guests, context),
+  );
+}
+
+function judgeStorage(
+  memory: BackupAgeMemory,
+  storage: string,
+  storageJobs: readonly MonitoredBackupJob[],
+  guests: readonly ListedGuest[],
+  { at, world }: SystemContext,
+): BackupOutcome[] {
+  const { begun = at, old = {}, goodOn } = memory;
+  const listedAt = memory.listed[storage] ?? memory.empty?.[storage]?.at ?? Number.NEGATIVE_INFINITY;
+  const isUnread = at - listedAt > LIST_VALID_FOR || !goodOn;
+  const isListed = memory.listed[storage] !== undefined && !memory.logged?.[storage];
+  const lastBackups = newestBackupsOnStorage(memory, storage);
+  const [damaged, unproven] = [new Set(memory.damaged?.[storage]), new Set(memory.unproven?.[storage])];
+  const schedules = storageJobs.map((job) => ({
+    job,
+    maxAge: maxBackupAge([job]),
+    since: memory.jobSince?.[jobKey(job)] ?? 0,
+    runs: [...(memory.due?.[jobKey(job)] ?? []), ...(job.nextRun === undefined ? [] : [job.nextRun])],
+  }));
+  const activities = new Map<string, BackupActivity>();
+
+  return guests.flatMap((guest): BackupOutcome[] => {
+    const { vmid, node } = guest;
+    const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
+    if (covering.length === 0) return [];
+    const lastAt = lastBackups[vmid];
+    const maxAge = Math.max(world.limits.backupTooOld, Math.min(...covering.map((one) => one.maxAge)));
+    const isRunSkipped = lastAt !== undefined && covering.every(({ runs }) => isFromLastDueRun(runs, lastAt, at));
+    const promisedAge = isRunSkipped ? Math.max(maxAge, Math.ceil((at - lastAt) / HOUR) * HOUR) : maxAge;
+    const isPlaceListed = world.storages[storage]?.shared || goodOn?.[`${node}/${storage}`] !== undefined;
+    const isListWhole = isListed && isPlaceListed && wouldBackupsBeListed(world, storage, vmid);
+
+    let doubt: string | undefined;
+    if (isUnread || world.isSilent) doubt = 'its storage was not listed lately';
+    else if (node in world.trouble) doubt = 'its node is unreachable';
+    else if (isGuestOutOfSight(world, vmid)) doubt = 'the bot may not see the guest';
+    else if (at - (memory.unconfirmed?.[storage]?.[vmid] ?? 0) <= promisedAge)
+      doubt = 'the owner of the newest one is unknown';
+    // By then a backup would have been made while the bot was looking.
+    else if (lastAt === undefined && !isListWhole && at - begun <= promisedAge)
+      doubt = 'the bot may not see all backups';
+
+    const since = Math.max(
+      memory.since[vmid] ?? at,
+      memory.created?.[vmid] ?? 0,
+      joinedAt(memory, storage, vmid, at),
+      Math.min(...covering.map((one) => one.since)),
+    );
+    const firstRun = excuseUntilFirstRun(
+      since,
+      covering.flatMap(({ runs }) => runs),
+      promisedAge,
+    );
+    const dueAt = Math.max(firstRun.until, (lastAt ?? 0) + promisedAge);
+    if (at > dueAt && !activities.has(node)) activities.set(node, world.backupActivity(node));
+    const excuses = [firstRun, ...excuseByTask(activities.get(node) ?? {}, dueAt, listedAt)];
+
+    let flaw: BackupFlaw | undefined = damaged.has(vmid) ? 'damaged' : undefined;
+    if (unproven.has(vmid)) flaw = 'unproven';
+    const wasBad = backupKey(vmid, storage) in old;
+    // Only a list that is recent says that a backup still exists.
+    const standing = { lastAt: isUnread && !wasBad ? undefined : lastAt, promisedAge, flaw, doubt, excuses, wasBad };
+    const known = { guest, node, subject: storage, lastSuccessAt: lastAt, promisedAge, flaw, isListWhole };
+    return [{ question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...judgeBackup(standing, at) }];
+  });
 }
 
 /**
  * Says whether a backup is from the last run that was due. In spring the clocks skip an hour, and Proxmox skips the jobs
  * of that hour, so that their next run is a day later (PVE 9.2).
  */
-function isFromLastDueRun(
-  { due = {} }: BackupAgeMemory,
-  jobs: readonly MonitoredBackupJob[],
-  backupAt: number,
-  at: number,
-): boolean {
-  return jobs.every((job) => {
-    const dueTimes = [...(due[jobKey(job)] ?? [])];
-    if (job.nextRun !== undefined) dueTimes.push(job.nextRun);
-    const lastEnded = dueTimes.findLast((dueAt) => at - dueAt >= RUNNING_TIME);
-    return lastEnded !== undefined && backupAt >= lastEnded;
-  });
+function isFromLastDueRun(runs: readonly number[], backupAt: number, at: number): boolean {
+  const lastEnded = runs.findLast((dueAt) => at - dueAt >= BACKUP_RUNNING_TIME);
+  return lastEnded !== undefined && backupAt >= lastEnded;
 }
 
-export function assessBackupAges(
-  memory: BackupAgeMemory,
-  guests: readonly ListedGuest[],
-  context: SystemContext,
-): Assessment<ToldGuests> {
-  const { at, world } = context;
-  const enabledJobs = memory.jobs?.filter(({ enabled }) => enabled) ?? [];
-  const jobsByStorage = Map.groupBy(enabledJobs, ({ storage }) => storage);
-  const oldBackups = [...jobsByStorage]
-    .flatMap(([storage, storageJobs]) => findOldBackups(memory, storage, storageJobs, guests, context))
-    .sort((a, b) => a.guest.vmid - b.guest.vmid);
-  const old = new Map(oldBackups.map(({ guest, storage, lastAt = 0 }) => [backupKey(guest.vmid, storage), lastAt]));
-  const left = guestsLeftWithoutBackup(memory, old, world);
-  memory.leftOld = old.size > 0 ? left : [];
-  memory.old = Object.fromEntries(old);
-
-  const oldGuests = [...new Set(oldBackups.map(({ guest }) => guest))];
-  const vmids = oldGuests.map(({ vmid }) => vmid);
-  const lastGood = Object.fromEntries(vmids.map((vmid) => [vmid, memory.good[vmid] ?? null]));
-  const trouble: Trouble<ToldGuests> = {
-    key: 'backup-age',
-    told: { vmids, places: [...old.keys()].sort() },
-    kind: 'backup-too-old',
-    severity: 'warning',
-    guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
-    ...describeOldBackups(oldGuests, oldBackups, jobsByStorage.size > 1, at),
-    facts: {
-      count: vmids.length,
-      lastGood,
-      oldOn: [...new Set(oldBackups.map(({ storage }) => storage))],
-      oldBackups: oldBackups.map(({ guest, storage }) => ({ vmid: guest.vmid, storage })),
-    },
-  };
-  return { troubles: old.size > 0 ? [trouble] : [], endOf: (told) => endOfOldBackups(told, left, world) };
-}
-
-function endOfOldBackups({ vmids }: ToldGuests, leftWithoutBackup: number[], world: DetectorWorld): TroubleEnd {
-  const kind = 'backup-recent';
-  if (leftWithoutBackup.length === 0)
-    return { kind, ...PROVEN_WELL, ...worded(cardText`Backed up again: ${listGuestsByVmid(vmids, world)}`) };
-  const title = cardText`old backups of ${listGuestsByVmid(leftWithoutBackup, world)}`;
-  const means = 'There is no new backup. The guest is gone, or its job was changed.';
-  return { kind, ...NO_LONGER_SEEN, ...worded(title, [means]) };
-}
-
-export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld) {
-  const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  return guestList(guests, 3);
-}
-
-/** Returns the guests that were reported and no longer count as too old, although they got no new backup there. */
-function guestsLeftWithoutBackup(memory: BackupAgeMemory, stillOld: Map<string, number>, world: DetectorWorld) {
-  const vmids = new Set(memory.leftOld);
-  for (const [key, oldAt] of Object.entries(memory.old ?? {})) {
-    if (stillOld.has(key)) continue;
-    const [vmidText, storage = ''] = key.split(' ');
-    const vmid = Number(vmidText);
-    const lastAt = newestBackupsOnStorage(memory, storage)[vmid];
-    const hasNewBackup = lastAt !== undefined && lastAt > oldAt && vmid in world.guests;
-    if (!hasNewBackup) vmids.add(vmid);
-  }
-  return [...vmids];
-}
-
-function findOldBackups(
-  memory: BackupAgeMemory,
-  storage: string,
-  storageJobs: readonly MonitoredBackupJob[],
-  guests: readonly ListedGuest[],
-  { at, world }: SystemContext,
-): OldBackup[] {
-  const { limits, trouble, isSilent } = world;
-  const { begun = at, old = {} } = memory;
-  const emptyList = memory.empty?.[storage];
-  const isStorageEmpty = emptyList !== undefined && memory.listed[storage] === undefined;
-  const listedAt = memory.listed[storage] ?? emptyList?.at;
-  const isUnknown = listedAt === undefined || at - listedAt > LIST_VALID_FOR || (!isStorageEmpty && !memory.goodOn);
-  const lastBackups = newestBackupsOnStorage(memory, storage);
-  const schedules = storageJobs.map((job) => ({ job, gap: longestGapBetweenRuns(job.schedule) }));
-
-  const isTooOld = (guest: ListedGuest): boolean => {
-    const lastAt = lastBackups[guest.vmid];
-    if (!isUnknown && lastAt !== undefined && at - lastAt <= limits.backupTooOld) return false;
-    const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
-    if (covering.length === 0) return false;
-    // What cannot be seen now stays as it was reported.
-    if (isUnknown || isSilent || guest.node in trouble || isGuestOutOfSight(world, guest.vmid))
-      return backupKey(guest.vmid, storage) in old;
-
-    const jobs = covering.map(({ job }) => job);
-    const shortestGap = Math.min(...covering.map(({ gap }) => gap));
-    const allowedAge = Math.max(limits.backupTooOld, shortestGap + RUNNING_TIME);
-    const oldestJobSince = Math.min(...jobs.map((job) => memory.jobSince?.[jobKey(job)] ?? 0));
-    const monitoredSince = Math.max(memory.since[guest.vmid] ?? at, begun);
-    const isOverdue = (madeAt: number | undefined) =>
-      at - Math.max(madeAt ?? monitoredSince, oldestJobSince) > allowedAge &&
-      (madeAt === undefined || !isFromLastDueRun(memory, jobs, madeAt, at));
-    if (!isOverdue(lastAt)) return false;
-    // A recent backup that may be a namesake's in an unseen cluster neither opens the alert nor ends it.
-    const unconfirmedAt = memory.unconfirmed?.[storage]?.[guest.vmid];
-    return unconfirmedAt === undefined || isOverdue(unconfirmedAt) || backupKey(guest.vmid, storage) in old;
-  };
-  const unknownOwner = new Set(memory.unknownOwner?.[storage]);
-  const isFromLogs = memory.logged?.[storage] === true;
-  return guests.filter(isTooOld).map((guest) => ({
-    guest,
-    storage,
-    lastAt: lastBackups[guest.vmid],
-    isStorageEmpty,
-    isFromLogs,
-    isOwnerUnknown: unknownOwner.has(guest.vmid),
-    isNewestDamaged: memory.damaged?.[storage]?.includes(guest.vmid) ?? false,
-  }));
-}
-
-function describeOldBackups(
-  guests: readonly ListedGuest[],
-  backups: readonly OldBackup[],
-  hasSeveralStorages: boolean,
-  at: number,
-): Wording {
-  const noneTitle = backups.some(({ isNewestDamaged }) => isNewestDamaged) ? 'No USABLE backup' : 'No backup FOUND';
-  const title = backups.every(({ lastAt }) => lastAt === undefined) ? noneTitle : 'Backup TOO OLD';
-  const lines: CardText[] = [];
-  for (const { guest, storage, lastAt, isNewestDamaged } of backups.slice(0, MAX_LINES)) {
-    const where = hasSeveralStorages ? ` on ${storage}` : '';
-    const when =
-      lastAt === undefined
-        ? 'not found'
-        : stated.backupAge({ kind: 'usable-backup', vmid: guest.vmid, at: lastAt, storage }, at, { isExact: true });
-    const damage = isNewestDamaged ? '; its newest backup is damaged' : '';
-    lines.push(cardText`${guestPart(guest)}: last successful backup${where} ${when}${damage}`);
-  }
-  if (backups.length > MAX_LINES) lines.push([guestsPart(guests, `and ${backups.length - MAX_LINES} more`)]);
-  const emptyStorages = new Set(backups.filter(({ isStorageEmpty }) => isStorageEmpty).map(({ storage }) => storage));
-  if (emptyStorages.size > 0) {
-    const names = [...emptyStorages].join(', ');
-    lines.push(`Storage ${names} lists no backup at all: none was made, or this bot may not see them.`);
-  }
-  if (backups.some(({ isFromLogs }) => isFromLogs))
-    lines.push('This comes from the task logs. The bot cannot see which backups exist.');
-  if (backups.some(({ isOwnerUnknown }) => isOwnerUnknown)) lines.push(UNKNOWN_OWNER_LINE);
-  const advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
-  return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
+/** A large guest takes hours, and the others of its node wait for it. */
+function excuseByTask({ movedAt, endedAt = 0 }: BackupActivity, dueAt: number, listedAt: number): BackupExcuse[] {
+  if (movedAt !== undefined)
+    return [{ until: Math.min(movedAt + PROGRESS_VALID_FOR, dueAt + MAX_DELAY), by: 'a running backup' }];
+  if (endedAt <= listedAt) return [];
+  return [{ until: Math.min(endedAt + LISTING_TIME, dueAt + MAX_DELAY), by: 'the result of its last run' }];
 }

@@ -7,9 +7,11 @@ import {
   type Observation,
   PROVEN_WELL,
 } from '../../core/alerts/news.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
+import { readUpid } from '../../core/pve/upid.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
@@ -19,14 +21,10 @@ import { guestList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows, strictName } from '../detectors/read-answers.ts';
 import { guestRows } from '../detectors/resources.ts';
 import { isGuestOutOfSight } from '../detectors/rights/sight.ts';
-import type { Trouble } from '../systems/tracking.ts';
-import {
-  assessBackupAges,
-  type BackupAgeMemory,
-  listGuestsByVmid,
-  rememberBackupJobTimes,
-  type ToldGuests,
-} from './backup-age.ts';
+import { tasksWithUpid } from '../detectors/task-rows.ts';
+import type { OpenTroubles, Trouble } from '../systems/tracking.ts';
+import { type BackupAgeMemory, judgeBackupAges, rememberBackupJobTimes } from './backup-age.ts';
+import { assessBackupAges, listGuestsByVmid, type ToldGuests } from './backup-age-alert.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
 
 /** Detects guests that have no backup job, and guests whose last successful backup is too old. */
@@ -55,13 +53,13 @@ const NotBackedUpRow = z.object({ vmid: num, name: maybe(strictName) });
 export const backupCoverageDetector = defineCondition<BackupCoverageMemory, ToldGuests>({
   name: 'backup coverage',
   kinds: { bad: 'backup-not-covered', ok: 'backup-covered' },
-  postsAgainOn: ['vmids', 'places'],
+  postsAgainOn: ['vmids', 'places', 'state'],
   hasNoDuration: true,
   initialMemory: { templates: [], since: {}, listed: {}, good: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
     if (CONTENT_PATH.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
-    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources'].includes(path);
+    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources', '/cluster/tasks'].includes(path);
   },
   readAnswer(memory, observation, { world }) {
     if (observation.status === 200 && Array.isArray(observation.data)) rememberAnswer(memory, observation, world);
@@ -73,7 +71,7 @@ export const backupCoverageDetector = defineCondition<BackupCoverageMemory, Told
     if (memory.judgedAt !== undefined && at >= memory.judgedAt && at - memory.judgedAt < MINUTE) return undefined;
     memory.judgedAt = at;
     if (!memory.jobs || memory.begun === undefined) return undefined;
-    const guests = Object.values(world.guests).filter(({ vmid }) => !memory.templates.includes(vmid));
+    const guests = guestsToJudge(memory, world);
     const ages = assessBackupAges(memory, guests, context);
     return {
       troubles: [...missingJobs(memory, guests, context), ...ages.troubles],
@@ -81,6 +79,36 @@ export const backupCoverageDetector = defineCondition<BackupCoverageMemory, Told
     };
   },
 });
+
+const guestsToJudge = ({ templates }: BackupCoverageMemory, world: DetectorWorld) =>
+  Object.values(world.guests).filter(({ vmid }) => !templates.includes(vmid));
+
+/** Answers for each guest whether it has a usable backup, as recent as its jobs promise. */
+export function backupOutcomes(memory: CoverageWithAlerts, world: DetectorWorld, at: number): Outcome[] {
+  const guests = guestsToJudge(memory, world);
+  if (guests.length === 0) return [];
+  if (!memory.jobs) return [{ question: 'backup', state: 'unknown', why: 'the backup jobs were not read' }];
+  const nameOf = ({ vmid, type, name }: GuestName) => ({ vmid, type, name });
+  const judged = judgeBackupAges(memory, guests, { at, world });
+  const inJob = new Set(judged.map(({ guest }) => guest.vmid));
+  const uncovered = new Set(findUncovered(memory, guests, at, memory.open).map(({ vmid }) => vmid));
+  const withoutJob = guests
+    .filter(({ vmid }) => !inJob.has(vmid))
+    .map((guest): Outcome => {
+      const about = { question: 'backup', guest: nameOf(guest), node: guest.node, alertKey: KEY } as const;
+      if (uncovered.has(guest.vmid)) return { ...about, state: 'bad', why: 'it has no backup job' };
+      const until = (memory.since[guest.vmid] ?? at) + NEW_GUEST_GRACE;
+      if (at < until) return { ...about, state: 'excused', until, by: 'a backup job' };
+      // Proxmox also counts a job that is bound to another node.
+      return { ...about, state: 'unknown', why: 'no job was found that backs it up on its node' };
+    });
+  return [
+    ...judged.map(({ flaw: _, isListWhole: __, ...one }) => ({ ...one, guest: nameOf(one.guest) })),
+    ...withoutJob,
+  ];
+}
+
+type CoverageWithAlerts = BackupCoverageMemory & { readonly open: Readonly<OpenTroubles<ToldGuests>> };
 
 function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, world: DetectorWorld): void {
   const { endpoint, data, at, fromLogs } = observation;
@@ -91,11 +119,13 @@ function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, 
     const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
     const listing = { ...observation, node, storage: decodeURIComponent(storage), data, vmid };
     if (fromLogs) rememberLoggedBackups(memory, listing, fromLogs === 'all');
-    else rememberArchives(memory, listing, world.guests);
+    else rememberArchives(memory, listing, world);
   } else if (path === '/cluster/backup') {
     const jobs = readMonitoredBackupJobs(data);
     rememberBackupJobTimes(memory, jobs, at);
     memory.jobs = jobs;
+  } else if (path === '/cluster/tasks') {
+    memory.created ??= creationTimesIn(data);
   } else if (path === NOT_BACKED_UP_PATH) {
     memory.noneAt = at;
     const listed = readableRows(NotBackedUpRow, data);
@@ -104,6 +134,14 @@ function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, 
   } else {
     rememberGuests(memory, data, at, world);
   }
+}
+
+function creationTimesIn(data: unknown): Record<number, number> {
+  const tasks = tasksWithUpid(data).flatMap(({ upid }) => readUpid(upid) ?? []);
+  const creations = tasks
+    .filter(({ type }) => /^(vz|qm)(create|restore)$/.test(type))
+    .sort((a, b) => a.start - b.start);
+  return Object.fromEntries(creations.map(({ id, start }) => [id, start]));
 }
 
 /** A vmid may be given out again: what was backed up before a guest existed belongs to another guest. */
@@ -149,16 +187,26 @@ export function guestsWithoutBackupJob(
   });
 }
 
-function missingJobs(
+function findUncovered(
   { none, jobs, since }: BackupCoverageMemory,
+  all: readonly PlacedGuest[],
+  at: number,
+  open: CoverageWithAlerts['open'],
+): GuestWithoutBackupJob[] {
+  if (!none || !jobs) return [];
+  const inNoJob = none.map(({ vmid }) => vmid);
+  return guestsWithoutBackupJob(jobs, inNoJob, all).filter(
+    ({ vmid }) => at - (since[vmid] ?? at) >= NEW_GUEST_GRACE || open[KEY]?.told?.vmids.includes(vmid),
+  );
+}
+
+function missingJobs(
+  memory: BackupCoverageMemory,
   all: readonly PlacedGuest[],
   { at, open }: ConditionContext<ToldGuests>,
 ): Trouble<ToldGuests>[] {
-  if (!none || !jobs) return [];
-  const inNoJob = none.map(({ vmid }) => vmid);
-  const uncovered = guestsWithoutBackupJob(jobs, inNoJob, all).filter(
-    ({ vmid }) => at - (since[vmid] ?? at) >= NEW_GUEST_GRACE || open[KEY]?.told?.vmids.includes(vmid),
-  );
+  const { jobs = [] } = memory;
+  const uncovered = findUncovered(memory, all, at, open);
   if (uncovered.length === 0) return [];
   const hasJobToJoin = jobs.some(({ enabled }) => enabled);
   const guests = uncovered.map(({ disabledJob: _, ...guest }) => guest);

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups/backups.ts';
 import type { PbsConnection } from '../../core/backups/pbs.ts';
 import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
+import { mayAudit, parseRightsTable } from '../../core/site/monitoring-rights.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
 import { formatPbsSnapshotName } from '../detectors/backup-server/snapshots.ts';
 
@@ -36,6 +37,12 @@ export async function listOnBackupServer(
   const endpoint = `/admin/datastore/${encodeURIComponent(datastore)}/snapshots${query}`;
   const { data } = await server.connection.read(endpoint, { isSlow });
   if (!Array.isArray(data)) return undefined;
+  if (data.length === 0) {
+    // A token that may only make backups is shown only its own.
+    const path = ['/datastore', datastore, ...(namespace ? [namespace] : [])].join('/');
+    const answer = await server.connection.read(`/access/permissions?path=${encodeURIComponent(path)}`);
+    if (!mayAudit(parseRightsTable(answer.data) ?? {}, path)) return undefined;
+  }
   const snapshots = await inSlices(data, (slice) => z.array(Snapshot).safeParse(slice).data ?? [], 1000);
   if (snapshots.length < data.length) return undefined;
   return snapshots.filter(isGuestBackup).map((snapshot) => contentRowOf(snapshot, storage.id));

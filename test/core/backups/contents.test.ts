@@ -37,9 +37,12 @@ test('a backup that failed its test is inspected by restoring that guest', () =>
 
 test('lost chunks make only the backups that need them unusable', () => {
   const [newer, older] = [backup(103, 1), backup(103, 25)];
-  expect(withLostChunks([newer, older], [newer.volid]).map(isUsableBackup)).toEqual([false, true]);
+  expect([newer, older].map((one) => withLostChunks(one, { foundAt: 1, volids: [newer.volid] }))).toMatchObject([
+    { lacksChunks: true },
+    { isUnproven: true },
+  ]);
   expect(withLostChunks([newer], [newer.volid])).toMatchObject([newer]);
-  expect(withLostChunks([newer, older]).map(isUsableBackup)).toEqual([true, true]);
+  expect([newer, older].map((one) => isUsableBackup(withLostChunks(one, undefined)))).toEqual([true, true]);
 });
 
 test('a path is found among other arguments, as text or as bytes', () => {

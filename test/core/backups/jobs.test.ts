@@ -1,14 +1,10 @@
 import { expect, test } from 'vitest';
-import {
-  backupJobsIfPermitted,
-  disksNotBackedUp,
-  isFirstBackupDue,
-  maxBackupAge,
-  volumesNotBackedUp,
-} from '../../../handlers/guest/backups.ts';
+import { backupJobsIfPermitted, disksNotBackedUp, volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
+import { excuseUntilFirstRun, maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
 import { HOUR } from '../../../src/core/basics/time-units.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import { backupJobIncludes, backupJobMemberParams, nameBackupJob } from '../../../src/core/pve/backup-jobs.ts';
+import { scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
 import { backupJob, fakeView, fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { failing, silent } from '../../support/views/outcomes.ts';
 
@@ -65,8 +61,10 @@ test.each<[string, number, BackupJob[]]>([
   ['a job on Saturdays', 5 * 24 + 2 + 2, [WEEKLY]],
 ])('with %s, a guest from Monday 00:00 needs its first backup after %i hours', (_, hours, jobs) => {
   const createdAt = Date.UTC(2026, 11, 7) / 1000;
-  const isDueAfter = (seconds: number) => isFirstBackupDue(createdAt, jobs, createdAt + seconds, 'UTC');
-  expect([isDueAfter(hours * HOUR), isDueAfter(hours * HOUR + 1)]).toEqual([false, true]);
+  const runs = jobs.flatMap(({ enabled, schedule }) =>
+    enabled ? scheduledRunsWithin(schedule, createdAt, 8, 'UTC') : [],
+  );
+  expect(excuseUntilFirstRun(createdAt, runs, maxBackupAge(jobs)).until).toBe(createdAt + hours * HOUR);
 });
 
 test('a backup leaves out excluded disks, devices and bind mounts', async () => {

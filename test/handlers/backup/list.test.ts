@@ -15,12 +15,22 @@ function madeHoursAgo(hours: number | undefined) {
 test('a guest that was made after the last run of its job is not overdue', async () => {
   const all = await answerOf('backup list', {}, madeHoursAgo(11));
   expect(all).toMatchObject({
-    title: expect.stringMatching(/^No backup is overdue, 1 of \d+ guests is new/),
-    tone: 'good',
+    title: expect.stringMatching(/^No backup is overdue, 1 of \d+ guests waits for one/),
+    tone: 'plain',
   });
-  expect(all.table?.rows[0]?.slice(1, 3)).toEqual(['none found', 'new, no backup due yet']);
+  expect(all.table?.rows[0]?.slice(1, 3)).toEqual(['none found', 'not due yet']);
   const one = await answerOf('backup list', { vmid: '103' }, madeHoursAgo(11));
-  expect(one).toMatchObject({ title: expect.stringMatching(/^New, no backup due yet: CT 103/), tone: 'good' });
+  expect(one).toMatchObject({ title: expect.stringMatching(/^No backup due yet: CT 103/), tone: 'plain' });
+});
+
+test('a job to another storage that has made nothing does not hide behind one that works', async () => {
+  const world = madeHoursAgo(undefined);
+  world.backups = world.guests.map(({ vmid }) => backup(vmid, 11));
+  expect(await answerOf('backup list', {}, world)).toMatchObject({ tone: 'good' });
+  world.backupJobs = [...world.backupJobs!, { ...backupJob('away', [103]), storage: 'offsite' }];
+  const card = await answerOf('backup list', {}, world);
+  expect(card.title).toMatch(/^Backup OVERDUE for 1 of/);
+  expect(card.lines).toContainEqual(expect.stringMatching(/^No recent backup on offsite: 103 /));
 });
 
 test.each([

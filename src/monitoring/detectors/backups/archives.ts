@@ -1,19 +1,16 @@
-import type { Observation } from '../../../core/alerts/news.ts';
+import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
 import {
   type BackupCandidate,
   type ForeignGuest,
   judgeBackupOwners,
   possibleTwins,
 } from '../../../core/backups/backup-owner.ts';
-import {
-  isIntactBackup,
-  isUsableBackup,
-  newestUsableBackup,
-  withLostChunks,
-} from '../../../core/backups/usable-backups.ts';
+import { flawOfNewestBackup } from '../../../core/backups/backup-verdict.ts';
+import { isIntactBackup, newestUsableBackup, withLostChunks } from '../../../core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
 import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
+import { wouldBackupsBeListed } from '../rights/sight.ts';
 
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 
@@ -36,7 +33,12 @@ export interface ArchiveMemory {
   unconfirmed?: Record<string, Record<number, number>>;
   /** The newest backup of these guests on that storage is damaged. */
   damaged?: Record<string, number[]>;
+  /** The same for a newest backup that was not verified since its datastore lost chunks. */
+  unproven?: Record<string, number[]>;
 }
+
+const MARKS = ['unknownOwner', 'damaged', 'unproven'] as const;
+type Mark = (typeof MARKS)[number];
 
 type Archive = StorageContentRow & { ctime: number };
 
@@ -79,7 +81,9 @@ export function judgeArchives(
   return { backups: judged, unconfirmed: likely?.at === newestUsableBackup(judged)?.at ? undefined : likely };
 }
 
-export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests: Guests): void {
+type ListingWorld = Pick<DetectorWorld, 'guests' | 'storages' | 'rights'>;
+
+export function rememberArchives(memory: ArchiveMemory, listing: Listing, world: ListingWorld): void {
   const { node, storage, data, at, vmid: onlyVmid } = listing;
   const groups = [...Map.groupBy(archiveRows(data), vmidOfBackup)];
   const archivesByGuest = groups.filter((group): group is [number, Archive[]] => group[0] !== undefined);
@@ -87,8 +91,8 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests
   memory.empty ??= {};
   memory.goodOn ??= {};
   if (isWholeList) delete memory.logged?.[storage];
+  if (isWholeList) forgetVanishedArchives(memory, listing, new Set(archivesByGuest.map(([vmid]) => vmid)), world);
   if (archivesByGuest.length === 0) {
-    // A missing right also gives an empty list, so the known backups are not forgotten.
     if (isWholeList) memory.empty[storage] = { since: memory.empty[storage]?.since ?? at, at };
     return;
   }
@@ -98,45 +102,79 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests
   }
 
   const newest: Record<number, number> = {};
-  const ofOthers = (vmids: number[] = []) => new Set(isWholeList ? [] : vmids.filter((vmid) => vmid !== onlyVmid));
-  const unknownOwner = ofOthers(memory.unknownOwner?.[storage]);
-  const damaged = ofOthers(memory.damaged?.[storage]);
+  const ofOthers = (mark: Mark) =>
+    (isWholeList ? [] : (memory[mark]?.[storage] ?? [])).filter((vmid) => vmid !== onlyVmid);
+  const marked = {
+    unknownOwner: ofOthers('unknownOwner'),
+    damaged: ofOthers('damaged'),
+    unproven: ofOthers('unproven'),
+  };
   const unconfirmedAt = isWholeList ? {} : { ...memory.unconfirmed?.[storage] };
   const remembered = timesPerNode(memory, storage);
+  const isOnePlace = (times: object) =>
+    world.storages[storage]?.shared || times === memory.goodOn?.[`${node}/${storage}`];
   for (const [vmid, archives] of archivesByGuest) {
-    const { backups, unconfirmed } = judgeArchives(archives, vmid, listing, guests);
+    const { backups, unconfirmed } = judgeArchives(archives, vmid, listing, world.guests);
     const last = newestUsableBackup(backups);
     if (last && last.at >= (memory.since[vmid] ?? 0)) newest[vmid] = last.at;
     if (unconfirmed) unconfirmedAt[vmid] = unconfirmed.at;
     else delete unconfirmedAt[vmid];
     const mayBeOurs = backups.filter(({ owner }) => owner !== 'another-cluster');
-    for (const backup of mayBeOurs.filter((one) => one.at > (newest[vmid] ?? 0) && !isUsableBackup(one))) {
-      if (isIntactBackup(backup)) unknownOwner.add(vmid);
-      else if (!backup.owner) damaged.add(vmid);
-    }
-    // A backup that turns out damaged, unfinished or another cluster's is forgotten, through whichever node it was seen.
+    if (mayBeOurs.some((one) => one.at > (newest[vmid] ?? 0) && one.owner && isIntactBackup(one)))
+      marked.unknownOwner.push(vmid);
+    const flaw = flawOfNewestBackup(backups);
+    if (flaw) marked[flaw].push(vmid);
+    // A backup that turns out deleted, damaged, unfinished or another cluster's is forgotten.
     const possible = new Set(mayBeOurs.filter(isIntactBackup).map((backup) => backup.at));
     const refuted = archives.filter(({ ctime }) => !possible.has(ctime));
     for (const times of remembered) {
-      if (possible.size === 0 || refuted.some(({ ctime }) => ctime === times[vmid])) delete times[vmid];
+      const isRefuted = possible.size === 0 || refuted.some(({ ctime }) => ctime === times[vmid]);
+      if (isRefuted || (isOnePlace(times) && !possible.has(times[vmid] ?? 0))) delete times[vmid];
     }
   }
   if (Object.keys(unconfirmedAt).length > 0) memory.unconfirmed = { ...memory.unconfirmed, [storage]: unconfirmedAt };
   else delete memory.unconfirmed?.[storage];
-  if (damaged.size > 0) memory.damaged = { ...memory.damaged, [storage]: [...damaged] };
-  else delete memory.damaged?.[storage];
-  if (unknownOwner.size > 0) memory.unknownOwner = { ...memory.unknownOwner, [storage]: [...unknownOwner] };
-  else delete memory.unknownOwner?.[storage];
-  // A guest that is not in the list may be one whose backups this token may not see.
+  for (const mark of MARKS) {
+    if (marked[mark].length > 0) memory[mark] = { ...memory[mark], [storage]: marked[mark] };
+    else delete memory[mark]?.[storage];
+  }
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
+  refreshNewestTimes(
+    memory,
+    archivesByGuest.map(([vmid]) => vmid),
+  );
+}
 
-  const timesEverywhere = Object.values(memory.goodOn);
-  for (const [vmid] of archivesByGuest) {
+function refreshNewestTimes({ good, goodOn = {} }: ArchiveMemory, vmids: readonly number[]): void {
+  const timesEverywhere = Object.values(goodOn);
+  for (const vmid of vmids) {
     const backupTimes = timesEverywhere.map((times) => times[vmid]).filter((time) => time !== undefined);
-    if (backupTimes.length > 0) memory.good[vmid] = Math.max(...backupTimes);
-    else delete memory.good[vmid];
+    if (backupTimes.length > 0) good[vmid] = Math.max(...backupTimes);
+    else delete good[vmid];
   }
+}
+
+/** A missing right also takes backups out of a list, so only those that the token would see count as deleted. */
+function forgetVanishedArchives(
+  memory: ArchiveMemory,
+  { node, storage, data, at }: Listing,
+  listed: ReadonlySet<number>,
+  world: ListingWorld,
+): void {
+  // A row that cannot be read may be the missing backup.
+  if (!Array.isArray(data) || archiveRows(data).length < data.length || !wouldBackupsBeListed(world, storage)) return;
+  const own = memory.goodOn?.[`${node}/${storage}`] ?? {};
+  memory.goodOn = { ...memory.goodOn, [`${node}/${storage}`]: own };
+  memory.listed[storage] = at;
+  for (const times of world.storages[storage]?.shared ? timesPerNode(memory, storage) : [own]) {
+    const vanished = Object.keys(times)
+      .map(Number)
+      .filter((vmid) => !listed.has(vmid) && wouldBackupsBeListed(world, storage, vmid));
+    for (const vmid of vanished) delete times[vmid];
+    refreshNewestTimes(memory, vanished);
+  }
+  if (listed.size === 0 && world.storages[storage]?.shared) for (const mark of MARKS) delete memory[mark]?.[storage];
 }
 
 /**

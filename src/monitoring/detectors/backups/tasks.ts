@@ -55,6 +55,8 @@ export interface BackupTasksMemory {
   told: Record<string, number>;
   /** This says for each node when its newest known task began. */
   newest: Record<string, number>;
+  /** For each node, when its last backup task ended. */
+  endedAt?: Record<string, number>;
   /** This says for each vmid when a guest with it was last destroyed. */
   destroyed?: Record<string, number>;
   /** The tasks of the cluster were last read at `listedAt`. The endpoints in `toAsk` have what that list has dropped. */
@@ -72,8 +74,8 @@ const DECISIVE_LINE = /^(WARN: |ERROR: Backup |INFO: (Starting|Finished) Backup 
 const ASK_STATUS_EVERY = MINUTE;
 const ASK_ENDED_LOG_EVERY = 5;
 /** The log of a task that still runs is read only after this time, and then only now and then. */
-const READ_RUNNING_LOG_AFTER = 6 * HOUR;
-const READ_RUNNING_LOG_EVERY = HOUR;
+const READ_RUNNING_LOG_AFTER = 45 * MINUTE;
+const READ_RUNNING_LOG_EVERY = 15 * MINUTE;
 /** A question to an unreachable node takes many seconds, so it is not repeated soon. */
 const PAUSE_IF_UNREACHABLE = 4 * MINUTE;
 
@@ -218,6 +220,8 @@ function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
 export function markBackupTaskReported(memory: BackupTasksMemory, task: BackupTask): void {
   delete memory.tasks[task.upid];
   memory.told[task.upid] = task.start;
+  const end = task.end ?? task.endSeen ?? task.start;
+  memory.endedAt = { ...memory.endedAt, [task.node]: Math.max(end, memory.endedAt?.[task.node] ?? 0) };
   const oldestToKeep = Math.max(...Object.values(memory.newest), task.start) - REMEMBER_REPORTED_FOR;
   for (const [upid, start] of Object.entries(memory.told)) {
     if (start < oldestToKeep) delete memory.told[upid];

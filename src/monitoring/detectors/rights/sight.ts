@@ -1,5 +1,5 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
-import { findMonitoringGaps, mayAudit, type RightsTable } from '../../../core/site/monitoring-rights.ts';
+import { findMonitoringGaps, mayAudit, privilegesAt, type RightsTable } from '../../../core/site/monitoring-rights.ts';
 
 /** Decides whether it proves anything that a list lacks something. A source is `pve` or `pbs:<name>`. */
 
@@ -19,6 +19,20 @@ export function wouldBeListed({ rights }: Sight, source: string, path: string): 
 
 export const isGuestOutOfSight = (world: Sight & Pick<DetectorWorld, 'guests'>, vmid: number): boolean =>
   !wouldBeListed(world, 'pve', `/vms/${vmid}`) && vmid in world.guests;
+
+/**
+ * Says whether the list of a storage would show backups, or those of one guest. Where the token may list none there,
+ * another source has made the list, with all guests.
+ */
+export function wouldBackupsBeListed({ rights }: Sight, storage: string, vmid?: number): boolean {
+  const table = rights?.['pve']?.table;
+  if (!table || !mayAudit(table, `/storage/${storage}`)) return false;
+  const onStorage = privilegesAt(table, `/storage/${storage}`);
+  if (vmid === undefined || 'Datastore.Allocate' in onStorage || !('Datastore.AllocateSpace' in onStorage)) return true;
+  return (
+    'VM.Backup' in privilegesAt(table, `/vms/${vmid}`) || !Object.values(table).some((held) => 'VM.Backup' in held)
+  );
+}
 
 /** `key` is `nas`, `ovh1/local` or `pbs:vault/main`. */
 export function isStorageOutOfSight(world: Sight, key: string): boolean {

@@ -1,0 +1,156 @@
+import type { Outcome, Verdict } from '../../../src/core/alerts/outcome.ts';
+import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
+import {
+  type BackupExcuse,
+  type BackupFlaw,
+  excuseUntilFirstRun,
+  flawOfNewestBackup,
+  judgeBackup,
+  maxBackupAge,
+} from '../../../src/core/backups/backup-verdict.ts';
+import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
+import { DAY, toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { Backup, BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
+import { inSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import type { BackupInventory } from './all-backups.ts';
+import { findNewerOfUnknownOwner } from './owners.ts';
+import { backupJobStorage } from './storages.ts';
+
+/** Puts the backups that were just listed before the judge that alerts use, for each storage that a job writes to. */
+
+export interface GuestBackupState {
+  readonly guest: Guest;
+  /** Its last successful backup on any storage. */
+  readonly last: Backup | undefined;
+  /** Its jobs, in words. */
+  readonly job: string;
+  readonly promisedAge: number;
+  readonly overdue: boolean;
+  /** It is overdue on these storages, although another one has a newer backup. */
+  readonly lacksOn: readonly string[];
+  /** No recent backup was seen, but there may be one where the bot cannot look. */
+  readonly isUnknown: boolean;
+  /** It has no recent backup of its own, but there is one of which nobody can tell the owner. */
+  readonly isOwnerUnknown: boolean;
+  /** What is wrong with the newest backup on one of its storages. */
+  readonly flaw: BackupFlaw | undefined;
+  /** No enabled job backs it up. */
+  readonly uncovered: boolean;
+  /** It has no recent backup, and why it need not have one yet. */
+  readonly excuse: BackupExcuse | undefined;
+}
+
+export const backupsByGuest = cachePerObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
+
+export async function readBackupStates(
+  guests: readonly Guest[],
+  inventory: BackupInventory,
+  context: ReadContext,
+): Promise<GuestBackupState[]> {
+  const [outcomes, createdAt] = await Promise.all([
+    context.alerts.outcomes(context.reader.name),
+    readCreationTimes(guests, inventory, context),
+  ]);
+  const monitored = Map.groupBy(
+    outcomes.filter(({ question }) => question === 'backup'),
+    ({ guest }) => guest?.vmid,
+  );
+  return inSlices(guests, (slice) =>
+    slice.map((guest) =>
+      stateOf(guest, inventory, monitored.get(guest.vmid) ?? [], createdAt.get(guest.vmid), context),
+    ),
+  );
+}
+
+function stateOf(
+  guest: Guest,
+  inventory: BackupInventory,
+  monitored: readonly Outcome[],
+  createdAt: number | undefined,
+  { clock, zone }: ReadContext,
+): GuestBackupState {
+  const now = toSeconds(clock.now());
+  const all = backupsByGuest(inventory.backups).get(guest.vmid) ?? [];
+  const last = newestUsableBackup(all);
+  const ownJobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
+  const enabled = ownJobs.filter((job) => job.enabled);
+  // Without a job, a backup on any storage will do.
+  const promises: [string | undefined, BackupJob[]][] =
+    enabled.length > 0 ? [...Map.groupBy(enabled, backupJobStorage)] : [[undefined, []]];
+
+  const judged = promises.map(([storage, jobs]) => {
+    const backups = all.filter((backup) => backup.storage === (storage ?? backup.storage));
+    const lastAt = newestUsableBackup(backups)?.at;
+    // Only monitoring knows the site's own limit, since when a job has this guest, and whether a task makes progress.
+    const seen = monitored.find(({ subject }) => subject === storage);
+    const promisedAge = (seen?.state === 'good' ? seen.promisedAge : undefined) ?? maxBackupAge(jobs);
+    const excuses: BackupExcuse[] = seen?.state === 'excused' && storage !== undefined ? [seen] : [];
+    if (createdAt !== undefined && seen?.state !== 'bad') {
+      const days = Math.ceil(promisedAge / DAY);
+      const runs = jobs.flatMap(({ schedule }) => scheduledRunsWithin(schedule, createdAt, days, zone));
+      excuses.push(excuseUntilFirstRun(createdAt, runs, promisedAge));
+    }
+    const isOwnerUnknown = now - (findNewerOfUnknownOwner(backups)?.at ?? 0) <= promisedAge;
+    const doubt =
+      isOwnerUnknown || mayHaveUnseenBackup(storage, lastAt, inventory) ? 'a newer one may exist' : undefined;
+    const verdict = judgeBackup({ lastAt, promisedAge, doubt, excuses }, now);
+    return { storage, lastAt, promisedAge, isOwnerUnknown, flaw: flawOfNewestBackup(backups), verdict };
+  });
+  const inState = (state: Verdict['state']) => judged.filter(({ verdict }) => verdict.state === state);
+  const overdue = inState('bad').length > 0;
+  const verdicts = overdue ? [] : judged.map(({ verdict }) => verdict);
+  return {
+    guest,
+    last,
+    job: inventory.jobs ? describeJobs(ownJobs) : 'unknown',
+    promisedAge: Math.min(...judged.map(({ promisedAge }) => promisedAge)),
+    overdue,
+    lacksOn: inState('bad').flatMap(({ storage, lastAt }) => (storage && lastAt !== last?.at ? storage : [])),
+    isUnknown: verdicts.some(({ state }) => state === 'unknown'),
+    isOwnerUnknown: inState('unknown').some(({ isOwnerUnknown }) => isOwnerUnknown),
+    flaw: flawOfNewestBackup(all) ?? judged.find(({ flaw }) => flaw)?.flaw,
+    uncovered: inventory.jobs !== undefined && enabled.length === 0,
+    excuse: verdicts.find((verdict) => verdict.state === 'excused'),
+  };
+}
+
+/** Logs that show an old backup would show a newer one too. Logs that show none may have been rotated away. */
+function mayHaveUnseenBackup(
+  storage: string | undefined,
+  lastAt: number | undefined,
+  { tokenCannotSee, withGaps, onlyLogged }: BackupInventory,
+): boolean {
+  const doubtful = lastAt === undefined ? [...withGaps, ...onlyLogged] : [...withGaps];
+  return tokenCannotSee || doubtful.some((id) => id === (storage ?? id));
+}
+
+/** Each guest costs a request. Of more guests without a backup, those with the highest vmids are likely the new ones. */
+const MAX_ASKED = 30;
+
+/** Returns when the guests without a backup were created, if that was lately and their node says so. */
+async function readCreationTimes(guests: readonly Guest[], inventory: BackupInventory, { clock, reader }: ReadContext) {
+  const now = toSeconds(clock.now());
+  const withoutBackup = guests.filter(
+    ({ vmid, status }) =>
+      !inventory.tokenCannotSee &&
+      status !== 'unknown' &&
+      !backupsByGuest(inventory.backups).get(vmid)?.some(isOwnBackup),
+  );
+  const times = await mapWithLimit(withoutBackup.slice(-MAX_ASKED), async (guest) => {
+    const jobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
+    return [guest.vmid, answerOf(await attempt(() => reader.guestCreatedAt(guest, now - maxBackupAge(jobs))))] as const;
+  });
+  return new Map(times);
+}
+
+function describeJobs(jobs: readonly BackupJob[]): string {
+  if (jobs.length === 0) return 'no backup job';
+  const enabled = jobs.filter((job) => job.enabled);
+  if (enabled.length > 0) return enabled.map((job) => job.id).join(', ');
+  return `only disabled: ${jobs.map((job) => job.id).join(', ')}`;
+}

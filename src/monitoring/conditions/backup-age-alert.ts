@@ -1,0 +1,187 @@
+import { type Wording, worded } from '../../core/alerts/advice.ts';
+import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
+import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
+import { describeLostChunks } from '../../core/backups/usable-backups.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { guestPart, guestsPart, timePart } from '../../core/text/parts.ts';
+import { stated } from '../../core/text/stated.ts';
+import { newestBackupsOnStorage } from '../detectors/backups/archives.ts';
+import { guestList } from '../detectors/guest-names.ts';
+import type { SystemContext } from '../systems/system.ts';
+import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
+import {
+  BACKUP_AGE_KEY,
+  type BackupAgeMemory,
+  type BackupOutcome,
+  backupKey,
+  judgeBackupAges,
+  type ListedGuest,
+  rememberJobMembers,
+} from './backup-age.ts';
+
+/** Makes one alert of all backups that `backup-age.ts` finds bad. */
+
+/** `places` are the keys of the old backups, and `state` is all else that the card says of them. */
+export type ToldGuests = {
+  readonly vmids: readonly number[];
+  readonly places?: readonly string[];
+  readonly state?: string;
+};
+
+const MAX_LINES = 10;
+const MAX_TASKS = 3;
+
+export function assessBackupAges(
+  memory: BackupAgeMemory,
+  guests: readonly ListedGuest[],
+  context: SystemContext,
+): Assessment<ToldGuests> {
+  const { at, world } = context;
+  const outcomes = judgeBackupAges(memory, guests, context);
+  const bad = outcomes.filter(({ state }) => state === 'bad').sort((a, b) => a.guest.vmid - b.guest.vmid);
+  const isFromBefore = bad.every(({ subject }) => !memory.judgedOn?.includes(subject)) || undefined;
+  const known = outcomes.filter(({ state }) => state !== 'unknown').map(({ subject }) => subject);
+  memory.judgedOn = [...new Set([...(memory.judgedOn ?? []), ...known])];
+  rememberJobMembers(memory, outcomes, at);
+  const old = new Map(
+    bad.map(({ guest, subject, lastSuccessAt = 0 }) => [backupKey(guest.vmid, subject), lastSuccessAt]),
+  );
+  const left = guestsLeftWithoutBackup(memory, old, outcomes);
+  memory.leftOld = old.size > 0 ? left : [];
+  memory.old = Object.fromEntries(old);
+  const endOf = (told: ToldGuests) => endOfOldBackups(told, left, world);
+  if (old.size === 0) return { troubles: [], endOf };
+
+  const oldGuests = [...new Set(bad.map(({ guest }) => guest))];
+  const vmids = oldGuests.map(({ vmid }) => vmid);
+  const tasks = findHoldingTasks(bad, world);
+  const hasSeveralStorages = new Set(outcomes.map(({ subject }) => subject)).size > 1;
+  const state = JSON.stringify([
+    bad.slice(0, MAX_LINES).map(({ lastSuccessAt, flaw }) => [lastSuccessAt, flaw]),
+    tasks,
+  ]);
+  const trouble: Trouble<ToldGuests> = {
+    key: BACKUP_AGE_KEY,
+    told: { vmids, places: [...old.keys()].sort(), state },
+    kind: 'backup-too-old',
+    severity: 'warning',
+    guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
+    ...describeOldBackups(memory, bad, tasks, hasSeveralStorages, world),
+    facts: {
+      count: vmids.length,
+      lastGood: Object.fromEntries(vmids.map((vmid) => [vmid, memory.good[vmid] ?? null])),
+      oldOn: storagesOf(bad),
+      oldBackups: bad.map(({ guest, subject }) => ({ vmid: guest.vmid, storage: subject })),
+      isFromBefore,
+    },
+  };
+  return { troubles: [trouble], endOf };
+}
+
+const storagesOf = (outcomes: readonly BackupOutcome[]): string[] => [
+  ...new Set(outcomes.map(({ subject }) => subject)),
+];
+
+function findHoldingTasks(bad: readonly BackupOutcome[], world: DetectorWorld) {
+  const nodes = new Set(bad.map(({ guest }) => guest.node));
+  const tasks = [...nodes].flatMap((node) => {
+    const { longTask } = world.backupActivity(node);
+    return longTask ? { node, ...longTask } : [];
+  });
+  return tasks.slice(0, MAX_TASKS);
+}
+
+function endOfOldBackups({ vmids }: ToldGuests, leftWithoutBackup: number[], world: DetectorWorld): TroubleEnd {
+  const kind = 'backup-recent';
+  if (leftWithoutBackup.length === 0)
+    return { kind, ...PROVEN_WELL, ...worded(cardText`Backed up again: ${listGuestsByVmid(vmids, world)}`) };
+  const title = cardText`old backups of ${listGuestsByVmid(leftWithoutBackup, world)}`;
+  const means = 'There is no new backup. The guest is gone, or its job was changed.';
+  return { kind, ...NO_LONGER_SEEN, ...worded(title, [means]) };
+}
+
+export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld) {
+  const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
+  return guestList(guests, 3);
+}
+
+/** Returns the guests that were reported and no longer count as too old, although they got no new backup there. */
+function guestsLeftWithoutBackup(
+  { leftOld, old = {} }: BackupAgeMemory,
+  stillOld: ReadonlyMap<string, number>,
+  outcomes: readonly BackupOutcome[],
+): number[] {
+  const ended = Object.entries(old).filter(([key]) => !stillOld.has(key));
+  if (ended.length === 0) return leftOld ?? [];
+  const newest = new Map(
+    outcomes.map(({ guest, subject, lastSuccessAt }) => [backupKey(guest.vmid, subject), lastSuccessAt]),
+  );
+  const vmids = ended
+    .filter(([key, oldAt]) => (newest.get(key) ?? 0) <= oldAt)
+    .map(([key]) => Number.parseInt(key, 10));
+  return [...new Set([...(leftOld ?? []), ...vmids])];
+}
+
+function describeOldBackups(
+  memory: BackupAgeMemory,
+  bad: readonly BackupOutcome[],
+  tasks: ReturnType<typeof findHoldingTasks>,
+  hasSeveralStorages: boolean,
+  world: DetectorWorld,
+): Wording {
+  const { zone } = world.limits;
+  const guests = [...new Set(bad.map(({ guest }) => guest))];
+  const noneTitle = bad.some(({ flaw }) => flaw) ? 'No USABLE backup' : 'No backup FOUND';
+  const title = bad.every(({ lastSuccessAt }) => lastSuccessAt === undefined) ? noneTitle : 'Backup TOO OLD';
+  const unprovenOn = storagesOf(bad.filter(({ flaw }) => flaw === 'unproven'));
+  const lines: CardText[] = unprovenOn.map(describeLostChunks);
+  for (const { node, start, vmid } of tasks) {
+    const which = vmid === undefined ? '' : cardText` of ${guestPart(world.guests[vmid] ?? { vmid })}`;
+    lines.push(
+      cardText`A backup${which} has been running on ${node} since ${timePart(start, zone)}. All other backups there wait for it.`,
+    );
+  }
+  for (const { guest, subject: storage, lastSuccessAt: at, flaw } of bad.slice(0, MAX_LINES)) {
+    const where = hasSeveralStorages ? ` on ${storage}` : '';
+    const when =
+      at === undefined
+        ? `no usable backup found${where}`
+        : stated.backupTime({ kind: 'usable-backup', vmid: guest.vmid, at, storage }, zone, hasSeveralStorages);
+    const damage = flaw
+      ? `; its newest backup is ${flaw === 'damaged' ? 'damaged' : 'not verified since the loss'}`
+      : '';
+    lines.push(cardText`${guestPart(guest)}: ${when}${damage}`);
+  }
+  if (bad.length > MAX_LINES) lines.push([guestsPart(guests, `and ${bad.length - MAX_LINES} more`)]);
+  lines.push(...sourceLines(memory, bad));
+
+  let advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
+  if (tasks.length > 0)
+    advice = {
+      ...advice,
+      id: 'check-backup-task',
+      says: 'read the log of that task in Proxmox, and stop it if it hangs.',
+    };
+  if (unprovenOn.length > 0)
+    advice = { ...advice, id: 'verify-backups', says: 'verify these backups on the Backup Server.' };
+  return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
+}
+
+/** Says how far the lists of the storages can be trusted. */
+function sourceLines(memory: BackupAgeMemory, bad: readonly BackupOutcome[]): string[] {
+  const lines: string[] = [];
+  const isEmpty = (storage: string) =>
+    memory.empty?.[storage] && Object.keys(newestBackupsOnStorage(memory, storage)).length === 0;
+  const empty = storagesOf(bad.filter(({ flaw }) => !flaw)).filter(isEmpty);
+  if (empty.length > 0) {
+    const isProven = bad.every(({ subject, isListWhole }) => isListWhole || !empty.includes(subject));
+    const why = isProven ? 'none was made, or all were deleted' : 'none was made, or this bot may not see them';
+    lines.push(`Storage ${empty.join(', ')} lists no backup at all: ${why}.`);
+  }
+  if (bad.some(({ subject }) => memory.logged?.[subject]))
+    lines.push('This comes from the task logs. The bot cannot see which backups exist.');
+  if (bad.some(({ guest, subject }) => memory.unknownOwner?.[subject]?.includes(guest.vmid)))
+    lines.push(UNKNOWN_OWNER_LINE);
+  return lines;
+}
