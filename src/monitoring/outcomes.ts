@@ -2,6 +2,7 @@ import type { DetectorWorld } from '../core/alerts/news.ts';
 import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
 import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
+import { guestOutcomes, stoppedGuestsDetector } from './conditions/stopped-guests.ts';
 import { memoryOf } from './detectors/detector-list.ts';
 import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
 import { replicationDetector } from './detectors/replication/index.ts';
@@ -12,6 +13,7 @@ type Judge = (parts: DetectorMemory['parts'], world: DetectorWorld, at: number) 
 
 /** Each detector raises its alert from the same judgement. */
 const JUDGES: readonly Judge[] = [
+  (parts, world, at) => guestOutcomes(memoryOf(parts, stoppedGuestsDetector), world, at),
   (parts, world, at) => backupOutcomes(memoryOf(parts, backupCoverageDetector), world, at),
   (parts, world, at) => replicaOutcomes(memoryOf(parts, replicationDetector), world, at),
 ];
