@@ -121,7 +121,7 @@ export interface FactsByTopic {
   quorum: { link?: number; between?: readonly string[] };
   backup: BackupFacts;
   datastore: BackupFacts;
-  replication: FailureFacts & { rootCause?: string; target?: string; lastSync?: number };
+  replication: FailureFacts & { rootCause?: string; target?: string; lastSync?: number; copyTime?: string };
   storage: SystemFacts & { server?: string };
   system: SystemFacts;
   guest: SystemFacts & NodeFacts;
@@ -130,10 +130,12 @@ export interface FactsByTopic {
 
 type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;
 
-/** The facts that news of any kind may have. */
-export interface NewsFacts extends Readonly<AllOf<FactsByTopic[keyof FactsByTopic]>> {
+type CommonFacts = {
   /** The problem was already there when monitoring first looked at the cluster. */
-  readonly isFromBefore?: boolean;
+  isFromBefore?: boolean;
   /** The ids of the bad outcomes that it tells, because no detector's alert did. */
-  readonly outcomes?: readonly string[];
-}
+  outcomes?: readonly string[];
+};
+
+/** The facts that news of any kind may have. */
+export interface NewsFacts extends Readonly<AllOf<FactsByTopic[keyof FactsByTopic]> & CommonFacts> {}
