@@ -147,14 +147,15 @@ function deleteJob(call: RouteCall): null {
 function jobStatusRow(call: RouteCall, job: SimulatedReplicationJob): Record<string, unknown> {
   const guest = call.state.guests.get(job.guest);
   const state = replicationStateOn(call.node, job.id);
+  // Proxmox records a try when it begins.
+  const lastTry = state.runningSince === undefined ? state.lastTry : Math.floor(toSeconds(state.runningSince));
   return {
     ...jobRow(withCurrentDirection(call, job)),
     vmtype: guest?.kind ?? 'lxc',
     last_sync: state.lastSync,
-    // Proxmox records a try when it begins.
-    last_try: state.runningSince === undefined ? state.lastTry : Math.floor(toSeconds(state.runningSince)),
+    last_try: lastTry,
     fail_count: state.failCount,
-    next_sync: nextSync(job, state, call.world.reaches(call.node.name, job.target)),
+    next_sync: nextSync(job, { ...state, lastTry }, call.world.reaches(call.node.name, job.target), call.world.zone),
     duration: state.duration,
     error: state.error,
     pid: state.runningSince === undefined ? undefined : 4711,

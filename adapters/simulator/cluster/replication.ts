@@ -85,17 +85,22 @@ export function nextSync(
 export class ReplicationScheduler {
   readonly #world: World;
   readonly #settings: ReplicationRunSettings;
-  readonly #cancels = new Set<() => void>();
+  /** The runs that will end by themselves. Any other state with `runningSince` hangs. */
+  readonly #cancels = new Map<SimulatedReplicationState, () => void>();
 
   constructor(world: World, settings: ReplicationRunSettings) {
     this.#world = world;
     this.#settings = settings;
+    world.onPowerLoss.push(({ replication }) => {
+      for (const state of replication.values()) if (!this.#cancels.has(state)) state.runningSince = undefined;
+    });
   }
 
   /** What each node's scheduler does at a full minute. */
   round(): void {
     const { nodes, state } = this.#world;
     this.#forgetMovedJobs();
+    const heldUp = new Set([...nodes.values()].filter((node) => this.#hasHangingRun(node)));
     for (const job of [...state.jobs.values()]) {
       const guest = state.guests.get(job.guest);
       // It waits until the guest is there again, as after a restore that broke off.
@@ -103,9 +108,15 @@ export class ReplicationScheduler {
       const node = nodes.get(guest.node);
       if (!node?.powered || !this.#world.quorate(node.name)) continue;
       reverseJobIfMoved(job, guest);
+      if (heldUp.has(node)) continue;
       if (job.removeJob) this.#remove(job, guest, node);
       else if (!job.disable) this.#runIfDue(job, guest, node);
     }
+  }
+
+  /** A node runs one job at a time, so a run that hangs holds up all others (PVE 9.2). Ordinary runs overlap here. */
+  #hasHangingRun({ replication }: NodeState): boolean {
+    return [...replication.values()].some((state) => state.runningSince !== undefined && !this.#cancels.has(state));
   }
 
   /** A node remembers only jobs of guests that are on it. */
@@ -152,12 +163,12 @@ export class ReplicationScheduler {
     state.runningSince = this.#world.clock.now();
     const started = now;
     const cancel = this.#world.clock.after(this.#settings.runMs, () => {
-      this.#cancels.delete(cancel);
+      this.#cancels.delete(state);
       // A migration waits for the job in Proxmox. Here its own copy replaces this run.
       if (node.powered && guest.node === node.name) this.#finish(job, guest, node, state, started);
       else state.runningSince = undefined;
     });
-    this.#cancels.add(cancel);
+    this.#cancels.set(state, cancel);
   }
 
   #finish(
@@ -245,7 +256,7 @@ export class ReplicationScheduler {
   }
 
   stop(): void {
-    for (const cancel of this.#cancels) cancel();
+    for (const cancel of this.#cancels.values()) cancel();
     this.#cancels.clear();
   }
 }

@@ -30,6 +30,26 @@ const job = (id: string, target = 'ovh3') =>
 const state = async (id: string) =>
   (await client.call('GET', '/nodes/ovh1/replication')).data.find((row: { id: string }) => row.id === id);
 
+test('a run that hangs holds up the other jobs of its node, and a requested one is then due in 1970', async () => {
+  client = await startClient();
+  for (const vmid of [130, 131]) {
+    await ends(client.call('POST', LXC, container(vmid)));
+    await job(`${vmid}-0`);
+  }
+  await minute();
+  const { simulator } = client;
+  const hanging = simulator.world.node('ovh1').replication.get('130-0')!;
+  hanging.runningSince = Date.now();
+  await client.call('POST', '/nodes/ovh1/replication/131-0/schedule_now');
+  simulator.replicationRound();
+  expect(await state('131-0')).toMatchObject({ last_try: 0, next_sync: 300 });
+  expect(await state('131-0')).not.toHaveProperty('pid');
+
+  hanging.runningSince = undefined;
+  await minute();
+  expect((await state('131-0')).last_try).toBeGreaterThan(0);
+});
+
 test('a destroyed container leaves its copy, and the next one of that number cannot be replicated there', async () => {
   client = await startClient();
   await ends(client.call('POST', LXC, container(130)));
