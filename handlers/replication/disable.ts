@@ -8,7 +8,10 @@ import { resultWithOldCopies } from '../failover/keep-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
 
-const MOVE_WARNING = 'The copy is still overwritten if the guest moves there, which HA may do by itself.';
+type DisableIntent = ReplicationJobIntent & { readonly isOutsideHa?: true };
+
+const moveWarning = ({ isOutsideHa }: DisableIntent): string =>
+  `The copy is still overwritten if the guest moves there${isOutsideHa ? '' : ', which HA may do by itself'}.`;
 
 /**
  * This command is routine, and asks nothing that could be slow: once a failed node is back, replication deletes what
@@ -26,7 +29,7 @@ export const replicationDisable = defineCommand({
   privileges: SWITCH_REPLICATION.privileges,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
+  async plan({ job }, context: PlanContext<DisableIntent>) {
     const found = await requireReplicationJob(job, context, 'disabled');
     if (found.job.disabled) {
       fail('conflict', {
@@ -42,13 +45,19 @@ export const replicationDisable = defineCommand({
     });
     // Before a failover, the changes to keep are on the guest's own node.
     const away = (await context.everything.nodes()).find(({ name, online }) => name === found.guest.node && !online);
-    return { ...plan, steps: thenCheckOldCopies(plan.steps, [away?.name ?? found.job.target], [found.guest.vmid]) };
+    const intent: DisableIntent =
+      found.guest.hastate === undefined ? { ...plan.intent, isOutsideHa: true } : plan.intent;
+    return {
+      ...plan,
+      intent,
+      steps: thenCheckOldCopies(plan.steps, [away?.name ?? found.job.target], [found.guest.vmid]),
+    };
   },
   preview: (plan) =>
     previewCard(plan, ['A run that has already begun is not stopped.'], {
       dangers: [
         { code: 'caution', says: 'New data is not copied until the job is enabled again.' },
-        { code: 'caution', says: MOVE_WARNING },
+        { code: 'caution', says: moveWarning(plan.intent) },
       ],
     }),
   result: ({ intent: { job } }, run) =>

@@ -1,7 +1,7 @@
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
 import { findSelectedGuests } from '../../src/core/commands/guest-selection.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
-import { isCopyKept } from '../../src/core/ha/endangered-copy.ts';
+import { isCopyAtRisk, isCopyKept, type JudgedCopy } from '../../src/core/ha/endangered-copy.ts';
 import { readHaView } from '../../src/core/ha/ha-moves.ts';
 import { type OldCopy, readOldCopies } from '../../src/core/ha/old-copies.ts';
 import { inProxmox } from '../../src/core/operations/by-hand.ts';
@@ -66,12 +66,17 @@ export const replicationKeep = defineCommand({
   result({ intent: { node, jobs, holds } }, run) {
     const copies = oldCopiesAfter(run)?.flatMap((report) => report.copies);
     const areKept = copies?.every(isCopyKept);
-    const title = areKept ? `Lost changes kept on ${node}` : `Lost changes on ${node} are NOT all safe`;
+    let title = areKept ? `Lost changes kept on ${node}` : `Lost changes on ${node} are NOT all safe`;
+    if (!areKept && copies?.every(isOutOfDanger)) title = `Old disks on ${node} protected, their state is UNKNOWN`;
     const lines = jobs.length > 0 ? [`Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled.`] : [];
     const card = resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true });
     return { ...card, tone: areKept ? 'good' : 'warning' };
   },
 });
+
+/** Nothing will write to these disks, though it may be unknown whether something has. */
+const isOutOfDanger = (copy: JudgedCopy): boolean =>
+  isCopyKept(copy) || (copy.state === 'unknown' && copy.nodeIs === 'away' && !isCopyAtRisk(copy));
 
 async function plan(
   wanted: { readonly node: string; readonly vmid?: readonly string[] },

@@ -44,7 +44,7 @@ export const replicationList = defineCommand({
     ]);
     const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
     const now = toSeconds(clock.now());
-    const rows = jobs.map((job) => ({ job, state: describeJobState(job, states.get(job.id), now) }));
+    const rows = jobs.map((job) => ({ job, state: describeJobState(job, states.get(job.id), now, context.zone) }));
     const badCount = rows.filter(({ state }) => !state.well).length;
     const total = countOf(jobs.length, 'replication job');
     const summary = badCount === 0 ? `${total} OK` : `${badCount} of ${total} NOT OK`;

@@ -1,8 +1,9 @@
-import { MINUTE } from '../../src/core/basics/time-units.ts';
+import { MINUTE, toSeconds } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { RUN_REPLICATION, runReplicationStep } from '../../src/core/operations/replication.ts';
 import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { findLongRun, replicationQueueOf } from '../../src/core/pve/replication-health.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -20,6 +21,24 @@ import { adviceToEnableJob } from './status/job-states.ts';
 const SCHEDULER_SECONDS = 90;
 /** A copy may take any time, but somebody waits for this one. */
 const LONGEST_WAIT = 30 * MINUTE;
+
+/** A requested run waits for the one that is under way, and this request would hold the guest meanwhile. */
+async function assertNotHeldUp(
+  node: string,
+  what: string,
+  { everything, reader, clock, root }: PlanContext,
+): Promise<void> {
+  const now = toSeconds(clock.now());
+  const states = await unlessFailed(() => everything.replicationState(node));
+  const holder = findLongRun(replicationQueueOf(states ?? []), now);
+  if (!holder) return;
+  const isVisible = (await reader.guests()).some(({ vmid }) => vmid === holder.guest);
+  fail('conflict', {
+    what,
+    why: `${isVisible ? `Job ${holder.id}` : 'Another job'} has been running on ${node} for ${formatAge(now - holder.lastTry)}, and a node runs one job at a time`,
+    next: `check in Proxmox whether that job still sends data. ${root}replication list shows when it has ended`,
+  });
+}
 
 export const replicationRun = defineCommand({
   name: 'replication run',
@@ -68,6 +87,7 @@ export const replicationRun = defineCommand({
         next: `see how it ends: ${context.root}replication list`,
       });
     }
+    await assertNotHeldUp(guest.node, what, context);
     if (/No common base snapshot/.test(state?.error ?? ''))
       fail('conflict', {
         what,

@@ -86,7 +86,8 @@ function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
 
 function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
   const adviceByJob = new Map(open.flatMap(({ jobId, advice }) => (jobId ? [[jobId, advice?.id] as const] : [])));
-  const idleJobs = [...adviceByJob].filter(([, advice]) => advice !== 'check-running-job');
+  // Asking for a run only makes a job due, which cannot help one that waits for another or for its scheduler.
+  const idleJobs = [...adviceByJob].filter(([, id]) => id !== 'check-running-job' && id !== 'check-scheduler');
   return idleJobs.slice(0, MAX_BUTTONS).map(([job, advice]) => {
     // Without a common snapshot, another run would only fail again.
     const verb = advice === 'renew-replication' ? 'Renew' : 'Run';

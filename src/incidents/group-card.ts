@@ -62,7 +62,11 @@ export function endedGroupTitle(members: readonly News[]): string {
 export function membersTable(allRows: Table['rows']): Table {
   const rows = allRows.slice(0, MAX_ROWS);
   if (allRows.length > MAX_ROWS) rows.push([`… ${allRows.length - MAX_ROWS} more`, '']);
-  return { columns: ['What', 'State'], rows };
+  if (rows.every((row) => row.length === 2)) return { columns: ['What', 'State'], rows };
+  return {
+    columns: ['What', 'State', 'Copy from'],
+    rows: rows.map(([name = '', state = '', copy = '']) => [name, state, copy]),
+  };
 }
 
 /** The cause stands first, as in `Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117 and 5 more`. */
@@ -110,8 +114,9 @@ function datastoreTask({ facts }: News) {
   return facts.work ?? { task: 'Backup server', target: `datastore ${facts.datastore}` };
 }
 
-/** One datastore may have several rows, so each names its task. */
+/** One datastore may have several rows, so each names its task, and so may a guest with several replicas. */
 function rowName(news: News): string {
+  if (KINDS[news.kind].topic === 'replication' && news.to) return `${describeNewsSubject(news)} to ${news.to}`;
   const { task, target } = datastoreTask(news) ?? {};
   if (!task || !target) return describeNewsSubject(news);
   if (news.jobId) return `${task} ${news.jobId}, ${target}`;
@@ -119,7 +124,8 @@ function rowName(news: News): string {
 }
 
 /** Each guest whose backup failed has its own row, with its own reason. */
-function problemRows(news: News): readonly (readonly [name: string, reason: string])[] {
+function problemRows(news: News): readonly (readonly [name: string, reason: string, ...copyTime: string[]])[] {
+  if (news.facts?.copyTime) return [[rowName(news), shortReason(news), news.facts.copyTime]];
   const guests = guestsWithProblem(news);
   if (!isFailedBackup(news.kind) || guests.length === 0) return [[rowName(news), shortReason(news)]];
   return guests.map((guest) => [vmidAndName(guest), guest.error ?? shortReason(news)]);

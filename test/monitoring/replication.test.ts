@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { findReplicationCause, replicationAdvice } from '../../src/core/pve/replication-cause.ts';
+import { isRealSyncTime, replicationHealth, replicationQueueOf } from '../../src/core/pve/replication-health.ts';
+import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { diagnoseReplicationJob, readPolledReplicationJobs } from '../../src/monitoring/detectors/replication/job.ts';
+import { readPolledReplicationJobs } from '../../src/monitoring/detectors/replication/job.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
@@ -55,22 +57,6 @@ describe('a replication job', () => {
     expect(watch.sees(LIST, [due], NOW + 600)).toEqual([]);
     expect(watch.sees(LIST, [due], NOW + 660)).toEqual([]);
     expect(gistOf(watch.sees(LIST, [due], NOW + 720))).toEqual(['replication-overdue warning opens']);
-  });
-
-  test.each([
-    ['a later run', { duration: 600 }, 4800, 'If ovh2 fails now, 1 h 2'],
-    ['its first run', { last_sync: 0 }, 86_400, 'This is its first run.'],
-  ])('that hangs in %s is reported once, until it has finished', (_, more, limit, says) => {
-    const watch = new Living();
-    const running = [row({ pid: 4711, last_try: NOW, ...more })];
-    expect(watch.sees(LIST, running, NOW + limit - 1)).toEqual([]);
-    const news = watch.sees(LIST, running, NOW + limit);
-    expect(gistOf(news)).toEqual(['replication-overdue warning opens']);
-    expect(news[0]?.text).toContain('still running after');
-    expect(news[0]?.text).toContain(says);
-    expect(watch.sees(LIST, running, NOW + limit + 60)).toEqual([]);
-    const done = row({ last_sync: NOW + limit + 100, next_sync: NOW + limit + 400 });
-    expect(gistOf(watch.sees(LIST, [done], NOW + limit + 120))).toEqual(['replication-recovered info ends']);
   });
 
   test('that is tried again has its log read only when that try has ended', () => {
@@ -339,7 +325,7 @@ describe('a replication job', () => {
         severity: 'error',
         phase: 'note',
         text: [
-          'Replication FAILED once: 103 to ovh3',
+          'Replication FAILED: 103 to ovh3',
           cause,
           'The job has never run successfully.',
           'Proxmox will try again by itself.',
@@ -400,12 +386,19 @@ describe('recorded', () => {
       const logs = answers(text).filter(({ endpoint }) => endpoint.includes('/log'));
       for (const { id, state, nextTry, rootCause } of expected.jobs) {
         const log = logs.find(({ endpoint }) => endpoint.includes(`/${id}/`))?.data ?? [];
-        const told = diagnoseReplicationJob(
-          rows.find((row) => row.id === id)!,
-          expected.now,
-          log.map(({ t }: { t: string }) => t),
-        );
-        expect({ ...told, rootCause: told.rootCause?.says }).toEqual({ state, nextTry, rootCause });
+        const row = rows.find((one) => one.id === id)!;
+        const job = { ...replicationJobFrom(row), ...replicationStateFrom(row) };
+        const hasFailed = row.fail_count > 0;
+        expect({
+          state: replicationHealth({ ...job, queue: replicationQueueOf([job]) }, expected.now, 'Europe/Paris'),
+          nextTry: hasFailed && isRealSyncTime(row.next_sync) ? row.next_sync : undefined,
+          rootCause: hasFailed
+            ? findReplicationCause(
+                log.map(({ t }: { t: string }) => t),
+                row,
+              )?.says
+            : undefined,
+        }).toEqual({ state, nextTry, rootCause });
       }
     },
   );

@@ -6,7 +6,13 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type HaSetup, isHaDisarmed, type NodePreference } from '../../../src/core/ha/ha.ts';
 import { haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
-import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import {
+  isRealSyncTime,
+  isReplicaCurrent,
+  type ReplicationHealth,
+  replicationHealth,
+  withReplicationQueue,
+} from '../../../src/core/pve/replication-health.ts';
 import type { SystemReport } from '../../../src/core/systems/systems.ts';
 import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
@@ -163,12 +169,14 @@ async function copyTexts(
   const onlineNodes = nodes.filter(({ online }) => online);
   const answers = await allInSlices(onlineNodes, ({ name }) => attempt(() => reader.replicationState(name)));
   const states = new Map(
-    answers.flatMap((answer) => answerOf(answer) ?? []).map((state) => [state.id, state] as const),
+    answers
+      .flatMap((answer) => withReplicationQueue(answerOf(answer) ?? []))
+      .map((state) => [state.id, state] as const),
   );
   const texts = new Map<number, Map<string, string>>();
   for (const job of jobs) {
     const state = states.get(job.id);
-    const health = state && replicationHealth({ ...job, ...state }, now);
+    const health = state && replicationHealth({ ...job, ...state }, now, zone);
     const byNode = texts.get(job.guest) ?? new Map<string, string>();
     byNode.set(job.target, copyText(job.schedule, health, state?.lastSync ?? 0, zone));
     texts.set(job.guest, byNode);
@@ -179,7 +187,7 @@ async function copyTexts(
 function copyText(schedule: string, health: ReplicationHealth | undefined, lastSync: number, zone: string): string {
   // Only the guest's own node knows the state of the job, and it did not answer.
   if (health === undefined) return `copied ${describeSchedule(schedule)} if all went well`;
-  if (health === 'ok' || health === 'running') return `copied ${describeSchedule(schedule)}`;
+  if (isReplicaCurrent(health)) return `copied ${describeSchedule(schedule)}`;
   if (!isRealSyncTime(lastSync)) return 'not copied yet';
   return `late: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
 }

@@ -1,16 +1,22 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { Node, ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
+import type { Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
-import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import {
+  findLongRun,
+  type QueuedReplicationState,
+  replicationHealth,
+  withReplicationQueue,
+} from '../../../src/core/pve/replication-health.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { formatAge } from '../../../src/core/text/format.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 
 export interface ReplicationJobStates {
   /** The `error` of a failing job is the quote from its log. */
-  readonly byJob: ReadonlyMap<string, ReplicationState>;
+  readonly byJob: ReadonlyMap<string, QueuedReplicationState>;
   /** Nodes that are up and did not answer. */
   readonly unreachable: readonly string[];
 }
@@ -22,7 +28,7 @@ export async function readReplicationJobStates(
 ): Promise<ReplicationJobStates> {
   const online = nodes.filter((node) => node.online).map(({ name }) => name);
   const answers = await askEachNode(online, (node) => reader.replicationState(node));
-  const jobs = [...answers].flatMap(([node, ofNode]) => ofNode.map((state) => ({ node, state })));
+  const jobs = [...answers].flatMap(([node, ofNode]) => withReplicationQueue(ofNode).map((state) => ({ node, state })));
   const states = await mapWithLimit(jobs, async ({ node, state }) => {
     if (state.failCount === 0) return state;
     const { quote } = await asOptional(() => readReplicationError(reader, node, state));
@@ -39,29 +45,33 @@ export async function readReplicationJobStates(
  */
 export function describeJobState(
   job: ReplicationJob,
-  state: ReplicationState | undefined,
+  state: QueuedReplicationState | undefined,
   now: number,
+  zone: string,
 ): { readonly text: string; readonly why?: string; readonly well: boolean } {
-  if (!state && !job.removing) return { text: 'unknown', why: 'its node does not answer', well: false };
-  const { failCount = 0, error, nextSync = 0, lastSync = 0, running = false, duration = 0 } = state ?? {};
-  const { disabled, removing } = job;
+  const removal = { text: 'being removed', well: true };
+  if (!state) return job.removing ? removal : { text: 'unknown', why: 'its node does not answer', well: false };
+  const { failCount, error, nextSync, running } = state;
   const failed = failCount === 1 ? 'failed once' : `failed ${failCount} times`;
-  switch (replicationHealth({ removing, disabled, running, failCount, lastSync, nextSync, duration }, now)) {
+  const holder = findLongRun(state.queue, now);
+  let holdUp = running ? ', running now' : '';
+  if (holder) {
+    const age = formatAge(now - holder.lastTry);
+    holdUp = holder.id === job.id ? `, running for ${age}` : `, waits for job ${holder.id}`;
+  }
+  switch (replicationHealth({ ...job, ...state }, now, zone)) {
     case 'being-removed':
-      return { text: 'being removed', well: true };
+      return removal;
     case 'disabled':
       return { text: 'disabled', well: false };
     case 'running':
-      if (failCount > 0) return { text: `running now, ${failed} before`, well: false };
       return { text: 'running now', well: true };
-    case 'failing': {
-      const offline = nextSync === 0 ? ', target offline' : '';
-      return { text: `${failed}${offline}`, why: error, well: false };
-    }
+    case 'failing':
+      return { text: `${failed}${nextSync === 0 ? ', target offline' : holdUp}`, why: error, well: false };
     case 'never-synced':
-      return { text: 'never run, or the guest has just moved', well: false };
+      return { text: holdUp ? `not copied yet${holdUp}` : 'never run, or the guest has just moved', well: false };
     case 'overdue':
-      return { text: 'overdue', well: false };
+      return { text: `overdue${holdUp}`, well: false };
     case 'ok':
       return { text: 'OK', well: true };
   }

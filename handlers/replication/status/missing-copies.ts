@@ -1,13 +1,13 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
-import type {
-  Guest,
-  GuestDetail,
-  ReplicationJob,
-  ReplicationState,
-  Storage,
-} from '../../../src/core/cluster/cluster.ts';
+import type { Guest, GuestDetail, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { isRealSyncTime, replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import {
+  isRealSyncTime,
+  isReplicaCurrent,
+  type QueuedReplicationState,
+  replicationHealth,
+  withReplicationQueue,
+} from '../../../src/core/pve/replication-health.ts';
 import {
   type CopiedDisk,
   copiedDisks,
@@ -41,7 +41,7 @@ export interface GuestWithoutCopy {
   readonly isUnsure?: true;
 }
 
-type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults'>;
+type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults' | 'zone'>;
 
 /** What one guest lacks. `findGuestsWithoutCopy` fills in the rest of its entry. */
 type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice' | 'hasSentCopy'> & { readonly canAdd?: true };
@@ -81,7 +81,7 @@ export async function findGuestsWithoutCopy(
     allInSlices(onlineHosts, async (node) => {
       const [storages, states] = await Promise.all([
         attempt(() => reader.storages(node)),
-        attempt(() => reader.replicationState(node)),
+        attempt(async () => withReplicationQueue(await reader.replicationState(node))),
       ]);
       return [node, { storages, states }] as const;
     }),
@@ -101,7 +101,7 @@ export async function findGuestsWithoutCopy(
     }
     if (zfs.standing?.state === 'current' && !isHa) return undefined;
     const ownJobs = jobsByGuest.get(guest.vmid);
-    if (ownJobs) return lackWithJobs(ownJobs, answers.states, zfs, now);
+    if (ownJobs) return lackWithJobs(ownJobs, answers.states, zfs, now, context.zone);
     const detail = detailByVmid.get(guest.vmid);
     if (!detail) throw new Error(`The configuration of guest ${guest.vmid} was not read`);
     return lackWithoutJob({ guest, isHa, detail, storages: answers.storages }, zfs, context);
@@ -122,23 +122,17 @@ export async function findGuestsWithoutCopy(
 
 function lackWithJobs(
   jobs: readonly ReplicationJob[],
-  states: Attempt<readonly ReplicationState[]>,
+  states: Attempt<readonly QueuedReplicationState[]>,
   { disks, searched }: ZfsCopies,
   now: number,
+  zone: string,
 ): Lack | undefined {
   if ('failed' in states) return { state: 'unknown', says: `unknown: ${states.failed}` };
-  const healths = jobs.map((job) => {
-    const state = states.value.find(({ id }) => id === job.id);
-    if (!state) return { health: 'never-synced', lastSync: 0 };
-    // A job that fails is tried again and again, and its copy is no newer during each try.
-    const running = state.running && state.failCount === 0;
-    return { health: replicationHealth({ ...job, ...state, running }, now), lastSync: state.lastSync };
-  });
-  const isCurrent = healths.some(
-    ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealSyncTime(lastSync)),
+  const rows = jobs.flatMap((job) =>
+    states.value.filter(({ id }) => id === job.id).map((state) => ({ ...job, ...state })),
   );
-  if (!isCurrent) {
-    const newestSync = Math.max(...healths.map(({ lastSync }) => lastSync));
+  if (!rows.some((row) => isReplicaCurrent(replicationHealth(row, now, zone)))) {
+    const newestSync = Math.max(0, ...rows.map(({ lastSync }) => lastSync));
     if (!isRealSyncTime(newestSync)) return { state: 'old', says: 'not copied yet' };
     return { state: 'old', says: `copy is ${formatAge(now - newestSync)} old` };
   }

@@ -15,11 +15,11 @@ export async function findJobsOfNewGuests(
   jobs: readonly ReplicationJob[],
   { byJob }: ReplicationJobStates,
   now: number,
-  reader: ClusterReader,
+  { reader, zone }: { readonly reader: ClusterReader; readonly zone: string },
 ): Promise<readonly ReplicationJob[]> {
   const neverRun = jobs.filter((job) => {
     const state = byJob.get(job.id);
-    return state !== undefined && replicationHealth({ ...job, ...state }, now) === 'never-synced';
+    return state !== undefined && replicationHealth({ ...job, ...state }, now, zone) === 'never-synced';
   });
   const found = await mapWithLimit(neverRun.slice(-MAX_ASKED), async (job) => {
     const guest = (await reader.guests()).find(({ vmid }) => vmid === job.guest);

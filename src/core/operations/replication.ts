@@ -1,4 +1,4 @@
-import { MINUTE, toSeconds } from '../basics/time-units.ts';
+import { MINUTE, toMs, toSeconds } from '../basics/time-units.ts';
 import type { FactsOf, PlanChange } from '../changes/change.ts';
 import { LOST_CHANGES } from '../changes/common-changes.ts';
 import { disruptive, routine } from '../changes/guest-actions.ts';
@@ -305,6 +305,9 @@ export function runReplicationStep(id: string, source: string, target: string, s
   };
 }
 
+/** A request that has led to nothing by then leaves no doubt, so its step fails and no longer holds the guest. */
+const RUN_BEGINS_WITHIN = 3 * MINUTE;
+
 export const RUN_REPLICATION = {
   steps: { runReplicationStep },
   undo: { none: 'the older copy is overwritten' },
@@ -335,6 +338,10 @@ export const RUN_REPLICATION = {
       return { ...probeAnswer('absent', evidence), gaveUp: `${quote}\nNext: ${next}`, taskError: quote };
     }
     // When a run is requested, Proxmox forgets the time of the last try until the next round of the scheduler.
+    if (lastTry === 0 && trace.now - trace.intentAt > toMs(RUN_BEGINS_WITHIN)) {
+      const hint = `Another job may hold it up, or pvescheduler does not run on ${node}`;
+      return probeAnswer('absent', `replication job ${id} has not begun, and stays requested. ${hint}`);
+    }
     if (lastTry === 0)
       return {
         ...probeAnswer('unknown', `replication job ${id} waits for the next minute of the scheduler`),

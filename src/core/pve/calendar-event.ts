@@ -1,5 +1,5 @@
 import { DateTime } from 'luxon';
-import { DAY, toMs, toSeconds } from '../basics/time-units.ts';
+import { DAY, HOUR, MINUTE, toMs, toSeconds } from '../basics/time-units.ts';
 
 /**
  * Proxmox schedules replication and backup jobs with calendar events: `[WEEKDAYS] [[YYYY-]MM-DD] [HH:MM] [UTC]`, or a
@@ -80,6 +80,22 @@ export function scheduledRunsWithin(schedule: string, from: number, days: number
   return runs.filter((at) => at > from);
 }
 
+/** Returns the first run after `from`, if there is one within a year. Both are epoch seconds. */
+export function nextScheduledRun(schedule: string, from: number, zone: string): number | undefined {
+  const { date, weekdays, hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
+  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => hour * 60 + minute)).sort((a, b) => a - b);
+  const start = DateTime.fromSeconds(from, { zone: / utc$/i.test(schedule.trim()) ? 'UTC' : zone });
+  for (let ahead = 0; ahead <= 366; ahead += 1) {
+    const day = start.plus({ days: ahead });
+    if (weekdays && !weekdays.has(day.weekday - 1)) continue;
+    if (date && !(date.months.has(day.month) && date.days.has(day.day))) continue;
+    const time = times.find((candidate) => ahead > 0 || candidate > start.hour * 60 + start.minute);
+    if (time !== undefined)
+      return day.set({ hour: Math.floor(time / 60), minute: time % 60, second: 0, millisecond: 0 }).toSeconds();
+  }
+  return undefined;
+}
+
 /** Returns the longest time between two runs in seconds, rounded up. It is a day for whatever runs daily or more often. */
 export function longestGapBetweenRuns(schedule: string | undefined): number {
   const { date, weekdays } = parseStoredSchedule(schedule);
@@ -95,6 +111,16 @@ export function longestGapBetweenRuns(schedule: string | undefined): number {
     previous = day;
   }
   return longestDays * DAY;
+}
+
+/** Works like {@link longestGapBetweenRuns}, but is exact for a schedule that runs several times a day. */
+export function longestPauseBetweenRuns(schedule: string): number {
+  const gap = longestGapBetweenRuns(schedule);
+  if (gap > DAY) return gap;
+  const { hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
+  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => hour * HOUR + minute * MINUTE));
+  times.sort((a, b) => a - b);
+  return Math.max(...times.map((time, index) => (times[index + 1] ?? times[0]! + DAY) - time));
 }
 
 /** A date and a weekday must both fit: the first Saturdays of two months can be 35 days apart. */

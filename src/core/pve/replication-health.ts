@@ -1,7 +1,10 @@
-/** Commands and alerts both judge a replication job here, so that they agree. */
+/** Commands and alerts both judge a replica here, by the age of its copy, so that they agree. */
 
 import { MINUTE } from '../basics/time-units.ts';
+import type { ReplicationJob, ReplicationState } from '../cluster/cluster.ts';
+import { longestPauseBetweenRuns, nextScheduledRun } from './calendar-event.ts';
 
+/** Only `ok` and `running` say that the copy is as recent as its schedule promises. */
 export type ReplicationHealth =
   | 'ok'
   | 'running'
@@ -11,36 +14,81 @@ export type ReplicationHealth =
   | 'disabled'
   | 'being-removed';
 
-export interface ReplicationRow {
-  readonly removing: boolean;
-  readonly disabled: boolean;
-  readonly running: boolean;
-  readonly failCount: number;
-  /** Both are epoch seconds, by the clock of the node that runs the job. */
-  readonly lastSync: number;
-  readonly nextSync: number;
-  /** How long the last run took, in seconds. */
-  readonly duration?: number;
+/** A node runs its jobs one after the other, so each depends on all. Times are by that node's clock. */
+export interface ReplicationQueue {
+  /** How many seconds the last runs of all jobs took together. */
+  readonly roundSeconds: number;
+  readonly running?: ReplicationState;
+  /** When a run last ended, in epoch seconds. */
+  readonly lastEnd: number;
 }
+
+export type QueuedReplicationState = ReplicationState & { readonly queue: ReplicationQueue };
+export type ReplicationRow = QueuedReplicationState & Pick<ReplicationJob, 'removing' | 'disabled' | 'schedule'>;
 
 /**
  * A smaller value is not the time of a run. `next_sync` is 0 while the target is offline, 1 while the job is being removed,
- * and counted from 1970 before the first run (measured on PVE 9.1).
+ * and counted from 1970 before the first run and after a run was requested (PVE 9.2).
  */
 const EARLIEST_REAL_TIME = 1_000_000_000;
+const TOLERATED_DELAY = 5 * MINUTE;
+/** One very long run must not excuse the next ones, so the time for a round is limited to this, or to one interval. */
+const LONGEST_ROUND = 15 * MINUTE;
 
 export const isRealSyncTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
 
+export const isReplicaCurrent = (health: ReplicationHealth): boolean => health === 'ok' || health === 'running';
+
+/** Takes the states of all jobs of one node. */
+export function replicationQueueOf(states: readonly ReplicationState[]): ReplicationQueue {
+  const running = states.filter((state) => state.running && isRealSyncTime(state.lastTry));
+  return {
+    roundSeconds: states.reduce((sum, { duration = 0 }) => sum + duration, 0),
+    running: running.toSorted((a, b) => a.lastTry - b.lastTry)[0],
+    lastEnd: Math.max(0, ...states.map(({ lastTry, duration = 0 }) => lastTry + duration)),
+  };
+}
+
+export function withReplicationQueue(states: readonly ReplicationState[]): readonly QueuedReplicationState[] {
+  const queue = replicationQueueOf(states);
+  return states.map((state) => ({ ...state, queue }));
+}
+
+/** Returns the job that has been running for so long that the others of its node notice. */
+export const findLongRun = ({ running }: ReplicationQueue, now: number): ReplicationState | undefined =>
+  running && now - running.lastTry >= TOLERATED_DELAY ? running : undefined;
+
+/** Returns when the copy should have been replaced. `next_sync` counts from the last try, which may have copied nothing. */
+export function replicationDueAt(row: ReplicationRow, zone: string): number {
+  const { running, lastSync, lastTry, nextSync } = row;
+  const wasTried = isRealSyncTime(lastTry);
+  if (!running && wasTried && lastTry <= lastSync && isRealSyncTime(nextSync)) return nextSync;
+  const scheduled = firstRunAfterCopy(row, zone);
+  return running && wasTried ? Math.min(scheduled, lastTry) : scheduled;
+}
+
+/** The config may name another zone than the node has. That shows where Proxmox expects another next run than we do. */
+function firstRunAfterCopy({ schedule, lastSync, lastTry, nextSync }: ReplicationRow, zone: string): number {
+  const isZoneRight = nextScheduledRun(schedule, lastTry, zone) === nextSync;
+  const next = isZoneRight ? nextScheduledRun(schedule, lastSync, zone) : undefined;
+  return next ?? lastSync + longestPauseBetweenRuns(schedule);
+}
+
+/** Returns until when the copy counts as current. */
+export function replicationDeadline(row: ReplicationRow, zone: string): number {
+  const due = replicationDueAt(row, zone);
+  return due + TOLERATED_DELAY + Math.min(2 * row.queue.roundSeconds, Math.max(LONGEST_ROUND, due - row.lastSync));
+}
+
 /**
- * A disabled job is not tried, so its old failures no longer count. A running job may be about to end its failures.
- * `now` is in epoch seconds, by the same clock as the row.
+ * A run that is under way or requested makes no copy newer. A disabled job is not tried, so its old failures no longer
+ * count. `now` is in epoch seconds, by the same clock as the row.
  */
-export function replicationHealth(row: ReplicationRow, now: number): ReplicationHealth {
+export function replicationHealth(row: ReplicationRow, now: number, zone: string): ReplicationHealth {
   if (row.removing) return 'being-removed';
   if (row.disabled) return 'disabled';
-  if (row.running) return 'running';
   if (row.failCount > 0) return 'failing';
   if (!isRealSyncTime(row.lastSync)) return 'never-synced';
-  const deadline = row.nextSync + 2 * (row.duration ?? 0) + MINUTE;
-  return isRealSyncTime(row.nextSync) && now > deadline ? 'overdue' : 'ok';
+  if (now > replicationDeadline(row, zone)) return 'overdue';
+  return row.running ? 'running' : 'ok';
 }

@@ -18,6 +18,7 @@ import {
   task,
   UNANSWERED,
   VM,
+  waited,
 } from './table.ts';
 
 const VOLID = 'backups:backup/a.tar.zst';
@@ -188,6 +189,8 @@ table([
     ran, is('absent', 'could not be read', { gaveUp: true, taskError: 'no reason given (its log could not be read)' }), state({ last_try: SINCE, fail_count: 1 }), unanswered('replicationLog')],
   ['does not take a copy from just before for the requested one',
     ran, is('unknown', 'waits', underWay), state({ last_sync: SINCE, last_try: 0 })],
+  ['is absent once a requested run has not begun for three minutes, so that it no longer holds the guest',
+    ran, is('absent', 'stays requested'), state({ last_try: 0 }), waited(180_001)],
   ['does not let such a copy hide a failure',
     ran, is('absent', 'failed', { gaveUp: true, taskError: 'no reason given' }), state({ last_sync: SINCE, last_try: SINCE + 60, fail_count: 1 })],
   ['does not blame an older failure', ran, is('absent', 'has not run'), state({ fail_count: 1 })],

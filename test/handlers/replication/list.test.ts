@@ -19,8 +19,8 @@ describe('replication list', () => {
     const now = NOW / 1000;
     expect(await state({})).toEqual(['OK', '3 min old']);
     expect(await state({ running: true })).toEqual(['running now', '3 min old']);
-    expect(await state({ nextSync: now - 69 })).toEqual(['overdue', '3 min old']);
-    expect(await state({ nextSync: now - 67 })).toEqual(['OK', '3 min old']);
+    expect(await state({ nextSync: now - 309 })).toEqual(['overdue', '3 min old']);
+    expect(await state({ nextSync: now - 307 })).toEqual(['OK', '3 min old']);
     expect(await state({ lastSync: 0, nextSync: 300 })).toEqual(['never run, or the guest has just moved', 'never']);
     expect(await state({ failCount: 2, nextSync: 0, error: 'exit 255' })).toEqual([
       'failed 2 times, target offline: exit 255',

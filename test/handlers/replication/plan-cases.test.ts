@@ -8,6 +8,7 @@ import {
   disks,
   type Given,
   guest,
+  hidden,
   itsJob,
   off,
   storage,
@@ -16,7 +17,7 @@ import {
   world,
 } from '../../checks/tables/given.ts';
 import { type CommandScene, cases, contextOf, planCases, typed } from '../../support/views/command-cases.ts';
-import { otherJob, state } from './given.ts';
+import { ago, otherJob, state } from './given.ts';
 
 const theJob = typed({ job: '103-0' });
 const disabled = itsJob({ disabled: true });
@@ -47,6 +48,8 @@ planCases('replication run', theJob, [
   ['refuses a disabled job', { ...conflict(/disabled/), next: /enable job:103-0/ }, disabled],
   ['refuses a running job', conflict(/right now/), state({ running: true })],
   ['does not mind another running job', FOUND, otherJob('110-0', {}, { running: true })],
+  ['refuses to wait behind one that has run for five minutes', conflict(/^Job 110-0 .* on ovh1 for 5 min/), otherJob('110-0', {}, { running: true, lastTry: ago(300) })],
+  ['does not name that job if its guest is hidden', conflict(/^Another job/), otherJob('110-0', {}, { running: true, lastTry: ago(300) }), hidden(110)],
   ['needs its target online', needs('ovh3'), off('ovh3')],
   ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
   ['advises renewing a copy without a common snapshot', { refused: 'conflict', next: /renew job:103-0/ }, state({ error: 'No common base snapshot on volume' })],

@@ -38,6 +38,8 @@ const answerTo =
   };
 const fine = (text: string) => ({ tone: 'good', states: [text] });
 const bad = (text: string | RegExp) => ({ tone: 'warning', states: [text] });
+const HANGING = { running: true, lastTry: ago(HOUR), lastSync: ago(HOUR + 5 * MINUTE) };
+const REQUESTED = { lastTry: 0, nextSync: 300, lastSync: ago(HOUR) };
 const noJob = world({ jobs: [] });
 const noState = world({ states: [] });
 const broken = (method: string) => world({ broken: { [method]: 'timeout' } });
@@ -56,9 +58,12 @@ cases('replication list', answerTo('replication list'), all(), [
   ['has no age before the first run', { tone: 'warning', ...row(/103/, /^never run/, 'never', /ovh3/) }, state({ lastSync: 0 })],
   ['accepts a removal', fine('being removed'), itsJob({ removing: true }), noState],
   ['accepts a run', fine('running now'), state({ running: true })],
-  ['does not yet accept a retry', bad(/running now, failed once/), state({ running: true, failCount: 1 })],
+  ['does not yet accept a retry', bad(/failed once, running now/), state({ running: true, failCount: 1 })],
   ['warns of a disabled job', bad('disabled'), itsJob({ disabled: true })],
   ['warns of a late job', bad('overdue'), state({ nextSync: ago(HOUR) })],
+  ['does not accept a run that has made no copy for an hour', bad('overdue, running for 1 h'), state(HANGING)],
+  ['names the job that holds up a late one', { states: [/running for/, 'overdue, waits for job 110-0'] }, otherJob('110-0', {}, HANGING), state(REQUESTED)],
+  ['does not accept a first run as a copy', bad('not copied yet, running now'), state({ running: true, lastSync: 0 })],
   ['quotes a failure', bad(/^failed 2 times: .*broken/), state({ failCount: 2, error: 'broken' })],
   ['takes the cause from the log', bad(/out of space/), state({ failCount: 1, error: "command 'pvesm export' failed: exit code 1" }), world({ replicationLogs: { '103-0': ['2026-11-15 14:00:03 103-0: cannot receive incremental stream: out of space'] } })],
   ['says that the target is offline', bad(/once, target offline/), state({ failCount: 1, nextSync: 0 })],
@@ -80,9 +85,12 @@ cases('to copy now, a job', ({ world }) => world.jobs.map(commandToReplicateNow)
 ]);
 
 const excused = async (scene: CommandScene) =>
-  (await findJobsOfNewGuests(scene.world.jobs, await readStates(scene), ago(0), contextOf(scene).everything)).map(
-    ({ id }) => id,
-  );
+  (
+    await findJobsOfNewGuests(scene.world.jobs, await readStates(scene), ago(0), {
+      reader: contextOf(scene).everything,
+      zone: 'UTC',
+    })
+  ).map(({ id }) => id);
 const createdAt = (at: number) =>
   answering({ guestCreatedAt: async (_guest, since = 0) => (at >= since ? at : undefined) });
 const thirtyJobs = Array.from({ length: 30 }, (_, index) => `110-${index}`);
@@ -129,7 +137,9 @@ async function lackOf103(scene: CommandScene) {
 // biome-ignore format: this is a table
 cases('the copy of a guest with a job', lackOf103, seen(), [
   ['is current after a run', []],
-  ['is current during the next one, however long that takes', [], state({ running: true, nextSync: ago(HOUR) })],
+  ['is current during the next one', [], state({ running: true })],
+  ['is not current if that does not end', lacks('old', /1 h 5 min old/), state(HANGING)],
+  ['is not current because a run was requested', lacks('old', /1 h old/), state(REQUESTED)],
   ['is not current during the first one', lacks('old', 'not copied yet'), state({ running: true, lastSync: 0 })],
   ['is not current because a failing job tries again', lacks('old', /3 d old/), state({ running: true, failCount: 9, lastSync: ago(3 * DAY) })],
   ['is current if one of two jobs works', [], otherJob('103-1', {}, { failCount: 1 })],

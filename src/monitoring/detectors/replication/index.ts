@@ -9,6 +9,8 @@ import {
 } from '../../../core/alerts/news.ts';
 import { HOUR } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
+import { isRealSyncTime, replicationQueueOf } from '../../../core/pve/replication-health.ts';
+import { replicationStateFrom } from '../../../core/pve/replication-jobs.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestPart } from '../../../core/text/parts.ts';
 import { jobList } from '../guest-names.ts';
@@ -18,21 +20,18 @@ import { isGuestOutOfSight } from '../rights/sight.ts';
 import { logTexts } from '../task-rows.ts';
 import {
   configuredReplicationJobs,
-  diagnoseReplicationJob,
+  guestOfReplicationJob,
   NODE_REPLICATION_PATH,
   type PolledReplicationJob,
+  type ReplicationJobMemory,
   readPolledReplicationJobs,
+  replicationIncident,
+  skewOfReplicationSource,
+  vmidOfReplicationJob,
 } from './job.ts';
 import { type ReplicationMailMemory, reportReplicationMail } from './mail.ts';
-import {
-  checkReplicationJob,
-  guestOfReplicationJob,
-  type ReplicationJobMemory,
-  replicationIncident,
-  replicationNewsFields,
-  reportFailingReplication,
-  vmidOfReplicationJob,
-} from './news.ts';
+import { checkReplicationJob, replicationNewsFields } from './news.ts';
+import { followRun, isRunLogDue, seeRunLog } from './progress.ts';
 
 /**
  * Detects replication jobs that were added, reversed or removed, and those that fail or are late. What happens to the
@@ -42,6 +41,10 @@ import {
 export interface ReplicationMemory extends ReplicationMailMemory {
   /** The list of all jobs was read at least once. From then on, a job that is not known is new. */
   begun: boolean;
+  /** When that list was first read. */
+  begunAt?: number;
+  /** The enabled jobs of that list whose state no node had reported. */
+  unreported?: { id: string; target?: string }[];
 }
 
 const STATUS_PATH = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/status$/;
@@ -68,10 +71,14 @@ export const replicationDetector: Detector<ReplicationMemory> = {
   },
 };
 
-/** A log that cannot be read is not asked for again before the job's next try. */
-function giveUpOnLog(memory: ReplicationMemory, { endpoint }: Observation): void {
+/** The log of a failure that cannot be read is not asked for again before the job's next try. */
+function giveUpOnLog(memory: ReplicationMemory, { endpoint, at }: Observation): void {
   const job = memory.jobs[LOG_PATH.exec(pathWithoutQuery(endpoint))?.[1] ?? ''];
   if (!job) return;
+  if (job.run) {
+    job.run.askedAt = at;
+    return;
+  }
   delete job.log;
   job.logTry = job.row.last_try;
 }
@@ -115,16 +122,33 @@ function seeJobStates(memory: ReplicationMemory, path: string, data: unknown, at
     }
   }
   news.push(...movedJobsNews(movedJobs, at, world));
+  for (const job of jobs) {
+    const { pid, last_try, source: node } = job.row;
+    if (pid === undefined || !isRealSyncTime(last_try)) delete job.run;
+    else job.run = followRun(job.run, last_try, at, at - skewOfReplicationSource(node, world));
+  }
+  // A node's own answer has all its jobs. Searching the jobs of all nodes would be repeated for each node.
+  const ofNode = isSingleJob ? jobsOfNode(memory, listed[0]?.source) : jobs;
+  return [...news, ...checkJobs(memory, jobs, ofNode, at, world)];
+}
 
-  // A node's own answer has all its jobs. Summing over the jobs of all nodes would be repeated for each node.
-  const candidates = isSingleJob ? Object.values(memory.jobs).map((job) => job.row) : listed;
-  const roundSeconds = totalDuration(candidates, listed[0]?.source);
-  for (const job of jobs) news.push(...checkReplicationJob(job, at, world, roundSeconds));
-  return news;
+const jobsOfNode = (memory: ReplicationMemory, source: string | undefined): ReplicationJobMemory[] =>
+  Object.values(memory.jobs).filter(({ row }) => row.source === source);
+
+function checkJobs(
+  memory: ReplicationMemory,
+  jobs: readonly ReplicationJobMemory[],
+  ofNode: readonly ReplicationJobMemory[],
+  at: number,
+  world: DetectorWorld,
+): DetectedNews[] {
+  const queue = replicationQueueOf(ofNode.map(({ row }) => replicationStateFrom(row)));
+  const scene = { queue, runner: queue.running && memory.jobs[queue.running.id], at, world };
+  return jobs.flatMap((job) => checkReplicationJob(job, scene, memory.begunAt));
 }
 
 function addJob(memory: ReplicationMemory, row: PolledReplicationJob, at: number): ReplicationJobMemory {
-  const job = { row, since: at, seenAt: at, looks: 1, missed: 0, open: memory.mailed[row.id] };
+  const job = { row, since: at, seenAt: at, missed: 0, open: memory.mailed[row.id] };
   memory.jobs[row.id] = job;
   delete memory.mailed[row.id];
   return job;
@@ -133,22 +157,21 @@ function addJob(memory: ReplicationMemory, row: PolledReplicationJob, at: number
 function updateJob(job: ReplicationJobMemory, row: PolledReplicationJob, at: number): MovedJob | undefined {
   const from = job.row.source;
   const to = row.source;
+  if (job.open) job.open.lastSync ??= job.row.last_sync;
+  if (row.last_sync !== job.row.last_sync) delete job.wasLate;
   const wasEnabled = job.row.disable && !row.disable;
-  if (wasEnabled || at - (job.seenAt ?? at) > LONGEST_GAP) job.resumedAt = at;
+  const wasRescheduled = row.schedule !== job.row.schedule || (row.last_try === 0 && job.row.last_try > 0);
+  const wasUnseen = at - (job.seenAt ?? at) > LONGEST_GAP;
+  // A copy that was late before is not excused anew by each pause or request.
+  if (wasEnabled || (!job.wasLate && (wasRescheduled || wasUnseen))) job.resumedAt = at;
   job.row = row;
   job.seenAt = at;
-  job.looks += 1;
   job.missed = 0;
   if (from === undefined || to === undefined || from === to) return undefined;
   // On another node the job begins anew, late or not.
   job.resumedAt = at;
   job.since = at;
   return { from, to, row };
-}
-
-/** Returns the seconds that all jobs of a node take together, since it runs one after the other. */
-function totalDuration(jobs: readonly PolledReplicationJob[], source: string | undefined): number {
-  return jobs.filter((row) => row.source === source).reduce((sum, row) => sum + row.duration, 0);
 }
 
 /**
@@ -209,8 +232,13 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
 /** A job that is no longer listed was removed. But a list that is empty once may come from a service that restarts. */
 function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number, world: DetectorWorld): DetectedNews[] {
   if (!Array.isArray(data)) return [];
+  if (!memory.begun) memory.begunAt = at;
   memory.begun = true;
-  const listedIds = new Set(configuredReplicationJobs(data).map(({ id }) => id));
+  const configured = configuredReplicationJobs(data);
+  memory.unreported = configured
+    .filter(({ id, disable, remove_job }) => !(id in memory.jobs) && !disable && remove_job === undefined)
+    .map(({ id, target }) => ({ id, target }));
+  const listedIds = new Set(configured.map(({ id }) => id));
   const news: DetectedNews[] = [];
   for (const [id, job] of Object.entries(memory.jobs)) {
     if (listedIds.has(id) || isGuestOutOfSight(world, vmidOfReplicationJob(job.row))) {
@@ -236,20 +264,27 @@ function removedNews({ row, open }: ReplicationJobMemory, at: number): DetectedN
 function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld) {
   const job = memory.jobs[id];
   if (!job) return [];
+  const ofNode = jobsOfNode(memory, job.row.source);
+  if (job.run) {
+    seeRunLog(job.run, data, at, at - skewOfReplicationSource(job.row.source, world));
+    return checkJobs(memory, ofNode, ofNode, at, world);
+  }
   job.log = logTexts(data)
     .map((line) => line.slice(0, MAX_LOG_LINE_LENGTH))
     .slice(-LOG_LINES_KEPT);
   job.logTry = job.row.last_try;
-  if (diagnoseReplicationJob(job.row, at).state !== 'failing') return [];
-  return reportFailingReplication(job, at, world);
+  return job.row.fail_count > 0 ? checkJobs(memory, [job], ofNode, at, world) : [];
 }
 
 /**
- * Returns the endpoints of the logs of failing jobs whose last try was not read yet. Each try is read once, so it must
- * have ended: until then its log lacks the error.
+ * Returns the endpoints of the logs of runs that may hang, and of failing jobs whose last try was not read yet. Each try
+ * is read once, so it must have ended: until then its log lacks the error.
  */
 export function replicationLogsToAsk(memory: ReplicationMemory): string[] {
-  return Object.values(memory.jobs)
-    .filter(({ row, logTry }) => row.fail_count > 0 && row.pid === undefined && logTry !== row.last_try)
-    .flatMap(({ row }) => (row.source ? [`/nodes/${row.source}/replication/${row.id}/log?limit=0`] : []));
+  return Object.values(memory.jobs).flatMap(({ row, run, logTry, seenAt = 0 }) => {
+    if (!row.source) return [];
+    const log = `/nodes/${row.source}/replication/${row.id}/log`;
+    if (run) return isRunLogDue(run, seenAt) ? `${log}?start=${run.line}&limit=0` : [];
+    return row.fail_count > 0 && row.pid === undefined && logTry !== row.last_try ? `${log}?limit=0` : [];
+  });
 }

@@ -1,9 +1,11 @@
+import type { DetectorWorld, GuestName } from '../../../core/alerts/news.ts';
+import type { Verdict } from '../../../core/alerts/outcome.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
-import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
-import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication-health.ts';
+import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { oncePerAnswer, readableRows } from '../read-answers.ts';
+import type { RunProgress } from './progress.ts';
 
-/** Reads the rows of replication jobs, and says what state a job is in and why it fails. */
+/** Reads the rows of replication jobs, and says what is remembered of each. */
 
 /** Reads the answer of `/cluster/replication`. Its id alone is enough for a job to count as existing. */
 export const configuredReplicationJobs = oncePerAnswer((data) => readableRows(ReplicationJobRow, data));
@@ -30,32 +32,78 @@ export const readPolledReplicationJobs = oncePerAnswer((data): readonly PolledRe
   return jobs;
 });
 
-export interface ReplicationDiagnosis {
-  readonly state: ReplicationHealth;
-  /** It is in epoch seconds, and absent while the job is not tried because its target is offline. */
-  readonly nextTry?: number;
-  readonly rootCause?: ReplicationCause;
+export interface ReplicationAlert {
+  kind: 'replication-failed' | 'replication-overdue' | 'replication-never-run';
+  /** When it opened. */
+  at: number;
+  /** The reason that was last reported. */
+  cause?: string;
+  /** Only a copy that is newer than this ends it. */
+  lastSync?: number;
+  /** The long run that its card names, or null for none. Alerts of earlier releases lack it, and are worded anew. */
+  heldBy?: string | null;
 }
 
-/** `log` is the log of the job's last try, where that was read. */
-export function diagnoseReplicationJob(
-  job: PolledReplicationJob,
-  now: number,
-  log: readonly string[] = [],
-): ReplicationDiagnosis {
-  const row = {
-    removing: job.remove_job !== undefined,
-    disabled: job.disable,
-    running: job.pid !== undefined,
-    failCount: job.fail_count,
-    lastSync: job.last_sync,
-    nextSync: job.next_sync,
-    duration: job.duration,
-  };
-  const state = replicationHealth(row, now);
-  if (job.fail_count <= 0) return { state };
-  const nextTry = isRealSyncTime(job.next_sync) ? job.next_sync : undefined;
-  return { state, nextTry, rootCause: findReplicationCause(log, job) };
+export interface ReplicationJobMemory {
+  row: PolledReplicationJob;
+  /** When it was first seen on its current source. */
+  since: number;
+  /** When it was last seen. */
+  seenAt?: number;
+  /** How its replica was judged then. A job that is disabled or being removed promises nothing. */
+  verdict?: Verdict;
+  /** When it got a new chance to run, as after a pause in which it could not run or was not polled. */
+  resumedAt?: number;
+  /** It has been seen without a current copy, and has made none since. */
+  wasLate?: true;
+  run?: RunProgress;
+  /** The last lines of the log of a failed try. */
+  log?: string[];
+  /** The `last_try` for which that log was last asked. */
+  logTry?: number;
+  open?: ReplicationAlert;
+  /** It is not reported until then, since its target was away. */
+  heldUntil?: number;
+  /** Its failure was reported as a consequence of a failover. */
+  folded?: true;
+  /** Its failure is not serious yet, and was noted for the daily report. */
+  noted?: true;
+  /** The reason that was noted. */
+  notedCause?: string;
+  removing?: true;
+  /** How many lists of all jobs in a row lacked it. */
+  missed: number;
+}
+
+export const replicationIncident = (id: string): string => `replication/${id}`;
+
+/** The id of a job begins with the vmid: `103-0`. */
+export const vmidOfReplicationJob = ({ id, guest }: Pick<PolledReplicationJob, 'id' | 'guest'>): number =>
+  guest ?? Number(id.split('-')[0]);
+
+export function guestOfReplicationJob(
+  row: Pick<PolledReplicationJob, 'id' | 'guest'>,
+  world: Pick<DetectorWorld, 'guests'>,
+): GuestName {
+  const vmid = vmidOfReplicationJob(row);
+  const guest = world.guests[vmid];
+  return { vmid, name: guest?.name, type: guest?.type };
+}
+
+/** All times in the row of a job are by the clock of the node that runs it, which is so many seconds behind the bot's. */
+export const skewOfReplicationSource = (source: string | undefined, { nodes }: DetectorWorld): number =>
+  nodes[source ?? '']?.skew ?? 0;
+
+/** Returns the time of the copy, or 0. A job forgets it when its guest is taken to another node. */
+export function lastSyncOfJob({ id, source, last_sync }: PolledReplicationJob, { syncs }: DetectorWorld): number {
+  const earlier = syncs[id];
+  return last_sync || (earlier && earlier.source !== source ? earlier.lastSync : 0);
+}
+
+/** Whether the alert of a node explains its jobs. A node in maintenance replicates as ever while it is up. */
+export function isReplicationNodeAway(node: string | undefined, { trouble, nodes }: DetectorWorld): boolean {
+  if (node === undefined || !(node in trouble)) return false;
+  return nodes[node]?.state !== 'node-maintenance' || !nodes[node].online;
 }
 
 /** Says whether the target may simply be unreachable. */

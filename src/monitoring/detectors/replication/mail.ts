@@ -5,18 +5,17 @@ import type { DetectedNews, DetectorWorld, Observation } from '../../../core/ale
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { findReplicationCause, type ReplicationCause, replicationAdvice } from '../../../core/pve/replication-cause.ts';
-import { formatDuration } from '../../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
-import { isTargetUnreachable } from './job.ts';
 import {
-  describeFailCount,
   guestOfReplicationJob,
+  isReplicationNodeAway,
+  isTargetUnreachable,
   type ReplicationAlert,
   type ReplicationJobMemory,
-  replicationCauseField,
   replicationIncident,
-} from './news.ts';
+} from './job.ts';
+import { describeCopyTime, replicationCauseField, replicationTimePart } from './news.ts';
 
 /** Reports the mail that PVE sends about a failing replication: at failure 1, 2 and 3, then 48, 96 and so on, never at a recovery. */
 
@@ -93,11 +92,18 @@ export function reportReplicationMail(
   memory.heard = [...memory.heard.slice(1 - MAILS_KEPT), key];
 
   const guest = guestOfReplicationJob({ id: mail.jobId, guest: undefined }, world);
-  const details = { jobId: mail.jobId, guest, from: mail.from, to: mail.to, at: mail.at, facts: mailFacts(mail) };
+  const details = {
+    jobId: mail.jobId,
+    guest,
+    from: mail.from,
+    to: mail.to,
+    at: mail.at,
+    facts: mailFacts(mail, world),
+  };
   const subject = mail.to ? `${vmidAndName(guest)} to ${mail.to}` : vmidAndName(guest);
   const followUp = { kind: 'replication-followup-of-failover', severity: 'info' } as const;
   const waits = worded(`Replication of ${subject} waits for ${mail.to ?? 'its new target'}`);
-  if (mail.to !== undefined && mail.to in world.trouble) {
+  if (mail.to !== undefined && isReplicationNodeAway(mail.to, world)) {
     return [{ ...followUp, incident: ALERT_KEYS.node.of({ node: mail.to }), phase: 'goes-on', ...details, ...waits }];
   }
   if (wasJustReversed(mail, job, world)) {
@@ -108,7 +114,15 @@ export function reportReplicationMail(
   const isCopyOld = mail.lastSync !== undefined && mail.at - mail.lastSync >= replicationSeconds;
   const isSerious = mail.failCount >= replicationMisses || isCopyOld;
   if (isSerious) {
-    const alert: ReplicationAlert = { kind: 'replication-failed', at: mail.at, cause: mail.rootCause?.says };
+    // A mail may arrive after the next success, and that ends its alert.
+    const lastSync = mail.neverSynced ? 0 : Math.min(mail.lastSync ?? mail.at, mail.at - 1);
+    const alert: ReplicationAlert = {
+      kind: 'replication-failed',
+      at: mail.at,
+      cause: mail.rootCause?.says,
+      lastSync,
+      heldBy: null,
+    };
     if (job) job.open = alert;
     else memory.mailed[mail.jobId] = alert;
   }
@@ -120,7 +134,7 @@ export function reportReplicationMail(
       phase: isSerious ? 'opens' : 'note',
       ...replicationCauseField(mail.rootCause, mail.from, mail.to),
       ...details,
-      ...failureWording(mail, subject, isSerious),
+      ...failureWording(mail, subject, isSerious, world),
     },
   ];
 }
@@ -134,11 +148,15 @@ function wasJustReversed(mail: FailureMail, job: ReplicationJobMemory | undefine
   return !job && mail.failCount === 1 && isTargetUnreachable(mail.rootCause);
 }
 
-function mailFacts({ failCount, lastSync, at, rootCause }: FailureMail): FactsToReport<'replication-failed'> {
+function mailFacts(
+  { failCount, lastSync, at, from, rootCause }: FailureMail,
+  world: DetectorWorld,
+): FactsToReport<'replication-failed'> {
   const exposureSeconds = lastSync === undefined ? undefined : at - lastSync;
   return {
     failCount,
     lastSync,
+    copyTime: lastSync === undefined ? undefined : replicationTimePart(lastSync, from, world).text,
     exposureSeconds,
     rootCause: rootCause?.says,
     reason: rootCause?.quote,
@@ -146,11 +164,12 @@ function mailFacts({ failCount, lastSync, at, rootCause }: FailureMail): FactsTo
   };
 }
 
-function failureWording(mail: FailureMail, subject: string, isSerious: boolean): Wording {
-  const title = `Replication ${describeFailCount(mail.failCount)}: ${subject}`;
+function failureWording(mail: FailureMail, subject: string, isSerious: boolean, world: DetectorWorld): Wording {
+  const title = `Replication FAILED: ${subject}`;
   const lines: CardText[] = mail.rootCause ? [[quoted(mail.rootCause.quote)]] : [];
   if (mail.neverSynced) lines.push('The job has never run successfully.');
-  if (mail.lastSync !== undefined) lines.push(`Last successful run: ${formatDuration(mail.at - mail.lastSync)} ago.`);
+  if (mail.lastSync !== undefined)
+    lines.push(describeCopyTime(mail.lastSync, { source: mail.from, target: mail.to }, world));
   if (isSerious) return worded(title, lines, replicationAdvice(mail.rootCause, mail.to, mail.from));
   return worded(title, [...lines, 'Proxmox will try again by itself.']);
 }
