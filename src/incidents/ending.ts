@@ -11,7 +11,12 @@ export type IncidentEnding = 'resolved' | 'unseen' | 'lapsed';
 /** Returns undefined while the incident is open. */
 export function incidentEnding({ state, news }: Pick<Incident, 'state' | 'news'>): IncidentEnding | undefined {
   if (state === 'open') return undefined;
-  const members = newestPerMember(news);
+  // Details that arrive after a problem has ended do not change how it ended.
+  const isLate = ({ phase, incident }: News, index: number) =>
+    phase === 'goes-on' &&
+    news.findLast((one, n) => n < index && one.incident === incident && ['opens', 'ends'].includes(one.phase))
+      ?.phase === 'ends';
+  const members = newestPerMember(news.filter((one, index) => !isLate(one, index)));
   if (members.some(({ unseen }) => unseen)) return 'unseen';
   return members.some(({ phase }) => phase !== 'ends') ? 'lapsed' : 'resolved';
 }

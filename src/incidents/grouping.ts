@@ -76,7 +76,7 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
     .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
     .sort((a, b) => b.changedAt - a.changedAt);
   if (previous) {
-    if (holdsThisNews(previous)) return 'duplicate';
+    if (previous.news.some((other) => isSameNews(other, news) && !happensAgain(other, news))) return 'duplicate';
     // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
   }
@@ -193,6 +193,10 @@ const isSameNews = (a: News, b: News): boolean =>
   a.endedAt === b.endedAt &&
   topicOf(a) === topicOf(b) &&
   observationOf(a) === observationOf(b);
+
+/** News without a start, such as those of a webhook, differ only in their time when a problem returns. */
+const happensAgain = (earlier: News, news: News): boolean =>
+  news.startedAt === undefined && (news.at ?? 0) > (earlier.at ?? Infinity);
 
 /** An endangered copy may return to an earlier state, and that is news. */
 const observationOf = ({ at = 0, facts }: News) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]);
