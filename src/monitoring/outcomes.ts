@@ -3,6 +3,8 @@ import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
 import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
 import { guestOutcomes, stoppedGuestsDetector } from './conditions/stopped-guests.ts';
+import { pbsDetector } from './detectors/backup-server/index.ts';
+import { backupServerOutcomes } from './detectors/backup-server/outcomes.ts';
 import { memoryOf } from './detectors/detector-list.ts';
 import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
 import { replicationDetector } from './detectors/replication/index.ts';
@@ -16,6 +18,7 @@ const JUDGES: readonly Judge[] = [
   (parts, world, at) => guestOutcomes(memoryOf(parts, stoppedGuestsDetector), world, at),
   (parts, world, at) => backupOutcomes(memoryOf(parts, backupCoverageDetector), world, at),
   (parts, world, at) => replicaOutcomes(memoryOf(parts, replicationDetector), world, at),
+  (parts, world, at) => backupServerOutcomes(memoryOf(parts, pbsDetector), world, at),
 ];
 
 /** `at` is in epoch seconds. */

@@ -1,43 +1,8 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { connectPbs } from '../../adapters/proxmox/pbs.ts';
-import { pbsRightsFindings } from '../../src/cli/doctor/monitoring-rights.ts';
+import { expect, test } from 'vitest';
 import { DAY, HOUR } from '../../src/core/basics/time-units.ts';
-import { systemClock } from '../../src/core/clock.ts';
-import { pollBackupServer } from '../../src/monitoring/backup-server-poll.ts';
-import { startBackupServer } from '../support/fakes/backup-server.ts';
-import { LivingAlone } from './detector-driver.ts';
+import { monitored } from './monitored-backup-server.ts';
 
-/** Monitoring polls a simulated Backup Server, whose token gains and loses rights. */
-async function monitored({ withCluster = false } = {}) {
-  let now = 1_797_000_000_000;
-  const clock = { ...systemClock, now: () => now };
-  const server = await startBackupServer({ clock, datastores: ['main', 'second'] });
-  const { url, token, fingerprint } = server;
-  const connection = connectPbs({ name: 'vault', url, token, tls: { fingerprints: [fingerprint] }, clock });
-  onTestFinished(() => connection.close().then(() => server.close()));
-  const ask = connection.read.bind(connection);
-  let spoilt: string | undefined;
-  const spoil = (endpoint: string | undefined) => (spoilt = endpoint);
-  const read = vi.spyOn(connection, 'read').mockImplementation(async (endpoint, options) => {
-    const answer = await ask(endpoint, options);
-    return endpoint === spoilt ? { ...answer, status: 0, data: undefined, error: 'no answer in time' } : answer;
-  });
-  const watch = new LivingAlone();
-  /** Returns the alerts that open or end. */
-  async function poll(after = HOUR) {
-    now += after * 1000;
-    const known = watch.news.length;
-    if (withCluster) watch.sees('/cluster/status', [{ type: 'node', name: 'pve1', online: 1 }], now / 1000);
-    await pollBackupServer(connection, token, {
-      memory: () => watch.memory,
-      see: async (answer) => void watch.sees(answer.endpoint, answer.data, answer.at, answer),
-    });
-    if (withCluster) watch.waits(now / 1000);
-    const changes = watch.news.slice(known).filter(({ phase }) => phase === 'opens' || phase === 'ends');
-    return changes.map(({ phase, unseen, incident }) => `${unseen ? 'unseen' : phase} ${incident}`);
-  }
-  return { server, watch, poll, read, spoil, doctor: () => pbsRightsFindings(connection, token) };
-}
+/** The token of a Backup Server gains and loses rights. */
 
 const SYNC = 'pbs/vault/main/sync/s-1';
 const RIGHTS = 'unanswered/rights/pbs/vault';

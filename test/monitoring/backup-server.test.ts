@@ -33,7 +33,7 @@ function said(type: string, id: string, status: string, log: readonly string[] |
   const lines = log?.map((t, n) => ({ n: n + 1, t }));
   const then = watch.sees(endpoint!, lines, NOW + 1, { ...PBS, ...(log ? {} : { status: 403 }) });
   expect(pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), 'Vault')).toEqual([]);
-  return [(then[0] ?? first!).text, first!.text];
+  return [(then[0] ?? first!).text, first?.text ?? ''];
 }
 
 const NEXT = 'Next: read the task log on backup server Vault.';
@@ -50,15 +50,25 @@ test.each([
   expect(before.split('\n')[0]).toBe(`Sync FAILED: datastore backups${remote === '-' ? '' : ' with offsite'}`);
 });
 
-test('a sync of which some groups failed names the first with its reason', () => {
+test('a sync of which some groups failed names them, and the reason of the first', () => {
   const [text] = said('syncjob', 'offsite:mirror:backups:ns:s-1', 'sync failed with some errors.', [
     "sync datastore 'backups' from 'offsite/mirror'",
     'sync group vm/101 failed - owner check failed (a@pbs != b@pbs)',
     'sync group ct/7 failed - connection reset',
   ]);
   expect(text.split('\n')[1]).toBe(
-    '2 groups not synced, the first: vm/101 failed - owner check failed (a@pbs != b@pbs)',
+    '2 groups not synced: vm/101 failed - owner check failed (a@pbs != b@pbs); also ct/7',
   );
+});
+
+test('a warning of a sync is quoted also in words that were never seen before', () => {
+  const log = [
+    "sync datastore 'backups' to 'offsite/mirror'",
+    'Cannot create namespace lab: quota',
+    'TASK WARNINGS: 1',
+  ];
+  const [text] = said('syncjob', 'offsite:mirror:backups::s-1', 'WARNINGS: 1', log);
+  expect(text.split('\n')[1]).toBe('Cannot create namespace lab: quota');
 });
 
 test('a verification that finds damage names the damaged backups', () => {

@@ -238,7 +238,8 @@ describe('a backup server', () => {
       task('prunejob', 'zpool:p-1', 'WARNINGS: 1'),
       task('verify', 'zpool', 'OK', NOW - 9 * 86_400),
     ];
-    expect(watch.sees(list, rows, NOW + 100, via)).toMatchObject([
+    // The warning of a prune waits for its log, which does not come.
+    expect([...watch.sees(list, rows, NOW + 100, via), ...watch.waits(NOW + 280)]).toMatchObject([
       {
         kind: 'backup-sync-failed',
         severity: 'warning',

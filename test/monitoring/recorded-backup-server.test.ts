@@ -1,6 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { Incident } from '../../src/core/alerts/incident.ts';
+import { DAY, HOUR } from '../../src/core/basics/time-units.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import { incidentEnding } from '../../src/incidents/ending.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
 import { backupsWithMissingChunks, pbsDetector } from '../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
 import { systemReports } from '../../src/monitoring/systems/index.ts';
@@ -27,14 +31,69 @@ function taskOfLog(name: string, status: string) {
 test.each([
   ['log-gc-missing-chunk', 'WARNINGS: 1', 'error', /DAMAGED.*\n.*ns\/off\/ct\/117.*\n.*non-existent chunk/],
   ['log-prune-cannot-delete', 'WARNINGS: 1', 'warning', /Failed to remove dir.*Permission denied/],
-  ['log-push-during-backup', 'Sync failed with some errors!', 'error', /ct\/101 failed - Unable to acquire lock/i],
+  ['log-pull-local-owner', 'sync failed with some errors.', 'error', /owner check failed.*also ct\/101/],
+  ['log-push-skips-foreign-group', 'WARNINGS: 1', 'warning', /ct\/102 skipped - not owned by remote user/i],
+  ['log-verify-crashed-backup', 'verification failed - please check the log', 'error', /ct\/102\/2026-12-30T22:13:27Z/],
   ['log-pull-server-killed', 'unknown', 'error', /cut off without a result/],
 ])('the alert of %s gives the reason', (name, status, severity, text) => {
-  expect(taskOfLog(name, status).see()).toMatchObject({
-    severity,
-    phase: 'goes-on',
-    text: expect.stringMatching(text),
+  expect(taskOfLog(name, status).see()).toMatchObject({ severity, text: expect.stringMatching(text) });
+});
+
+test.each([
+  ['log-push-during-backup', 'Sync failed with some errors!', /ct\/101 failed - a backup was in use/i],
+  ['log-push-meets-upload', 'Sync failed with some errors!', /ct\/102 failed - a backup was in use/i],
+  ['log-prune-during-restore', 'WARNINGS: 1', /ct\/101\/2026-12-30T22:22:28Z was in use/],
+])('%s is posted only if no run has succeeded a day later', (name, status, text) => {
+  const { watch, at, see } = taskOfLog(name, status);
+  const { endpoint, data } = recorded(name);
+  see();
+  watch.sees(TASKS, [], at + DAY, PBS);
+  expect(watch.news).toEqual([]);
+  expect(watch.sees(TASKS, [], at + DAY + 2 * HOUR, PBS)).toMatchObject([{ phase: 'opens' }]);
+  expect(watch.sees(endpoint, data, at + DAY + 2 * HOUR, PBS)[0]?.text).toMatch(text);
+});
+
+test('a pull that has run for a week is posted, although the list of tasks leaves it out', () => {
+  const watch = new LivingAlone();
+  for (const at of [1_799_274_000, 1_799_274_600])
+    for (const { endpoint, data } of ['tasks-sync', 'sync-jobs'].map((list) => recorded(`${list}-running-for-a-week`)))
+      watch.sees(endpoint, data, at, PBS);
+  expect(gistOf(watch.news)).toEqual(['backup-server-job-late error opens']);
+  expect(watch.news[0]?.text).toMatch(/^Sync HANGS: datastore copy from offsite\/main\n.*since Thu 31 Dec 10:18/);
+});
+
+test('a pull that succeeds without seeing any group is posted', () => {
+  const { watch, upid, at } = taskOfLog('log-pull-sees-no-groups', 'OK');
+  const { endpoint, data } = recorded('log-pull-sees-no-groups');
+  const [job] = recorded('sync-jobs-running-for-a-week').data;
+  const row = { ...job, 'last-run-upid': upid, 'last-run-state': 'OK', 'last-run-endtime': at };
+  expect(watch.sees('/admin/sync?sync-direction=all', [row], at, PBS)).toEqual([]);
+  expect(watch.sees(endpoint, data, at, PBS)[0]?.text).toMatch(/^Sync copies NOTHING: datastore copy/);
+});
+
+test('a sync that fails, works and fails again for the same reason has an open alert', () => {
+  const watch = new LivingAlone();
+  const tasks = recorded('tasks-sync-fails-works-fails').data;
+  const incidents = new Map<string, Incident>();
+  const states = recorded('webhooks-sync-fails-works-fails').map((mail: { timestamp: number }, index: number) => {
+    const at = mail.timestamp + 1;
+    const news = [
+      ...watch.sees('/hooks/pbs/vault', mail, at, PBS),
+      ...watch.sees(TASKS, tasks.slice(2 - index), at, PBS),
+    ];
+    for (const incident of groupNews([...incidents.values()], news, at * 1000).changed)
+      incidents.set(incident.id, incident);
+    return [...incidents.values()].map((incident) => incidentEnding(incident) ?? 'open');
   });
+  expect(states).toEqual([['open'], ['resolved'], ['resolved', 'open']]);
+});
+
+test('details that arrive after the end of an alert leave it resolved', () => {
+  const { watch, upid, at, see } = taskOfLog('log-pull-unreachable', 'connection refused');
+  const details = see();
+  const success = { upid: upid.replace(/:6B3(?=\w{5}:syncjob)/, ':6B4'), status: 'OK', endtime: at + 20 * DAY };
+  const news = [watch.news[0]!, ...watch.sees(TASKS, [success], at + 20 * DAY, PBS), details];
+  expect(groupNews([], news, 0).changed.map(incidentEnding)).toEqual(['resolved']);
 });
 
 test.each(['before', 'after'])(
@@ -84,7 +143,9 @@ test.each([
 ])('%s alone raises %j, once', (name, alerts) => {
   const { endpoint, data } = recorded(name);
   const watch = new LivingAlone();
-  expect([0, 600].flatMap((later) => gistOf(watch.sees(endpoint, data, 1_799_100_000 + later, PBS)))).toEqual(alerts);
+  expect([0, 600, 1200].flatMap((later) => gistOf(watch.sees(endpoint, data, 1_799_100_000 + later, PBS)))).toEqual(
+    alerts,
+  );
 });
 
 test('damage that a list shows before its task has ended is one alert', () => {

@@ -40,11 +40,11 @@ export function answerPbsRequest(state: PbsState, { pathname, searchParams: quer
     case '/admin/gc':
       return { data: listCollections(state) };
     case '/admin/sync':
-      return { data: listSyncJobs(state, query).map(jobRow) };
+      return { data: listSyncJobs(state, query).map((job) => jobRow(state, job)) };
     case '/admin/verify':
-      return { data: listJobs(state, 'verify', query).map(jobRow) };
+      return { data: listJobs(state, 'verify', query).map((job) => jobRow(state, job)) };
     case '/admin/prune':
-      return { data: listJobs(state, 'prune', query).map(jobRow) };
+      return { data: listJobs(state, 'prune', query).map((job) => jobRow(state, job)) };
     default:
       throw new PbsRefusal(404, `Path '${pathname}' not found.`);
   }
@@ -87,7 +87,10 @@ function listCollections({ access, datastores, jobs }: PbsState): object[] {
     .map((datastore) => {
       const store = datastore.name;
       const last = jobs.tasks.find((task) => task.worker_type === 'garbage_collection' && task.worker_id === store);
-      return { store, ...collectionStatus(datastore), ...lastRunFields(datastore.collected && last) };
+      const lastRun = lastRunFields(datastore.collected && last);
+      const schedule = datastore.gcSchedule;
+      const nextRun = jobs.nextRun(schedule, lastRun['last-run-endtime']);
+      return { store, schedule, 'next-run': nextRun, ...collectionStatus(datastore), ...lastRun };
     });
 }
 
@@ -164,16 +167,18 @@ function listSyncJobs(state: PbsState, query: URLSearchParams): PbsJob[] {
     );
 }
 
-function jobRow(job: PbsJob): object {
+function jobRow({ jobs }: PbsState, job: PbsJob): object {
   const { kind, id, store, ns, remote, disable, lastRun } = job;
+  // A prune job cannot be without a schedule.
+  const schedule = job.schedule ?? (kind === 'prune' ? 'daily' : undefined);
   return {
     id,
     store,
     ns,
     remote,
     disable,
-    // A prune job cannot be without a schedule.
-    schedule: job.schedule ?? (kind === 'prune' ? 'daily' : undefined),
+    schedule,
+    'next-run': disable ? undefined : jobs.nextRun(schedule, lastRun?.endtime ?? lastRun?.starttime ?? job.createdAt),
     'remote-store': kind === 'sync' ? (job.remoteStore ?? store) : undefined,
     'sync-direction': job.direction,
     'ignore-verified': job.ignoreVerified,
@@ -194,6 +199,7 @@ const maySeeTasks = (access: PbsAccess) => access.has('/system/tasks', 'Sys.Audi
 function listTasks({ access, jobs }: PbsState, query: URLSearchParams): object {
   const rows = (maySeeTasks(access) ? jobs.tasks : [])
     .filter((task) => task.worker_type.includes(query.get('typefilter') ?? ''))
+    .filter((task) => !query.has('running') || task.endtime === undefined)
     .filter((task) => task.starttime >= Number(query.get('since')))
     .map(({ log: _log, ...row }) => row);
   return pageOf(rows, Number(query.get('start')), query);

@@ -29,6 +29,7 @@ export class SimulatedDatastore {
   total = 4000 * GIB;
   /** ext4 keeps this share for root, and the server cannot use it. On ZFS it is 0. */
   reservedShare = 0.05;
+  gcSchedule: string | undefined;
   /** The last garbage collection that ran to its end. */
   collected: { readonly upid: string; readonly stillBad: number } | undefined;
   #usedShare = 1 / 3;

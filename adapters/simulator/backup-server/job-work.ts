@@ -10,6 +10,8 @@ export interface PbsJobSpec {
   readonly store?: string;
   readonly ns?: string;
   readonly schedule?: string;
+  /** Epoch seconds. Without it, a job that has never run counts its next run from now, as one without a state file does. */
+  readonly createdAt?: number;
   /** A sync job without one copies from another datastore of this server. */
   readonly remote?: string;
   /** By default it is named like `store`. */
@@ -29,9 +31,22 @@ export interface PbsTaskRun {
   fail(error: string): void;
 }
 
+export interface SyncTroubles {
+  /** A sync job cannot copy these groups: `ct/101`. A push finds them in use, and a pull finds another owner. */
+  readonly failedGroups?: readonly string[];
+  /** A push skips these groups with a warning, because they have another owner on its target. */
+  readonly foreignGroups?: readonly string[];
+  /** The job's user sees no backup at the source, and the job succeeds. */
+  readonly seesNoGroups?: boolean;
+}
+
 /** A sync job copies nothing here: only its outcome is simulated. */
-export function syncGroups(run: PbsTaskRun, { direction }: PbsJobSpec, failedGroups: readonly string[]): void {
+export function syncGroups(run: PbsTaskRun, { direction }: PbsJobSpec, troubles: SyncTroubles): void {
+  const { failedGroups = [], foreignGroups = [], seesNoGroups } = troubles;
   const isPush = direction === 'push';
+  if (seesNoGroups) run.log(`${isPush ? 'Found' : 'found'} 0 groups to sync (out of 0 total)`);
+  for (const group of foreignGroups)
+    run.warn(`Group '${group}' not owned by remote user 'root@pam!admin' on target, skipping upload`);
   for (const group of failedGroups) {
     if (isPush) {
       run.log('Encountered errors: unable to acquire shared snapshot lock');

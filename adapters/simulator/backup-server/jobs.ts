@@ -1,20 +1,20 @@
-import { toMs } from '../../../src/core/basics/time-units.ts';
+import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
+import { longestGapBetweenRuns, scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
 import type { SimulatedDatastore } from './datastore.ts';
 import {
   markUsedChunks,
   type PbsJobSpec,
   type PbsTaskRun,
   pruneBackups,
+  type SyncTroubles,
   syncGroups,
   verifyBackups,
 } from './job-work.ts';
 
-export interface PbsRunOptions {
+export interface PbsRunOptions extends SyncTroubles {
   /** The task fails with this before it does its work. */
   readonly error?: string;
   readonly warning?: string;
-  /** A sync job cannot copy these groups: `ct/101`. */
-  readonly failedGroups?: readonly string[];
   /** The server crashes during the task, or the task is still running. */
   readonly ends?: 'killed' | 'never';
   /** The task began so long ago. Default 0. */
@@ -58,7 +58,7 @@ const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, '0')
 const escapeWorkerId = (id: string) =>
   id.replace(/[^\w./]/g, (character) => `\\x${character.charCodeAt(0).toString(16)}`).replaceAll('/', '-');
 
-function workerOf(job: PbsJob, { failedGroups = [] }: PbsRunOptions): Worker {
+function workerOf(job: PbsJob, options: PbsRunOptions): Worker {
   const { store, ns = '', remote, remoteStore = store } = job;
   if (job.kind === 'prune') {
     const id = ns ? `${store}:${ns}` : store;
@@ -75,7 +75,7 @@ function workerOf(job: PbsJob, { failedGroups = [] }: PbsRunOptions): Worker {
   const otherSide = `${isPush ? 'to' : 'from'} '${remote ? `${remote}/` : ''}${remoteStore}'`;
   const firstLines = [`Starting datastore sync job '${id}'`, `sync datastore '${store}' ${otherSide}`];
   const needs = isPush ? 'read' : 'write';
-  return { type: 'syncjob', id, needs, firstLines, work: (run) => syncGroups(run, job, failedGroups) };
+  return { type: 'syncjob', id, needs, firstLines, work: (run) => syncGroups(run, job, options) };
 }
 
 /** The jobs of a Backup Server and their tasks. A job runs only when it is told to, whatever its schedule. */
@@ -123,14 +123,30 @@ export class PbsJobs {
     return this.#runWorker(worker, datastore, options);
   }
 
+  /** A task that is still running shows its progress this way. */
+  log(task: PbsTask, line: string, at = this.#now()): void {
+    task.log.push(`${new Date(toMs(at)).toISOString().replace('.000Z', '+00:00')}: ${line}`);
+  }
+
+  /** Ends a task that is still running. */
+  end(task: PbsTask, error?: string): void {
+    Object.assign(task, { endtime: this.#now(), status: error ?? 'OK' });
+    this.log(task, error === undefined ? 'TASK OK' : `TASK ERROR: ${error}`);
+  }
+
+  /** The server counts from the last run, so the next run of a job that hangs or is not started lies in the past. */
+  nextRun(schedule: string | undefined, after = this.#now()): number | undefined {
+    if (!schedule) return undefined;
+    return scheduledRunsWithin(schedule, after, longestGapBetweenRuns(schedule) / DAY, 'UTC')[0];
+  }
+
   #runWorker(worker: Worker, datastore: SimulatedDatastore, options: PbsRunOptions): PbsTask | undefined {
     const obstacle = datastore.obstacleTo(worker.needs);
     // Only a sync job opens its datastore inside its task.
     if (obstacle && worker.type !== 'syncjob') return undefined;
     const task = this.#addTask(worker, this.#now() - (options.seconds ?? 0));
-    const time = new Date(toMs(this.#now())).toISOString().replace('.000Z', '+00:00');
-    const log = (line: string) => void task.log.push(`${time}: ${line}`);
-    worker.firstLines.forEach(log);
+    const log = (line: string) => this.log(task, line);
+    for (const line of worker.firstLines) this.log(task, line, task.starttime);
     if (options.ends === 'never') return task;
     task.endtime = this.#now();
     task.status = 'unknown';

@@ -144,6 +144,9 @@ export const BACKUPS = {
   'datastore-prune-failed': [
     ['A prune job on a Backup Server failed or could not delete.', ['warning', 'error'], JOB_SUCCEEDS],
   ],
+  'backup-server-job-late': [
+    ['A job on a Backup Server hangs, was not started, or copies nothing.', ['warning', 'error'], JOB_SUCCEEDS],
+  ],
   'system-backup-missing': [
     ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],
   ],

@@ -74,6 +74,7 @@ export const KINDS = {
   'backup-verify-finished': row('backup', 'backup', 'Backup verify finished', 'daily', 'counted'),
   'backup-sync-failed': row('backup', 'backup', 'Sync FAILED', 'counted'),
   'backup-sync-finished': row('backup', 'backup', 'Backup sync finished', 'daily', 'counted'),
+  'backup-server-job-late': row('backup', 'backup', 'Backup Server job LATE', 'lasting'),
   'datastore-gc-finished': row('datastore', 'datastore', 'Datastore gc finished', 'daily', 'counted'),
   'datastore-gc-failed': row('datastore', 'datastore', 'Garbage collection FAILED', 'counted'),
   'datastore-prune-finished': row('datastore', 'datastore', 'Datastore prune finished', 'daily', 'counted'),

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import { PBS_TOKEN_ID, PBS_USER } from '../../../adapters/simulator/backup-server/access.ts';
+import { SimulatedDatastore } from '../../../adapters/simulator/backup-server/datastore.ts';
 import type { SimulatedBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { PbsTask } from '../../../adapters/simulator/backup-server/jobs.ts';
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
@@ -57,6 +58,13 @@ const run: SimulatedBackupServer['jobs']['run'] = (id, options) => server.jobs.r
 const add: Simulator['backups']['add'] = (vmid, options) => simulator.backups.add(vmid, options);
 const addDamaged = (chunk: 'lost' | 'corrupt') => simulator.backups.damage(add(104).volid, { chunk });
 const addLocalSync = () => server.jobs.add({ kind: 'sync', id: 's-local', store: 'small', remoteStore: 'mirror-2' });
+
+function useSecondServersJobs(): void {
+  server.datastores.push(new SimulatedDatastore('copy'));
+  server.access.grant('/remote', 'RemoteAudit');
+  server.jobs.add({ kind: 'sync', id: 's-push', remote: 'offsite', remoteStore: 'far', direction: 'push' });
+  server.jobs.add({ kind: 'sync', id: 's-pull', store: 'copy', remote: 'reader', remoteStore: 'main' });
+}
 
 function narrowToOneNamespace(): void {
   run('v-1');
@@ -158,6 +166,8 @@ describe('a task', () => {
     ['push-ok', () => run('s-push')],
     ['push-unreachable', (error) => run('s-push', { error })],
     ['push-during-backup', () => run('s-push', { failedGroups: ['ct/101'] })],
+    ['push-skips-foreign-group', () => run('s-push', { foreignGroups: ['ct/102'] }), useSecondServersJobs],
+    ['pull-sees-no-groups', () => run('s-pull', { seesNoGroups: true }), useSecondServersJobs],
     ['verify-ok', () => run('v-1'), () => add(102)],
     ['verify-corrupt', () => run('v-1'), () => addDamaged('corrupt')],
     ['verify-skips-failed', () => run('v-skip'), () => [addDamaged('corrupt'), run('v-1')]],
@@ -182,6 +192,17 @@ describe('a task', () => {
     run('p-1');
     expect(simulator.backups.of(102).filter(({ storage }) => storage === 'lab')).toEqual([finished, running]);
   });
+});
+
+test('a job that hangs has no state, and its next run lies in the past', async () => {
+  const real = recording('sync-jobs-running-for-a-week');
+  useSecondServersJobs();
+  server.jobs.remove('s-push');
+  server.jobs.add({ kind: 'sync', id: 's-pull', store: 'copy', remote: 'offsite', schedule: '05:00' });
+  run('s-pull', { ends: 'never', seconds: 5 * 86_400 });
+  const [row = {}] = await rowsAt(real.endpoint);
+  expect(Object.keys(row).sort()).toEqual(Object.keys(real.data[0]!));
+  expect(row['next-run']).toBe(real.data[0]!['next-run']);
 });
 
 test('a full datastore has nothing available, although less than its total is used', async () => {

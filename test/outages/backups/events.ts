@@ -33,7 +33,8 @@ const chunkIs =
     const vmid = dice.chance(0.7) ? GUESTS.ledger : GUESTS.mail;
     const stored = () =>
       simulator.backups.of(vmid).filter(({ storage, unfinished }) => storage === STORAGES.server && !unfinished);
-    world.afterUploads.push(() => {
+    // A backup that was verified before the damage hands it on to the next one.
+    (world.scenario.seed % 2 === 0 ? world.afterUploads : world.afterVerification).push(() => {
       const path = `${dice.pick(FOLDERS)}/m.key`;
       const victims = dice.pick([stored(), stored().slice(-1), stored().slice(0, 1)]);
       for (const { volid } of victims) simulator.backups.damage(volid, { chunk, path });
@@ -48,7 +49,7 @@ export const TROUBLE_EVENTS: Record<Scenario['troubles'][number], Event> = {
   'chunk rots': chunkIs('corrupt'),
   'chunk is lost': chunkIs('lost'),
   'pull fails': jobEnds('from-branch', { error: 'client error (Connect)' }, { failedGroups: ['vm/9001'] }),
-  'push fails': jobEnds('to-bunker', { error: 'permission check failed' }, { failedGroups: [`ct/${GUESTS.ledger}`] }),
+  'push fails': jobEnds('to-bunker', { error: 'permission check failed' }, { foreignGroups: [`ct/${GUESTS.ledger}`] }),
   'prune fails': jobEnds('thin-out', { error: 'Read-only file system (os error 30)' }),
   'collection fails': jobEnds('collection', { error: 'Structure needs cleaning (os error 117)' }),
   'upload crashes': (world) => {

@@ -1,10 +1,11 @@
 import type { DetectedNews } from '../../../core/alerts/news.ts';
-import { MINUTE } from '../../../core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { addDamagedBackups, blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
 import {
   alertsOfDatastore,
   type BackupDamage,
   type FullPbsMemory,
+  PBS_JOB_GRACE,
   type PbsAlert,
   type PbsDatastore,
   type PbsJob,
@@ -21,16 +22,18 @@ const MAIL_FOLLOWS_WITHIN = 3 * MINUTE;
 const RECENT_RUNS_KEPT = 100;
 const MAX_UNREAD_LOGS = 20;
 const MAX_WARNING_LENGTH = 400;
+/** This status names no cause. */
+const SOME_GROUPS_FAILED = /sync failed with some errors/i;
 
 /** `runs` must be in the order in which they ended. */
-export function seePbsRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNews[] {
+export function seePbsRuns(memory: FullPbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const run of runs) {
     if (run.good && !run.isUnscheduled) memory.worked[pbsJobKey(run)] = startOf(run);
   }
   return runs.flatMap((run) => {
     const isDuplicate = wasReported(memory, run);
     rememberRun(memory, run);
-    const news = run.good ? seeSuccessfulRun(memory, run) : seeFailedRun(memory, run);
+    const news = run.good ? seeSuccessfulRun(memory, run) : seeFailedRun(memory, run, at);
     if (isDuplicate) return news.filter(({ phase }) => phase === 'ends');
     return news;
   });
@@ -76,10 +79,57 @@ function findAlert(memory: FullPbsMemory, run: PbsRun): PbsAlert | undefined {
   });
 }
 
-function seeFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+function seeFailedRun(memory: FullPbsMemory, run: PbsRun, at: number): DetectedNews[] {
   // The mail of a run with warnings calls it successful, and may have come first.
   const hasWorkedSince = (memory.worked[pbsJobKey(run)] ?? 0) >= run.at + (run.doubtful ? MAIL_FOLLOWS_WITHIN : 0);
   if (hasWorkedSince && !run.damaged) return [];
+  return !findAlert(memory, run) && holdBack(memory, run, at) ? [] : reportFailedRun(memory, run);
+}
+
+/** A sync or a prune ends like this also when it only skipped a backup that was in use. */
+const mayHaveMetBackupInUse = ({ work, doubtful, reason = '', isUnscheduled }: PbsRun): boolean =>
+  !isUnscheduled && (work === 'prune' ? doubtful === true : work === 'sync' && SOME_GROUPS_FAILED.test(reason));
+
+/** Returns whether the failure waits for its log. That of the next run never does. */
+function holdBack(memory: FullPbsMemory, run: PbsRun, at: number): boolean {
+  const key = pbsJobKey(run);
+  const earlier = memory.held[key]?.run;
+  const isSameRun =
+    earlier && (mayBeTaskAndItsMail(earlier, run) || (earlier.upid === run.upid && earlier.at === run.at));
+  if (isSameRun && !isFromMail(earlier)) return true;
+  const isLogExpected = !isFromMail(run) || `${run.server}/${run.work}` in memory.jobsListed;
+  delete memory.held[key];
+  if ((earlier && !isSameRun) || !isLogExpected || !mayHaveMetBackupInUse(run)) return false;
+  memory.held[key] = { run, until: at + MAIL_FOLLOWS_WITHIN };
+  requestLog(memory, run);
+  return true;
+}
+
+/** Posts the failures whose log, or whose next run, has not come in time. `via` is the server that has just answered. */
+export function releaseHeldPbsRuns(memory: FullPbsMemory, at: number, via?: string): DetectedNews[] {
+  return Object.entries(memory.held).flatMap(([key, { run, until, isInUse }]) => {
+    // A server may be polled rarely, and the task of a mail comes only with the next poll.
+    const awaitsAnswer = isInUse || (isFromMail(run) && at < until + HOUR);
+    if (at < until || (awaitsAnswer && via !== `pbs:${run.server}`)) return [];
+    delete memory.held[key];
+    return reportFailedRun(memory, run);
+  });
+}
+
+function seeLogOfHeldRun(memory: FullPbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
+  const key = pbsJobKey(run);
+  if (log.metOnlyBackupsInUse) {
+    const pause = memory.jobs[pbsJobKey({ ...run, id: log.name ?? run.id })]?.listing?.pause ?? DAY;
+    memory.held[key] = { run, until: run.at + pause + PBS_JOB_GRACE, isInUse: true };
+    return [];
+  }
+  delete memory.held[key];
+  const news = [...reportFailedRun(memory, run), ...seePbsRunLog(memory, run, log)];
+  delete memory.unread[run.upid ?? ''];
+  return news.slice(-1).map((newest) => ({ ...newest, phase: 'opens' }));
+}
+
+function reportFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
   const openAlert = findAlert(memory, run);
   const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
   if (!openAlert) memory.troubles.push(alert);
@@ -125,7 +175,7 @@ function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
   }
   alert.isFailing = !run.damaged;
   delete alert.groups;
-  if (!run.doubtful) delete alert.warning;
+  if (!run.doubtful || run.work === 'sync') delete alert.warning;
 }
 
 /** The task and the mail of one run may word its reason differently. */
@@ -135,6 +185,9 @@ function hasNewReason(previous: PbsRun, run: PbsRun): boolean {
 }
 
 function seeSuccessfulRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+  const held = memory.held[pbsJobKey(run)];
+  if (held && startOf(run) >= held.run.at && !(held.run.doubtful && isFromMail(run)))
+    delete memory.held[pbsJobKey(run)];
   const damageNews = run.work === 'verify' ? seeSuccessfulVerification(memory, run) : [];
   const alert = findAlert(memory, run);
   // A mail does not tell of warnings, so only a task shows that they have ended.
@@ -179,6 +232,7 @@ function requestLog(memory: FullPbsMemory, run: PbsRun): void {
 export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
   const { upid } = run;
   if (upid === undefined) throw new Error('a run without a UPID has no log');
+  if (memory.held[pbsJobKey(run)]?.run.upid === upid) return seeLogOfHeldRun(memory, run, log);
   const alert = findAlert(memory, run);
   if (!alert) return [];
   if (run.good) {
@@ -198,7 +252,8 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
     if (log.missingChunks.some((digest) => !alert.lostChunks?.digests.includes(digest)))
       alert.lostChunks = { digests: log.missingChunks, foundAt: Math.max(run.at, alert.lostChunks?.foundAt ?? 0) };
     if (upid !== alert.run.upid) return;
-    if (run.doubtful && run.work !== 'sync') alert.warning = log.warning?.slice(0, MAX_WARNING_LENGTH);
+    if (run.doubtful || SOME_GROUPS_FAILED.test(run.reason ?? ''))
+      alert.warning = log.warning?.slice(0, MAX_WARNING_LENGTH);
     if (log.name && !run.isUnscheduled) alert.run = { ...alert.run, name: log.name };
     if (log.way) alert.way = log.way;
     alert.groups = log.groups;

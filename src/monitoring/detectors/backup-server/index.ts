@@ -7,12 +7,23 @@ import { wouldBeListed } from '../rights/sight.ts';
 import {
   changeDatastoreDamage,
   endPbsAlertsWithoutProof,
+  releaseHeldPbsRuns,
   seePbsRunLog,
   seePbsRuns,
   upgradeOldPbsAlerts,
 } from './alerts.ts';
 import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
+import {
+  notePbsDatastores,
+  notePbsJobList,
+  notePbsJobLog,
+  notePbsRecovery,
+  notePbsSilence,
+  notePbsTasks,
+  pbsJobLogsToAsk,
+} from './job-states.ts';
 import { endAlertsOfRemovedJobs, namespaceAclPath, PBS_JOBS_PATH, takeLastPbsRuns } from './jobs.ts';
+import { trackLatePbsJobs } from './late-alerts.ts';
 import { readPbsRunFromMail } from './mails.ts';
 import {
   alertsOfDatastore,
@@ -21,6 +32,7 @@ import {
   LIST_PBS_EVERY,
   type PbsAlert,
   type PbsDatastore,
+  type PbsJobType,
   type PbsMemory,
   type PbsRun,
   pbsDatastoreKey,
@@ -29,7 +41,8 @@ import {
 } from './memory.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
-import { readPbsLog } from './task-log.ts';
+import { notePbsContent, relistDoubtedTargets } from './sync-targets.ts';
+import { pbsLogEndpoint, readPbsLog } from './task-log.ts';
 import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
 
 /**
@@ -56,11 +69,25 @@ export const pbsDetector: Detector<PbsMemory> = {
     const { endpoint, via } = observation;
     if (isWebhookEndpoint(endpoint)) return seeMail(upgradePbsMemory(memory), observation, world);
     if (!via.startsWith('pbs:')) return [];
-    return seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation, world);
+    const full = upgradePbsMemory(memory);
+    const news = seeAnswer(full, via.slice('pbs:'.length), observation, world);
+    relistDoubtedTargets(full);
+    return [
+      ...news,
+      ...releaseHeldPbsRuns(full, observation.at, observation.status === 200 ? via : undefined),
+      ...trackLatePbsJobs(full, world, observation.at),
+    ];
   },
   passTime(memory, at, world) {
-    if (!memory.troubles?.length) return [];
-    return endPbsAlertsWithoutProof(upgradePbsMemory(memory), at, (alert) => whyOutOfSight(alert, at, world));
+    if (!memory.troubles) return [];
+    const full = upgradePbsMemory(memory);
+    for (const [key, { job }] of Object.entries(full.jobs))
+      if (world.limits.systems.pbsServers?.includes(job.server) === false) delete full.jobs[key];
+    return [
+      ...releaseHeldPbsRuns(full, at),
+      ...endPbsAlertsWithoutProof(full, at, (alert) => whyOutOfSight(alert, at, world)),
+      ...trackLatePbsJobs(full, world, at),
+    ];
   },
 };
 
@@ -84,7 +111,7 @@ function seeMail(
   const notification = readNotification(data);
   if (!notification) return [];
   const run = readPbsRunFromMail(notification, serverOfWebhook(memory, endpoint, world), at);
-  return run ? takeInRuns(memory, [run]) : [];
+  return run ? takeInRuns(memory, [run], at) : [];
 }
 
 function serverOfWebhook(memory: FullPbsMemory, endpoint: string, { limits }: DetectorWorld): string {
@@ -95,9 +122,10 @@ function serverOfWebhook(memory: FullPbsMemory, endpoint: string, { limits }: De
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-function takeInRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNews[] {
+function takeInRuns(memory: FullPbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const { server, datastore } of runs) upgradeOldPbsAlerts(memory, server, datastore);
-  return seePbsRuns(memory, runs);
+  for (const run of runs) if (run.good) notePbsRecovery(memory, run, at);
+  return seePbsRuns(memory, runs, at);
 }
 
 function seeAnswer(
@@ -111,20 +139,25 @@ function seeAnswer(
   const path = pathWithoutQuery(endpoint);
   const list = status === 200 && Array.isArray(observation.data) ? observation.data : undefined;
   const [, upid] = LOG_PATH.exec(path) ?? [];
-  if (upid) return seeTaskLog(memory, server, decodePathPart(upid), list, at);
+  if (upid) return seeTaskLog(memory, server, decodePathPart(upid), observation);
 
   const [, work] = PBS_JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
-  if (path.startsWith('/admin/')) noteAnswered(memory, server, endpoint, at);
+  const query = new URLSearchParams(endpoint.slice(path.length));
+  if (path.startsWith('/admin/') || query.has('running')) noteAnswered(memory, server, endpoint, at);
+  if (status === 0 && DATASTORES_PATH.test(path)) notePbsSilence(memory, server, at);
+  // A server before 3.2 has no list of garbage collections.
+  if (work === 'gc' && status === 404) memory.jobsListed[`${server}/gc`] = at;
   if (datastore) noteSurveyed(memory, { server, datastore }, observation);
   if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at, isVisible);
+  if (list && SETTINGS_PATH.test(path)) notePbsDatastores(memory, server, list, at, isVisible);
   if (!list || SETTINGS_PATH.test(path)) return [];
 
-  const query = new URLSearchParams(endpoint.slice(path.length));
   if (work) {
-    const jobs = { server, work, query, data: list };
+    const jobs = { server, work: work as PbsJobType, query, data: list };
+    notePbsJobList(memory, jobs, at, isVisible);
     return [
-      ...takeInRuns(memory, takeLastPbsRuns(memory, jobs)),
+      ...takeInRuns(memory, takeLastPbsRuns(memory, jobs), at),
       ...endAlertsOfRemovedJobs(memory, jobs, at, isVisible),
     ];
   }
@@ -134,12 +167,16 @@ function seeAnswer(
     const namespaces = seesAllNamespaces ? (memory.namespaces[pbsDatastoreKey(place)] ?? ['']) : [];
     const namespace = query.get('ns') ?? '';
     const seesAllOwners = isVisible(namespaceAclPath(datastore, namespace));
+    if (seesAllOwners && !query.has('backup-type')) notePbsContent(memory, place, namespace, list, at);
     const changes = changeDatastoreDamage(memory, place, at, (damage) =>
       seePbsSnapshotList(damage, query, list, namespaces, seesAllOwners),
     );
     return [...changes, ...reportUnknownDamage(memory, place, namespace, list, at)];
   }
-  if (TASKS_PATH.test(path)) return takeInRuns(memory, takeNewPbsRuns(memory, server, list, at));
+  if (TASKS_PATH.test(path)) {
+    notePbsTasks(memory, server, list, at, query.has('running') && isVisible('/system/tasks'));
+    return takeInRuns(memory, takeNewPbsRuns(memory, server, list, at), at);
+  }
   // A token without any right gets an empty list, and a recording may not say which rights it had.
   if (list.length === 0 && !world.rights?.[via]) return [];
   return seeDatastores(memory, server, list, at, isVisible);
@@ -150,10 +187,12 @@ function noteAnswered(memory: FullPbsMemory, server: string, endpoint: string, a
   memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
 }
 
-function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, data: unknown, at: number): DetectedNews[] {
+function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, answer: Observation): DetectedNews[] {
+  const { status, data, at } = answer;
   const run = memory.unread[upid];
   delete memory.unread[upid];
-  const log = readPbsLog(data);
+  const log = readPbsLog(status === 200 ? data : undefined);
+  notePbsJobLog(memory, upid, log, answer);
   const task = readUpid(upid);
   if (!task || log.passed.length === 0) return run ? seePbsRunLog(memory, run, log) : [];
 
@@ -214,10 +253,12 @@ function seeNamespaces(
 }
 
 /** Returns the endpoint of each log that is waited for. Each is asked only once. */
-export const pbsLogsToAsk = ({ unread = {} }: PbsMemory, server: string): string[] =>
-  Object.entries(unread)
+export function pbsLogsToAsk(memory: PbsMemory, server: string): string[] {
+  const ofEndedRuns = Object.entries(memory.unread ?? {})
     .filter(([, run]) => run.server === server)
-    .map(([upid]) => `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`);
+    .map(([upid]) => pbsLogEndpoint(upid));
+  return [...pbsJobLogsToAsk(memory, server), ...ofEndedRuns];
+}
 
 /** Returns the endpoints of the lists that show whether damaged backups are still there. */
 export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): string[] {

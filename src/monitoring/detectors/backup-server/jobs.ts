@@ -1,12 +1,16 @@
 import { z } from 'zod';
 import { flag, maybe, num } from '../../../core/pve/answers/fields.ts';
+import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
 import { endPbsAlertsWithoutProof } from './alerts.ts';
 import {
   alertsOfDatastore,
   type FullPbsMemory,
   isPbsListDue,
+  latePbsJobKey,
+  type NamedPbsJob,
   type PbsAlert,
+  type PbsJobType,
   type PbsMemory,
   type PbsRun,
 } from './memory.ts';
@@ -15,18 +19,21 @@ import { readPbsRuns, unescapePbsTaskId } from './tasks.ts';
 
 /** Reads the lists of jobs. They say which jobs exist, and how each last ended, however long ago that was. */
 
-export const PBS_JOBS_PATH = /^\/admin\/(sync|verify|prune)$/;
+export const PBS_JOBS_PATH = /^\/admin\/(sync|verify|prune|gc)$/;
 /** Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them. */
 export const ALL_SYNC_JOBS = '/admin/sync?sync-direction=all';
 
+/** The usual list of tasks leaves out one that began days ago. */
+const RUNNING_TASKS = '/nodes/localhost/tasks?running=1&limit=1000';
+
 export const pbsStateToAsk = (memory: PbsMemory, server: string, at: number): string[] =>
-  [ALL_SYNC_JOBS, '/admin/verify', '/admin/prune', '/admin/datastore'].filter((endpoint) =>
+  [RUNNING_TASKS, ALL_SYNC_JOBS, '/admin/verify', '/admin/prune', '/admin/gc', '/admin/datastore'].filter((endpoint) =>
     isPbsListDue(memory, server, endpoint, at),
   );
 
-interface JobList {
+export interface JobList {
   readonly server: string;
-  readonly work: string;
+  readonly work: PbsJobType;
   readonly query: URLSearchParams;
   readonly data: readonly unknown[];
 }
@@ -37,11 +44,34 @@ const JobRow = z.object({
   'last-run-upid': maybe(strictName),
   'last-run-state': maybe(strictName),
   'last-run-endtime': maybe(num),
+  'next-run': maybe(num),
+  schedule: maybe(strictName),
+  store: maybe(strictName),
+  ns: maybe(strictName),
+  remote: maybe(strictName),
+  'remote-store': maybe(strictName),
+  'sync-direction': maybe(strictName),
+  owner: maybe(strictName),
+  /** The last garbage collection that ran to its end. */
+  upid: maybe(strictName),
 });
+export type PbsJobRow = z.output<typeof JobRow>;
+
+const CollectionRow = JobRow.extend({ id: maybe(strictName), store: strictName });
+
+export function readPbsJobRows({ work, data }: JobList): PbsJobRow[] {
+  if (work !== 'gc') return readableRows(JobRow, data);
+  return readableRows(CollectionRow, data).map((row) => ({
+    ...row,
+    id: row.store,
+    'last-run-upid': taskSucceeded(row['last-run-state'] ?? '') ? row.upid : undefined,
+  }));
+}
 
 /** Returns the last runs that the list of tasks has not shown, because of their age or of the token's rights. */
-export function takeLastPbsRuns(memory: FullPbsMemory, { server, work, data }: JobList): PbsRun[] {
-  const runs = readableRows(JobRow, data).flatMap((job) => {
+export function takeLastPbsRuns(memory: FullPbsMemory, list: JobList): PbsRun[] {
+  const { server, work } = list;
+  const runs = readPbsJobRows(list).flatMap((job) => {
     const { 'last-run-upid': upid, 'last-run-state': status, 'last-run-endtime': endtime } = job;
     const [run] = readPbsRuns(server, [{ upid, status, endtime }]);
     const key = `${server}/${work}/${job.id}`;
@@ -92,7 +122,7 @@ export const namespaceAclPath = (datastore: string, namespace = ''): string =>
   ['/datastore', datastore, namespace].filter(Boolean).join('/');
 
 /** A job is listed only for a token that sees its namespace and, for a sync, its other side too. */
-function aclPathsOfJob({ work, datastore, facts, upid = '' }: PbsRun): string[] {
+export function aclPathsOfJob({ work, datastore, facts, upid = '' }: NamedPbsJob & Pick<PbsRun, 'upid'>): string[] {
   if (work !== 'sync')
     return [namespaceAclPath(datastore, typeof facts.namespace === 'string' ? facts.namespace : '*')];
   const [remote, source = '*', , namespace = '*'] = unescapePbsTaskId(upid.split(':').at(-3) ?? '').split(':');
@@ -101,12 +131,15 @@ function aclPathsOfJob({ work, datastore, facts, upid = '' }: PbsRun): string[] 
 }
 
 /** Lists the paths whose rights decide whether the open alerts of a server may end. */
-export function aclPathsOfPbsAlerts({ troubles = [] }: PbsMemory, server: string): string[] {
+export function aclPathsOfPbsAlerts({ troubles = [], jobs = {}, late = {} }: PbsMemory, server: string): string[] {
+  const ofLateJobs = Object.entries(jobs)
+    .filter(([key, { job }]) => job.server === server && latePbsJobKey(key) in late)
+    .flatMap(([, { aclPaths }]) => aclPaths);
   const paths = troubles
     .filter(({ run }) => run.server === server)
     .flatMap(({ run, damage }) => [
       ...aclPathsOfJob(run),
       ...(damage?.backups ?? []).map((name) => namespaceAclPath(run.datastore, parseKnownSnapshotName(name).namespace)),
     ]);
-  return [...new Set(paths.map((path) => path.replace(/\/\*$/, '')))];
+  return [...new Set([...paths, ...ofLateJobs].map((path) => path.replace(/\/\*$/, '')))];
 }

@@ -1,5 +1,6 @@
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
-import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import type { OpenTroubles } from '../../systems/tracking.ts';
 
 /** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
@@ -81,6 +82,63 @@ export interface PbsAlert {
   lostChunks?: { readonly digests: readonly string[]; readonly foundAt: number };
 }
 
+export type NamedPbsJob = PbsJob & Pick<PbsRun, 'name' | 'facts'>;
+
+export interface PbsJobRun {
+  readonly upid?: string;
+  readonly startedAt: number;
+  /** Undefined while it runs. */
+  readonly endedAt?: number;
+  readonly error?: string;
+}
+
+/** What the lists of jobs and tasks last showed of one job. */
+export interface PbsJobState {
+  readonly job: NamedPbsJob;
+  /** The token needs rights on these to see the job in its list. */
+  readonly aclPaths: string[];
+  way?: string;
+  /** Where a pull or a local sync puts its copies, and whose they are. */
+  target?: { readonly namespace: string; readonly owner: string };
+  /** Only for an enabled job with a schedule. It was first listed `since`, and last `at`. */
+  listing?: { since: number; at: number; schedule: string; pause: number; nextRun?: number };
+  isWithoutSchedule?: true;
+  last?: PbsJobRun;
+  success?: PbsJobRun & { readonly endedAt: number; readonly seenAt: number; isLogRead?: true; isRelisted?: true };
+  /** The log of the running task. `awaited` spans the polls in which it was asked for and not received. */
+  log?: { upid: string; lines: number; movedAt: number; readAt?: number; awaited?: { since: number; until: number } };
+  /** Only a list from this time on shows whether the job was started. */
+  waitsUntil?: number;
+  /** Its datastore has been in maintenance mode since then. */
+  pausedSince?: number;
+  /** The last successful sync saw no backup group at its source. */
+  foundNothing?: boolean;
+}
+
+export type PbsProblem =
+  | 'hangs'
+  | 'runs-long'
+  | 'not-run'
+  | 'failed'
+  | 'no-success'
+  | 'found-nothing'
+  | 'old-target'
+  | 'empty-target';
+
+export interface ToldPbsProblem {
+  readonly job: NamedPbsJob;
+  readonly problem: PbsProblem;
+  /** Only a later success ends the alert. Undefined where the job succeeds, and its copies are the problem. */
+  readonly lastSuccessAt?: number;
+}
+
+/** The backups of one namespace, as listed `at`. `pause` is the usual time between those of one owner. */
+interface NamespaceContent {
+  readonly at: number;
+  readonly owners: readonly { readonly owner: string; readonly newestAt: number; readonly pause: number }[];
+  readonly hadBackups?: boolean;
+}
+
 export interface PbsMemory {
   /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
@@ -104,6 +162,15 @@ export interface PbsMemory {
   namespaces?: Record<string, string[]>;
   /** This says for each `server/datastore` when each list of its content was last answered. */
   surveyed?: Record<string, Record<string, number>>;
+  jobs?: Record<string, PbsJobState>;
+  /** When the jobs of each `server/type` were last listed. */
+  jobsListed?: Record<string, number>;
+  /** The open alerts of jobs that hang, were not started, or copy nothing. */
+  late?: OpenTroubles<ToldPbsProblem>;
+  /** Failed runs that are not posted yet, by job. Each waits for its log, or for the next run if a backup was in use. */
+  held?: Record<string, { readonly run: PbsRun; readonly until: number; readonly isInUse?: true }>;
+  /** By `server/datastore` and namespace. */
+  contents?: Record<string, Record<string, NamespaceContent>>;
 }
 
 /** This memory also has the fields that earlier releases did not store. */
@@ -117,10 +184,18 @@ export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
   memory.answered ??= {};
   memory.namespaces ??= {};
   memory.surveyed ??= {};
+  memory.jobs ??= {};
+  memory.jobsListed ??= {};
+  memory.late ??= {};
+  memory.held ??= {};
+  memory.contents ??= {};
   return memory as FullPbsMemory;
 }
 
 export const REMEMBER_PBS_RUNS_FOR = 8 * DAY;
+
+/** A job may succeed this much later than its schedule and its last success suggest. */
+export const PBS_JOB_GRACE = 2 * HOUR;
 
 export const pbsDatastoreKey = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
 
@@ -128,6 +203,8 @@ export function pbsJobKey(job: PbsJob): string {
   const key = `pbs/${pbsDatastoreKey(job)}/${job.work}`;
   return job.id ? `${key}/${job.id}` : key;
 }
+
+export const latePbsJobKey = (jobKey: string): string => `${jobKey}/late`;
 
 export const alertsOfDatastore = ({ troubles }: FullPbsMemory, place: PbsDatastore): PbsAlert[] =>
   troubles.filter(({ run }) => pbsDatastoreKey(run) === pbsDatastoreKey(place));

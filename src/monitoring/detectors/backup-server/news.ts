@@ -7,6 +7,7 @@ import { capitalize, countOf, listFirstNames } from '../../../core/text/format.t
 import { quoted } from '../../../core/text/parts.ts';
 import {
   type BackupDamage,
+  type NamedPbsJob,
   type PbsAlert,
   type PbsJobType,
   type PbsRun,
@@ -16,7 +17,7 @@ import {
 
 /** Writes the news about the jobs of a backup server. */
 
-const NEWS_KIND: Readonly<Record<PbsJobType, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
+export const NEWS_KIND: Readonly<Record<PbsJobType, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
   verify: { ok: 'backup-verify-finished', failed: 'backup-verify-failed' },
   prune: { ok: 'datastore-prune-finished', failed: 'datastore-prune-failed' },
   gc: { ok: 'datastore-gc-finished', failed: 'datastore-gc-failed' },
@@ -24,7 +25,7 @@ const NEWS_KIND: Readonly<Record<PbsJobType, { readonly ok: NewsKind; readonly f
   'tape-backup': { ok: 'backup-succeeded', failed: 'backup-failed' },
 };
 
-const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
+export const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
   verify: 'Verification',
   prune: 'Prune',
   gc: 'Garbage collection',
@@ -33,19 +34,23 @@ const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
 };
 
 const MAX_BACKUPS_ON_CARD = 3;
+const MAX_GROUPS_ON_CARD = 8;
 const MAX_BACKUPS_IN_FACTS = 50;
 
 const UNREACHABLE = /connect|timed? ?out|no route|unreachable|dns error/i;
 const NO_SPACE = /no space left|ENOSPC|quota exceeded/i;
 
-function describeDatastore({ datastore, facts: { remote, namespace } }: PbsRun, direction?: string): string {
+export function describeDatastore(
+  { datastore, facts: { remote, namespace } }: NamedPbsJob,
+  direction?: string,
+): string {
   if (typeof namespace === 'string') return `datastore ${datastore}, namespace ${namespace}`;
   if (direction) return `datastore ${datastore} ${direction}`;
   if (typeof remote === 'string') return `datastore ${datastore} with ${remote}`;
   return `datastore ${datastore}`;
 }
 
-function jobName({ id, name, work, isUnscheduled }: PbsRun): string | null {
+export function jobName({ id, name, work, isUnscheduled }: NamedPbsJob): string | null {
   if (isUnscheduled) return null;
   // The id of a prune job is only its namespace.
   if (work === 'prune') return name || null;
@@ -57,7 +62,7 @@ function timesAndJob(run: PbsRun) {
   return { at, startedAt, endedAt: startedAt === undefined ? undefined : at, jobId: jobName(run) };
 }
 
-function runFacts(run: PbsRun, way?: string): FactsToReport<'backup-verify-failed'> {
+export function runFacts(run: NamedPbsJob, way?: string): FactsToReport<'backup-verify-failed'> {
   const work = { task: JOB_TITLE[run.work], target: describeDatastore(run, way) };
   return { server: run.server, datastore: run.datastore, ...run.facts, work };
 }
@@ -155,8 +160,9 @@ function describeReason({ run, damage, warning, groups = [] }: PbsAlert): string
   const runCount = damage ? runsWithoutNames(damage).length : 0;
   if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
   const [firstGroup] = groups;
-  if (firstGroup && groups.length > 1) return `${countOf(groups.length, 'group')} not synced, the first: ${firstGroup}`;
-  return firstGroup ?? warning ?? run.reason;
+  if (groups.length < 2) return firstGroup ?? warning ?? run.reason;
+  const others = groups.slice(1).map((group) => group.split(' ')[0]!);
+  return `${countOf(groups.length, 'group')} not synced: ${firstGroup}; also ${listFirstNames(others, MAX_GROUPS_ON_CARD)}`;
 }
 
 /** Jobs fail together when their datastore is full, or their remote is unreachable. */

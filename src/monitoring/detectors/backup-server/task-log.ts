@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import { toSeconds } from '../../../core/basics/time-units.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readableRows, strictText } from '../read-answers.ts';
 import { parsePbsSnapshotName } from './snapshots.ts';
 
@@ -19,25 +21,57 @@ export interface PbsLog {
   readonly warning: string | undefined;
   /** Garbage collection missed chunks of these backups. */
   readonly withMissingChunks: readonly string[];
+  /** Nothing went wrong except that backups were locked by an upload or a restore. */
+  readonly metOnlyBackupsInUse: boolean;
+  /** A sync found no backup group in any namespace of its source. */
+  readonly foundNothing: boolean;
+  /** The number of the last line in the answer, and when it was written. */
+  readonly lastLine: number;
+  readonly writtenAt: number | undefined;
+  /** The log may go on beyond the answer. */
+  readonly isCut: boolean;
   /** The beginnings of the digests of those chunks. */
   readonly missingChunks: readonly string[];
 }
 
-const LogRow = z.object({ t: strictText });
+const MAX_LINES = 5000;
+
+/** Lines are counted from 1. */
+export const pbsLogEndpoint = (upid: string, firstLine = 0): string =>
+  `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=${firstLine}&limit=${MAX_LINES}`;
+
+const LogRow = z.object({ n: maybe(num), t: strictText });
 /** The server writes its time in front of each line. */
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:]+(?:Z|[+-][\d:]+): /;
 const MISSING_CHUNK = /non-existent chunk .*?\/((?:ns\/[\w.-]+\/)*(?:vm|ct|host)\/[\w.-]+\/[\dT:-]+Z)\//;
 /** The log does not mark the lines that it counts as warnings (PBS 4.1). */
 const WARNING = /^(warn(ing)?:|failed to|unable to) /i;
+/** Any other line with one of these words is quoted where no known line gives the reason. */
+const TROUBLE = /\b(warn(ing)?|fail(ed|ure)?|errors?|unable|cannot|could not|denied|skipping)\b/i;
+const ROUTINE =
+  /^(TASK |Starting |Syncing |sync (job|datastore|snapshot|archive) |prune job |Pruning |keep |remov|Failed to push group )|in-progress backup$/;
+/** Some messages leave out the lock, and name only the step that needed it (PBS 4.1). */
+const IN_USE = /unable to acquire [\w ]*lock|while (reading|destroying) snapshot '[^']*'( for a sync job)?$/i;
+const IN_USE_REASON = 'a backup was in use';
 
 export function readPbsLog(data: unknown): PbsLog {
-  const lines = readableRows(LogRow, data).map(({ t }) => t.replace(TIMESTAMP, ''));
+  const rows = readableRows(LogRow, data);
+  const lines = rows.map(({ t }) => t.replace(TIMESTAMP, ''));
+  const troubles = lines.filter((line) => TROUBLE.test(line) && !ROUTINE.test(line));
+  const [lastTime] = TIMESTAMP.exec(rows.at(-1)?.t ?? '') ?? [];
+  const isCut = rows.length >= MAX_LINES;
   const captureAll = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  const groupCounts = captureAll(/^found (\d+) groups to sync/i);
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
     way: captureAll(/^sync datastore '[^']*' ((?:to|from) '[^']+')/i)[0]?.replaceAll("'", ''),
-    groups: [...captureAll(/\bsync group (\S+ failed - .+)$/), ...groupsNotPushed(lines)],
-    warning: lines.find((line) => MISSING_CHUNK.test(line)) ?? lines.find((line) => WARNING.test(line)),
+    groups: lines.flatMap((line, index) => groupNotSynced(line, lines[index - 1]) ?? []),
+    warning: lines.find((line) => MISSING_CHUNK.test(line)) ?? plainWarning(troubles),
+    metOnlyBackupsInUse: !isCut && troubles.length > 0 && troubles.every((line) => IN_USE.test(line)),
+    foundNothing: !isCut && groupCounts.length > 0 && groupCounts.every((count) => count === '0'),
+    lastLine: rows.at(-1)?.n ?? rows.length,
+    writtenAt: toSeconds(Date.parse(lastTime?.slice(0, -2) ?? '')) || undefined,
+    isCut,
     withMissingChunks: captureAll(MISSING_CHUNK).filter((name) => parsePbsSnapshotName(name)),
     missingChunks: captureAll(/non-existent chunk ([0-9a-f]{12})/),
     damaged: listedAsDamaged(lines),
@@ -46,15 +80,28 @@ export function readPbsLog(data: unknown): PbsLog {
   };
 }
 
-/** A push gives its reason in the line before. A long one is a dump of its state, with the cause at the end. */
-function groupsNotPushed(lines: readonly string[]): string[] {
-  return lines.flatMap((line, index) => {
-    const [, group] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
-    if (!group) return [];
-    const [, reason] = /^Encountered errors: (.+)/.exec(lines[index - 1] ?? '') ?? [];
-    if (!reason) return `${group} failed`;
-    return `${group} failed - ${reason.length > 200 ? reason.slice(reason.lastIndexOf(': ') + 1).trim() : reason}`;
-  });
+function plainWarning(troubles: readonly string[]): string | undefined {
+  const others = troubles.filter((line) => !IN_USE.test(line));
+  const [, backup] = /^failed to remove dir "([^"]+)"/.exec(troubles[0] ?? '') ?? [];
+  if (others.length === 0 && backup) return `backup ${backup} was in use, and was not removed`;
+  return others.find((line) => WARNING.test(line)) ?? others[0] ?? troubles[0];
+}
+
+/** A push gives its reason in the line before. */
+function groupNotSynced(line: string, lineBefore = ''): string | undefined {
+  const [, pulled, error] = /\bsync group (\S+) failed - (.+)$/.exec(line) ?? [];
+  if (error) return `${pulled} failed - ${shortReason(error)}`;
+  const [, skipped, why] = /^Group '([^']+)' (.+), skipping/.exec(line) ?? [];
+  if (why) return `${skipped} skipped - ${why}`;
+  const [, pushed] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
+  const [, reason] = /^Encountered errors: (.+)/.exec(lineBefore) ?? [];
+  return pushed && (reason ? `${pushed} failed - ${shortReason(reason)}` : `${pushed} failed`);
+}
+
+/** A long reason is a dump of the task's state, with the cause at the end. */
+function shortReason(reason: string): string {
+  if (IN_USE.test(reason)) return IN_USE_REASON;
+  return reason.length > 200 ? reason.slice(reason.lastIndexOf(': ') + 1).trim() : reason;
 }
 
 function listedAsDamaged(lines: readonly string[]): string[] {

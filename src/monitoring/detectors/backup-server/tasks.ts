@@ -82,12 +82,22 @@ export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unkn
 export const readPbsRuns = (server: string, data: unknown): PbsRun[] =>
   readEndedTasks(data).map((task) => runFromTask(server, task));
 
-function readEndedTasks(data: unknown): EndedTask[] {
-  return readableRows(EndedTaskRow, data).flatMap((row) => {
-    const upid = readUpid(row.upid);
-    const work = upid && JOB_TYPE_BY_WORKER.get(upid.type);
-    if (!upid || !work) return [];
-    return { row, upid: { ...upid, id: plainTaskId(row.worker_id ?? upid.id) }, work };
+const readEndedTasks = (data: unknown): EndedTask[] =>
+  readableRows(EndedTaskRow, data).flatMap((row) => readTask(row) ?? []);
+
+function readTask<Row extends { readonly upid: string; readonly worker_id?: string }>(row: Row) {
+  const upid = readUpid(row.upid);
+  const work = upid && JOB_TYPE_BY_WORKER.get(upid.type);
+  return upid && work && { row, upid: { ...upid, id: plainTaskId(row.worker_id ?? upid.id) }, work };
+}
+
+const RunningTaskRow = EndedTaskRow.extend({ endtime: z.undefined().optional(), status: z.undefined().optional() });
+
+export function readRunningPbsTasks(server: string, data: unknown) {
+  return readableRows(RunningTaskRow, data).flatMap((row) => {
+    const task = readTask(row);
+    if (!task) return [];
+    return { ...jobFromTask(server, task), facts: taskFacts(task), upid: row.upid, startedAt: task.upid.start };
   });
 }
 
@@ -130,7 +140,11 @@ function reasonOfFailure({ row, work }: EndedTask, hasWarnings: boolean): string
   return work === 'sync' ? 'some groups were not synced' : 'the task ended with warnings';
 }
 
-function taskFacts({ row, upid, work }: EndedTask): FactsToReport<'backup-verify-failed'> {
+function taskFacts({
+  row,
+  upid,
+  work,
+}: Omit<EndedTask, 'row'> & { readonly row: { readonly upid: string } }): FactsToReport<'backup-verify-failed'> {
   const facts: FactsToReport<'backup-verify-failed'> = { upid: row.upid };
   if (work === 'sync') {
     const [remote = '', ...others] = upid.id.split(':');

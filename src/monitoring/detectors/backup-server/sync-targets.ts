@@ -1,0 +1,84 @@
+import { z } from 'zod';
+import { DAY, HOUR } from '../../../core/basics/time-units.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
+import { readableRows, strictName } from '../read-answers.ts';
+import { type FullPbsMemory, type PbsDatastore, type PbsJobState, type PbsMemory, pbsDatastoreKey } from './memory.ts';
+
+/**
+ * A sync also succeeds when its source shows nothing new, so its target is checked too. The schedule of the backups at
+ * the source is not known, and is taken from the times of those that have arrived.
+ */
+
+/** A backup is named after its start, and is copied only once it has finished. */
+const BACKUP_TAKES = 6 * HOUR;
+const WEEK = 7 * DAY;
+const LONGEST_PAUSE = 32 * DAY;
+
+const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
+
+/** Takes in the list of all backups of a namespace. */
+export function notePbsContent(
+  { contents }: FullPbsMemory,
+  place: PbsDatastore,
+  namespace: string,
+  data: readonly unknown[],
+  at: number,
+): void {
+  const rows = readableRows(SnapshotRow, data);
+  if (rows.length < data.length) return;
+  const finished = rows.filter(({ size }) => size !== undefined);
+  const owners = [...Map.groupBy(finished, ({ owner = '' }) => owner)].map(([owner, backups]) => {
+    const times = backups.map((backup) => backup['backup-time']).sort((a, b) => b - a);
+    return { owner, newestAt: times[0]!, pause: usualPause(times) };
+  });
+  const key = pbsDatastoreKey(place);
+  const hadBackups = owners.length > 0 || contents[key]?.[namespace]?.hadBackups;
+  contents[key] = { ...contents[key], [namespace]: { at, owners, hadBackups } };
+}
+
+/** Returns the longest pause in the week before the newest backup. `times` begin with the newest. */
+function usualPause(times: readonly number[]): number {
+  const [newest = 0] = times;
+  const ofWeek = times.filter((time) => time > newest - WEEK);
+  const before = times[ofWeek.length];
+  const isOneNight = newest - ofWeek.at(-1)! < DAY / 2;
+  if (isOneNight && before !== undefined) return Math.min(newest - before, LONGEST_PAUSE);
+  return ofWeek.reduce((longest, time, index) => Math.max(longest, time - (ofWeek[index + 1] ?? newest - WEEK)), DAY);
+}
+
+export type SyncTarget =
+  | { readonly state: 'recent' | 'unread' | 'emptied' }
+  | { readonly state: 'old'; readonly newestAt: number };
+
+/** The target is old if a run that began after the next backup was due has not brought it. */
+export function checkSyncTarget({ contents = {}, namespaces = {} }: PbsMemory, state: PbsJobState): SyncTarget {
+  const { job, target, success } = state;
+  const key = pbsDatastoreKey(job);
+  // The namespaces are not asked for where the token may not list the datastore.
+  if (!target || !success || !namespaces[key]) return { state: 'recent' };
+  const inScope = namespaces[key].filter((ns) => !target.namespace || isAclPathWithin(ns, target.namespace));
+  const lists = inScope.flatMap((namespace) => contents[key]?.[namespace] ?? []);
+  if (namespaces[key].length === 0 || lists.length < inScope.length) return { state: 'unread' };
+  const isReadSince = lists.every(({ at }) => at >= success.seenAt);
+  const all = lists.flatMap(({ owners }) => owners);
+  if (all.length === 0 && lists.some(({ hadBackups }) => hadBackups))
+    return { state: isReadSince ? 'emptied' : 'unread' };
+  // Backups that are made straight into the same namespace have another owner.
+  const own = all.filter(({ owner }) => owner === target.owner);
+  const copies = own.length > 0 ? own : all;
+  const isDue = copies.every(({ newestAt, pause }) => newestAt + pause + BACKUP_TAKES < success.startedAt);
+  if (copies.length === 0 || !isDue) return { state: 'recent' };
+  if (!isReadSince) return { state: 'unread' };
+  return { state: 'old', newestAt: Math.max(...copies.map(({ newestAt }) => newestAt)) };
+}
+
+/** All backups are listed once a day. If the last list leaves a sync in doubt, that is done again after its run. */
+export function relistDoubtedTargets(memory: FullPbsMemory): void {
+  for (const state of Object.values(memory.jobs)) {
+    const { job, success, listing } = state;
+    if (!listing || !success || success.isRelisted || checkSyncTarget(memory, state).state !== 'unread') continue;
+    success.isRelisted = true;
+    delete memory.surveyed[pbsDatastoreKey(job)];
+  }
+}
