@@ -32,7 +32,8 @@ export interface FirstLook {
 }
 
 const MAX_ROWS = 30;
-const MAX_DOUBTS_EACH = 3;
+/** A shared card explains the outcomes of this many clusters, each in this many lines. */
+const MAX_DOUBTS = 3;
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
 
 /** This is the bot's first message, so it suggests three commands that change nothing. */
@@ -119,8 +120,10 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   const [first] = problems;
 
   const lines = looks.flatMap(keepOffLines);
-  for (const { cluster, outcomes } of known)
-    lines.push(...outcomes.doubts.slice(0, MAX_DOUBTS_EACH).map((line) => cardText`${cluster}: ${line}`));
+  const doubtful = known.filter(({ outcomes }) => outcomes.doubts.length > 0);
+  for (const { cluster, outcomes } of doubtful.slice(0, MAX_DOUBTS))
+    lines.push(...outcomes.doubts.slice(0, MAX_DOUBTS).map((line) => cardText`${cluster}: ${line}`));
+  if (doubtful.length > MAX_DOUBTS) lines.push(`Also not confirmed OK: ${names(doubtful.slice(MAX_DOUBTS))}`);
   if (unknown.length > 0) lines.push(`State unknown so far: ${names(unknown)}`);
   if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
   if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);

@@ -6,7 +6,7 @@ import type { ChangeCommand, ReadCommand, ReadContext } from '../../src/core/com
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { changeGuest } from '../checks/danger.ts';
 import { failure } from '../checks/tables/given.ts';
-import { answerOf, commandNamed, parse, planContext } from '../support/views/call-command.ts';
+import { answerOf, commandNamed, noAlerts, parse, planContext } from '../support/views/call-command.ts';
 import { card, fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../support/views/fake-nodes.ts';
 
@@ -24,7 +24,8 @@ function planWithout(question: keyof ClusterReader, name: string, given: Record<
 
 function answerWithout(question: keyof ClusterReader, name: string, world = fourNodes()) {
   const command = commandNamed(name) as ReadCommand;
-  return command.answer(parse(command, {}), contextWithout(question, world) as unknown as ReadContext);
+  const context = { ...contextWithout(question, world), alerts: noAlerts };
+  return command.answer(parse(command, {}), context as unknown as ReadContext);
 }
 
 test.each(['haServices', 'replicationJobs', 'replicationState'] as const)(

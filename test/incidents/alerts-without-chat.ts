@@ -7,13 +7,16 @@ import { makeLog } from '../../src/core/log.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { Incidents } from '../../src/incidents/incidents.ts';
 import { Pagers } from '../../src/incidents/pagers.ts';
+import type { IncidentParts } from '../../src/incidents/parts.ts';
 import { listen } from '../support/platforms/loopback.ts';
 
 /** Alerts and a pager without a chat or a cluster, quick enough to live through a night for every kind of news. */
 
 export const textOf = ({ title, lines = [] }: Card): string => [title, ...lines.map(cardTextAsString)].join('\n');
 
-export async function openNight(settings: { alerts?: object[]; fields?: object } = {}) {
+export async function openNight(
+  settings: { alerts?: object[]; fields?: object; outcomes?: IncidentParts['outcomes']; isNew?: true } = {},
+) {
   const pages: Record<string, unknown>[] = [];
   const service = await listen(({ body }) => {
     pages.push(JSON.parse(String(body)));
@@ -27,7 +30,7 @@ export async function openNight(settings: { alerts?: object[]; fields?: object }
   });
   const store = await openStore({ file: ':memory:' });
   await store.lead(() => undefined);
-  await store.saveSetting('incidents/off/baseline', JSON.stringify({ since: 0, until: 0 }));
+  if (!settings.isNew) await store.saveSetting('incidents/off/baseline', JSON.stringify({ since: 0, until: 0 }));
   let now = Date.UTC(2026, 10, 21, 1);
   const clock = { now: () => now, wait: async () => undefined };
   /** Messages of the channel that notified, as they were when they were posted. */
@@ -43,7 +46,16 @@ export async function openNight(settings: { alerts?: object[]; fields?: object }
     firstTryResult: async () => ({}),
   };
   const log = makeLog('error');
-  const incidents = new Incidents({ config, store, clock, outbox, log, known: () => true, nameOf: String });
+  const incidents = new Incidents({
+    config,
+    store,
+    clock,
+    outbox,
+    log,
+    outcomes: settings.outcomes,
+    known: () => true,
+    nameOf: String,
+  });
   const card: Incidents['card'] = (incident, escalation) => incidents.card(incident, escalation);
   const pagers = new Pagers({ config, store, clock, log, card, notices: { post: async () => undefined } as never });
   const open = () => store.incidents({ states: ['open'] });

@@ -28,7 +28,7 @@ describe('one incident is one message', () => {
   beforeEach(() => open());
 
   test('the first look is one card, and nothing on it is told again', async () => {
-    await world.oscar.reads(`${MONITORING_STARTED}: no problems on cluster off`, 'only changes are posted');
+    await world.oscar.reads(`${MONITORING_STARTED}: state UNKNOWN on cluster off`, 'only changes are posted');
     expect(cards()).toEqual([]);
   });
 
@@ -169,7 +169,7 @@ describe('the failover thread', () => {
     await take(failover(103, 'robotoff'), failover(110, 'metabase'));
     await world.oscar.reads(
       'Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase start on ovh3',
-      'HA does not manage these guests, so they are not started elsewhere: 117 wiki',
+      '117 wiki is down',
     );
     const endedAt = at() + 123;
     await take(

@@ -133,7 +133,7 @@ describe('when and where', () => {
     await take(back());
     world.clock.passes(25 * HOUR);
     await tick();
-    await world.oscar.reads('Daily report, cluster off: no open problems', 'Resolved: ovh2 is back');
+    await world.oscar.reads('Daily report, cluster off: state UNKNOWN', 'Resolved: ovh2 is back');
   });
 
   test('the daily report says ok, failed and missing, once a day, also after a restart', async () => {

@@ -49,13 +49,14 @@ test('a silent cluster is named on the first card and in the report, and holds u
   });
   const started = start.messages.filter(({ title }) => title.includes(MONITORING_STARTED));
   expect(started.map(({ text }) => text)).toEqual([
-    expect.stringContaining('State unknown so far: s2\nNo existing problems: s1, s3'),
+    // The others share their storage with it, so their backups may be its own.
+    expect.stringMatching(/\ns1: Backups .*\ns3: Backups .*\nState unknown so far: s2\n/),
   ]);
   expect(start.messages.find(({ calls }) => calls)?.title).toContain('NO ANSWER from cluster s2');
   await world.until('08:00', 24);
   expect(reports(OPS)).toEqual([
     expect.stringMatching(
-      /1 NOT answering.*\ns2: no answer since Tue 07:30, state unknown\nNo open problems: s1, s3\n/,
+      /1 NOT answering.*\ns2: no answer since Tue 07:30, state unknown\ns1: Backups .*\ns3: Backups /,
     ),
   ]);
 });

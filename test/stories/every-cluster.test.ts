@@ -31,7 +31,7 @@ describe('a bot with two clusters', () => {
       await vera.reads('of 2 clusters', `One cluster in full: /pve ${question} cluster:`);
     }
     await vera.says('alert list');
-    await vera.reads('Cluster off: no open problem', 'Cluster lab: no open problem');
+    await vera.reads('No open alerts, but 2 clusters NOT confirmed OK', 'Cluster off: ', 'Cluster lab: ');
     await vera.says('backup list 103');
     await vera.reads('which cluster?');
     await other.close();

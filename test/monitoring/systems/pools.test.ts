@@ -34,7 +34,7 @@ test('the alert names serial number and bay, and once the time of the resilver; 
       "error: ZFS pool DEGRADED: tank on ovh1, wwn-0x5000b failed
     The pool works, but is less protected if another disk fails.
     Disk wwn-0x5000b is FAULTED: serial ZC11, bay 4.
-    Resilver: 25 % done, about 2 h 5 min left.
+    Resilver: 25 % done, about 2 h 5 min left. That was on Wed 18 Nov 11:10 UTC.
     Next: wait for the resilver, and pull no other disk until it ends.",
     ]
   `);

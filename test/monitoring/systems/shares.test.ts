@@ -37,7 +37,7 @@ test('a dead server is posted at the second miss, not again when Proxmox notices
     [
       "error: Share “nas” HANGS on every node
     No node can use it: most likely it is the server.
-    Backup job nightly needs it in 4 h 58 min.
+    Backup job nightly needs it on Wed 18 Nov 16:06 UTC.
     Backups at risk: 101 proxy, 103 shop
     Next: check server 10.0.0.9 and the network to it.",
     ]

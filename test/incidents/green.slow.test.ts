@@ -1,0 +1,40 @@
+import { afterEach, expect, test } from 'vitest';
+import { haltGuest } from '../../adapters/simulator/cluster/world.ts';
+import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
+import { type FleetWorld, openFleetWorld } from '../support/fakes/fleet-world.ts';
+
+/** Everything that may show green gives the same answer. */
+
+let world: FleetWorld;
+afterEach(() => world.close());
+
+const COMMANDS = ['alert list', 'cluster status', 'ha list'];
+
+async function answerTo(line: string): Promise<string> {
+  const answers = () => world.alice.sees().filter((text) => !text.includes('The answer follows here'));
+  const before = answers().length;
+  await world.alice.says(line);
+  await expect.poll(() => answers().length).toBeGreaterThan(before);
+  return answers().at(-1) ?? '';
+}
+
+test('each tick says what was checked, and none is left while a guest is down or nothing is known', async () => {
+  const site = { at: '2027-01-12T07:50', isTidy: true, automations: [], nights: 1, snapshots: 0 };
+  world = await openFleetWorld({ ...site, clusters: ['z3'] });
+  await world.startBot();
+  await world.passes(12, 2);
+  const checked = /^✅.*\d+ guests run\. .*have a backup from the last 26 hours/s;
+  expect(world.alice.sees().find((text) => text.includes(MONITORING_STARTED))).toMatch(checked);
+  expect(world.alice.sees().find((text) => text.includes('Daily report'))).toMatch(checked);
+  for (const line of COMMANDS) expect(await answerTo(line)).toMatch(/^✅.*\d+ guests run\./s);
+
+  const cluster = world.fleet.cluster('z3');
+  cluster.onTask({ type: 'vzstart', id: '103100' }, { delayMs: 9e9 });
+  haltGuest(cluster.world.guest(103100)!);
+  await world.passes(30, 3);
+  for (const line of COMMANDS) expect(await answerTo(line)).toMatch(/^[^✅].*103100/s);
+
+  await world.fleet.switchLines(false, ['z3']);
+  await world.passes(1);
+  expect(await answerTo('alert list')).not.toMatch(/guests run/);
+}, 120_000);
