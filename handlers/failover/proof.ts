@@ -4,7 +4,7 @@ import type { Guest, Membership } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
-import { haFailoverOf, readHaView } from '../../src/core/ha/ha-moves.ts';
+import { haFailoverOf, readHaView, WHY_HA_WAITS } from '../../src/core/ha/ha-moves.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
@@ -30,7 +30,7 @@ export function requireQuorum(membership: Membership, what: string): PlanGuard {
       'bring another node or the network back.',
       `Only if you have seen that all the other nodes are off: on ${asked}, pvecm expected 1.`,
       'If one of them still runs, the same guests then run twice and their data is damaged.',
-      'HA may start its guests there within 2 min.',
+      'Any guests that HA manages may start there within 2 min.',
     ].join(' '),
     needs: 'any',
   });
@@ -61,14 +61,6 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
   }
   return `silent:${node}`;
 }
-
-const WHY_HA_WAITS = {
-  unmanaged: 'HA is set to ignore it',
-  disarmed: 'HA is disarmed',
-  'not-wanted': 'its wanted state is not "started"',
-  stuck: 'it is frozen or in error there',
-  'no-node': 'its rules allow no node that is up',
-} as const;
 
 /** HA recovers its own guests, and the bot would get in its way. */
 export async function requireNotManagedByHa(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {

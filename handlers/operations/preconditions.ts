@@ -2,7 +2,8 @@ import { GIB } from '../../src/core/basics/byte-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest, Node, Storage } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { type HaView, haFailoverOf, readHaView, WHY_HA_WAITS } from '../../src/core/ha/ha-moves.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
@@ -48,9 +49,22 @@ export async function requireGuestReachable(
   return fail('unavailable', {
     what,
     why: `Node ${guest.node} is offline, so the state of the guest is unknown`,
-    next: 'wait until the node is back, or until HA has moved the guest',
+    next: howToReachGuest(guest, await unlessFailed(() => readHaView(everything))),
     nodes: [guest.node],
   });
+}
+
+/** `ha` is undefined if it could not be read. */
+function howToReachGuest({ vmid, type, template }: Guest, ha: HaView | undefined): CardText {
+  const wait = 'wait until the node is back';
+  const failover = ha && haFailoverOf(ha, vmid);
+  if (!failover || template) return wait;
+  // HA also moves a guest that is to stay stopped.
+  if (failover.will !== 'not-start' || failover.because === 'not-wanted')
+    return `${wait}, or until HA has moved the guest`;
+  if (failover.because !== 'unmanaged') return `${wait}. HA does not move the guest: ${WHY_HA_WAITS[failover.because]}`;
+  const recover = commandText(`${GUEST_NOUN[type]} recover`, { vmid });
+  return cardText`${wait}, since HA does not manage this guest${aside`. If the node is off and the guest has a replica or shared disks, start it elsewhere: ${recover}`}`;
 }
 
 /** A backup or snapshot that is under way now says nothing about a set time. The lock is checked again then. */

@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
@@ -45,8 +46,9 @@ export const replicationDisable = defineCommand({
     });
     // Before a failover, the changes to keep are on the guest's own node.
     const away = (await context.everything.nodes()).find(({ name, online }) => name === found.guest.node && !online);
-    const intent: DisableIntent =
-      found.guest.hastate === undefined ? { ...plan.intent, isOutsideHa: true } : plan.intent;
+    const services = await unlessFailed(() => context.reader.haServices());
+    const isOutsideHa = services !== undefined && !haServiceFor(found.guest, services);
+    const intent: DisableIntent = isOutsideHa ? { ...plan.intent, isOutsideHa } : plan.intent;
     return {
       ...plan,
       intent,

@@ -90,7 +90,8 @@ function offlineNodesNote(state: RecoveryState): readonly DocumentBlock[] {
 
 const WAIT_FOR_HA: DocumentText = [strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.'];
 
-const FIRST_STEPS: readonly DocumentText[] = [
+const firstSteps = (hasHa: boolean): readonly DocumentText[] => [
+  ...(hasHa ? [WAIT_FOR_HA] : []),
   [
     strong('Log in as root to a node that answers'),
     ' (table below) and type ',
@@ -107,7 +108,7 @@ const FIRST_STEPS: readonly DocumentText[] = [
     code('pvecm status'),
     ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have seen that all missing nodes are off, type ',
     code('pvecm expected 1'),
-    ' on one node. HA then starts its guests there within 2 minutes.',
+    hasHa ? ' on one node. HA then starts its guests there within 2 minutes.' : ' on one node.',
   ],
   [strong('Find the part “If … fails”'), ' of that node, and type its lines from top to bottom.'],
 ];
@@ -124,7 +125,7 @@ function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlo
   if (off > 0) notes.push({ text: `Not in this plan: ${off} that are off and do not start with their node.` });
   return [
     { heading: 'Do this first', level: 2 },
-    { steps: hasHa ? [WAIT_FOR_HA, ...FIRST_STEPS] : FIRST_STEPS },
+    { steps: firstSteps(hasHa) },
     {
       columns: ['Node', 'Log in', 'Started by HA', 'By hand', 'Must wait'],
       rows: nodes.map(({ down: [name = ''], byHa, byHand, stuck }) => [

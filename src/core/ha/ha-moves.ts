@@ -45,9 +45,9 @@ export const haStartsGuestsOn = ({ online, hastate }: Node): boolean =>
 export const nodesAvailableToHa = (nodes: readonly Node[]): readonly string[] =>
   nodes.filter(haStartsGuestsOn).map(({ name }) => name);
 
-const vmidOf = (sid: string): number => Number(sid.slice('ct:'.length));
+export const vmidOfService = (sid: string): number => Number(sid.slice('ct:'.length));
 const indexByVmid = <T extends { readonly sid: string }>(rows: readonly T[]) =>
-  new Map(rows.map((row) => [vmidOf(row.sid), row]));
+  new Map(rows.map((row) => [vmidOfService(row.sid), row]));
 const placementsByVmid = cachePerObject(indexByVmid<HaPlacement>);
 const servicesByVmid = cachePerObject(indexByVmid<HaService>);
 
@@ -71,7 +71,7 @@ const UNRESTRICTED: HaPlacement = { sid: '', nodes: [], strict: false, failback:
 export function withHaService(view: HaView, service: HaService): HaView {
   const { sid } = service;
   const services = [...view.services.filter((other) => other.sid !== sid), service];
-  if (haPlacementOf(view, vmidOf(sid))) return { ...view, services };
+  if (haPlacementOf(view, vmidOfService(sid))) return { ...view, services };
   // The balancing is the same for all guests, and is read only with them.
   const [{ balancing } = { balancing: { unknown: "the settings of HA's load balancer have not been read" } }] =
     view.placements;
@@ -103,7 +103,7 @@ const isMeantToRun = ({ requested = 'started' }: HaService): boolean =>
 
 /** A stopped guest neither attracts nor repels others. */
 function nodesUsedBy(view: HaView, sids: readonly string[]): readonly string[] {
-  const services = sids.flatMap((sid) => managedService(view, vmidOf(sid)) ?? []);
+  const services = sids.flatMap((sid) => managedService(view, vmidOfService(sid)) ?? []);
   return services.filter(isMeantToRun).map(({ node }) => node);
 }
 
@@ -157,6 +157,15 @@ export function haFailoverOf(view: HaView, vmid: number): HaFailover {
 }
 
 const isStuck = (service: HaService): boolean => haGaveUp(service) || service.crmState === 'freeze';
+
+/** Says in a clause why HA starts a guest nowhere else. */
+export const WHY_HA_WAITS = {
+  unmanaged: 'HA is set to ignore it',
+  disarmed: 'HA is disarmed',
+  'not-wanted': 'its wanted state is not "started"',
+  stuck: 'it is frozen or in error there',
+  'no-node': 'its rules allow no node that is up',
+} as const;
 
 export type HaMoveForecast =
   | { readonly moves: 'no' }
@@ -217,8 +226,8 @@ function ownReasons(view: HaView, placement: HaPlacement, { from, to }: Move): H
 
 function followsPartner(view: HaView, service: HaService, { together }: HaPlacement, move: Move): boolean {
   return together.some((sid) => {
-    const partner = managedService(view, vmidOf(sid));
-    const placement = haPlacementOf(view, vmidOf(sid));
+    const partner = managedService(view, vmidOfService(sid));
+    const placement = haPlacementOf(view, vmidOfService(sid));
     if (!partner || !placement) return false;
     // An order that takes the guest to `from` takes its partners along.
     const from = move.from === service.node ? partner.node : move.from;
