@@ -1,8 +1,9 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
-import { doNotRejoinText } from '../../src/core/alerts/keep-off.ts';
+import { doNotRejoinText, returnSecondLines } from '../../src/core/alerts/keep-off.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../src/core/commands/command.ts';
 import { isCopyKept, type JudgedCopy, mayHoldChanges } from '../../src/core/ha/endangered-copy.ts';
+import { judgeRejoin, type Rejoin } from '../../src/core/ha/rejoin.ts';
 import { HA_SWITCH_NAMES } from '../../src/core/operations/ha.ts';
 import { type OldCopiesReport, oldCopiesAfter } from '../../src/core/operations/old-copies.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
@@ -30,15 +31,31 @@ const namedGuests = (guests: readonly { readonly vmid: number }[]) =>
 export const foundCopyLines = (copies: readonly JudgedCopy[]) => copyStateLines(copies, { isLossUnproven: true });
 
 const isAtRisk = (copy: JudgedCopy): boolean => mayHoldChanges(copy) && !isCopyKept(copy);
-const hasRisk = ({ copies, areOthersAtRisk }: OldCopiesReport): boolean => areOthersAtRisk || copies.some(isAtRisk);
+
+function rejoinOf({ copies, areOthersAtRisk, areOthersUnknown }: OldCopiesReport): Rejoin | undefined {
+  if (areOthersAtRisk) return judgeRejoin(copies, 'at-risk');
+  return judgeRejoin(copies, areOthersUnknown ? 'unknown' : 'safe');
+}
 
 function rejoinLines(report: OldCopiesReport): readonly CardText[] {
-  const { node, isAway, copies, areOthersAtRisk } = report;
-  if (!isAway) return [];
-  const claim = { kind: 'rejoin', node, isSafe: !hasRisk(report) } as const;
-  if (claim.isSafe) return copies.some(isCopyKept) ? [stated.rejoin(claim)] : [];
-  const why = areOthersAtRisk ? ': it may have other lost changes that are not kept' : '';
-  return [cardText`${doNotRejoinText(node, true)} yet${why}.`];
+  const { node, copies, areOthersAtRisk } = report;
+  const rejoin = rejoinOf(report);
+  switch (rejoin?.is) {
+    case 'forbidden': {
+      const why = areOthersAtRisk ? ': it may have other lost changes that are not kept' : '';
+      return [cardText`${doNotRejoinText(node, true)} yet${why}.`];
+    }
+    case 'second':
+      return returnSecondLines(node, rejoin.after);
+    case 'unknown':
+      return [
+        cardText`This check cannot tell whether ${node} may return. Its alert knows more: ${commandText('alert list')}`,
+      ];
+    case 'safe':
+      return copies.some(isCopyKept) ? [stated.rejoin({ kind: 'rejoin', node, isSafe: true })] : [];
+    case undefined:
+      return [];
+  }
 }
 
 /** Names the settings that the bot switches off, such as `the HA failback of 103, 105`. */
@@ -91,7 +108,7 @@ function nextSteps(reports: readonly OldCopiesReport[], { jobs, holds }: Safegua
     if (hold) return advise('hold-in-proxmox', `${hold}.`);
   }
   const [job] = jobs;
-  if (job === undefined || reports.some((report) => report.isAway && hasRisk(report))) return [];
+  if (job === undefined || reports.some((report) => (rejoinOf(report)?.is ?? 'safe') !== 'safe')) return [];
   const enable = commandText('replication enable', { job });
   const holders = reports.filter(({ copies }) => copies.some(mayHoldChanges));
   if (holders.length === 0) return advise('enable-replication', cardText`to replicate again, ${enable}`);

@@ -24,8 +24,8 @@ export function nodesOfNews(news: readonly News[]): NeededNodes {
   return news.flatMap(({ title, node = [], nodes = [], to = [] }) => [node, nodes, to, nodesIn(title)].flat());
 }
 
-/** Writes epoch seconds as `13:41:21 CET`. */
-export const clockWithZone = (at: number, zone: string): string =>
-  `${formatClockTime(at, zone)} ${formatZoneName(toMs(at), zone)}`;
+/** Writes epoch seconds as `13:41:21 CET`, and with the date if that is not the day of `near`. */
+export const clockWithZone = (at: number, zone: string, near = at): string =>
+  `${formatClockTime(at, zone, toMs(near))} ${formatZoneName(toMs(at), zone)}`;
 
 export const linkToAlert = (id: string): CardLink => ({ says: `alert ${id}`, to: { alert: id } });

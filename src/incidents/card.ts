@@ -28,7 +28,7 @@ import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } f
 import { groupCard } from './group-card.ts';
 import { newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
-import { describeEndedOutage, lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
+import { describeEndedOutage, describeLostChanges, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
 import { isAboutLinks, isFlapping, returnedProblem } from './mutes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
@@ -134,7 +134,7 @@ type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'pictu
 function cardBody(incident: Incident, scene: AlertCardContext): Body {
   const { zone } = scene;
   if (failoversOf(incident).length > 0) {
-    return { ...failoverCard(incident, zone, scene.orders), picture: failoverPicture(incident, zone) };
+    return { ...failoverCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
   }
   if (recoveredGuestsOf(incident).length > 0) {
     return { ...recoveredGuestsCard(incident, zone, scene.orders), picture: failoverPicture(incident, zone) };
@@ -176,10 +176,12 @@ function bodyWithLostChanges(incident: Incident, node: string, news: News, scene
   const isOpen = incident.state === 'open';
   const body = (isOpen ? openBody : resolvedBody)(incident, { ...news, advice: undefined }, scene);
   const workLeft = isOpen ? undefined : workLeftOfAlert(incident);
+  const { lines, details } = describeLostChanges(incident, scene.zone, scene.orders);
   return {
     ...body,
     title: workLeft ? `${describeEndedOutage(incident, node)}, ${workLeft}` : body.title,
-    lines: [...(body.lines ?? []), ...lostChangesLines(incident, scene.zone, scene.orders)],
+    lines: [...(body.lines ?? []), ...lines],
+    details: [...details, ...(body.details ?? [])],
   };
 }
 

@@ -34,10 +34,12 @@ export function escalationCard(
     return { title: whole, tone, lines: [detailsLine] };
   }
 
-  const urgent = escalation.why === 'asks' && lines.map((line) => adviceOf(line)?.urgent).find(Boolean);
+  const urgentLine = escalation.why === 'asks' ? lines.find((line) => adviceOf(line)?.urgent) : undefined;
+  const { urgent, isOnlyUrgent } = (urgentLine && adviceOf(urgentLine)) || {};
+  const body = isOnlyUrgent ? lines.filter((line) => line !== urgentLine) : lines;
   const prefix = urgent ? `${capitalize(urgent)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
   const job = narrowed === incident ? [] : jobLines(narrowed);
-  const card = { title: `${prefix} ${title}`, tone, lines: [...job, ...lines, detailsLine], table, code, footer };
+  const card = { title: `${prefix} ${title}`, tone, lines: [...job, ...body, detailsLine], table, code, footer };
   if (!openMembers(narrowed).some(mayHaveSharedCause)) return card;
   return withAllAlerts(card, narrowed, alerts, `${prefix} `);
 }

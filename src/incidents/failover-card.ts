@@ -1,6 +1,5 @@
 import { adviceLines } from '../core/alerts/advice.ts';
-import type { Incident } from '../core/alerts/incident.ts';
-import type { NodeOrders } from '../core/alerts/keep-off.ts';
+import { type Incident, withoutAge } from '../core/alerts/incident.ts';
 import type { GuestName, News } from '../core/alerts/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/alerts/news-kinds.ts';
 import type { Card, CardText, CommandOffer, Table } from '../core/chat/card.ts';
@@ -31,7 +30,8 @@ import {
   replicaLines,
   summarizeLosses,
 } from './failover-figures.ts';
-import { describeEndedOutage, lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+import { describeOnNodes, followStartedGuests, nameOrCount, type PresentPlaces } from './failover-title.ts';
+import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 
 /** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
@@ -95,7 +95,7 @@ export function wasShutDownOnPurpose(moves: readonly FailoverNews[]): boolean {
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
 
-export function failoverCard(incident: Incident, zone: string, orders?: NodeOrders): Body {
+export function failoverCard(incident: Incident, zone: string, present: PresentPlaces = {}): Body {
   const moves = failoversAndRecoveries(incident);
   const node = moves[0]?.from ?? incident.key;
   const isOpen = incident.state === 'open';
@@ -103,32 +103,29 @@ export function failoverCard(incident: Incident, zone: string, orders?: NodeOrde
   const hasTable = moves.length > MAX_GUEST_LINES;
   const unmanaged = isOpen ? unmanagedGuestNames(incident) : [];
 
+  const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
+  const lostChanges = describeLostChanges(incident, zone, present.orders);
+
   const lines: CardText[] = [
-    ...lossLines(moves),
+    ...(isOpen ? unmanagedLines(incident, node, wasShutDown) : []),
     ...startErrorsOf(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
+    ...(isOpen ? moves.flatMap((move) => missingDiskLines(move, isKeptOff)) : []),
+    ...(isOpen ? waitingForHaLines(incident, moves) : []),
+    ...lossLines(moves),
     ...otherNewsLines(incident),
+    ...lostChanges.lines,
   ];
-  if (wasShutDown) lines.push(...unmanaged.map((names) => `Down until ${node} is back: ${names}`));
-  lines.push(...nodeBackLines(incident, node), ...lostChangesLines(incident, zone, orders));
-  if (isOpen) {
-    const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
-    lines.push(...moves.flatMap((move) => missingDiskLines(move, isKeptOff)));
-  }
 
-  const details: CardText[] = [];
+  const details: CardText[] = [...lostChanges.details];
   if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
-  if (!wasShutDown)
-    details.push(
-      ...unmanaged.map((names) => `HA does not manage these guests, so they are not started elsewhere: ${names}`),
-    );
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
   details.push(...nodeTimeLines(moves, node, zone, wasShutDown), ...replicaLines(moves, zone), ...memoryLines(moves));
   if (isOpen) details.push(...failbackLines(incident, node));
 
   return {
-    title: isOpen ? openTitle(incident, moves, node) : resolvedTitle(incident, node),
+    title: isOpen ? openTitle(incident, moves, node, present) : resolvedTitle(incident, node),
     lines,
     details,
     table: hasTable ? movesTable(moves) : undefined,
@@ -160,22 +157,30 @@ function sentCopyLines({ news }: Incident): readonly CardText[] {
 }
 
 /** An example is `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
-function openTitle(incident: Incident, moves: readonly FailoverNews[], node: string): string {
+function openTitle(incident: Incident, moves: readonly FailoverNews[], node: string, present: PresentPlaces): string {
   const wasShutDown = wasShutDownOnPurpose(moves);
   const down = moves.filter(staysDown).map(({ guest }) => guest);
+  down.push(...guestsWithoutNode(incident, moves));
   if (!wasShutDown) down.push(...unmanagedGuests(incident));
   const moved = moves.filter((move) => !staysDown(move));
   const starting = moved.filter(({ endedAt }) => endedAt === undefined);
   const started = moved.filter(({ endedAt }) => endedAt !== undefined);
   const home = started.filter((move) => hasFailedBack(incident, move));
-  const running = started.filter((move) => !home.includes(move));
+  const elsewhere = started.filter((move) => !home.includes(move));
+  const { unreachable, movedOn, staying } = followStartedGuests(elsewhere, node, present);
 
-  const parts: string[] = [];
-  if (down.length > 0) parts.push(`${nameOrCount(down)} DOWN`);
-  if (starting.length > 0) parts.push(describeNewNodes(starting, 'start'));
-  if (running.length > 0) parts.push(describeNewNodes(running, 'run'));
   const onOwnNode = home.map((move) => ({ ...move, to: node }));
-  if (home.length > 0) parts.push(`${describeNewNodes(onOwnNode, 'run')} again`);
+  const parts = [
+    ...(down.length > 0 ? [`${nameOrCount(down)} DOWN`] : []),
+    ...describeOnNodes(unreachable, 'UNREACHABLE'),
+    ...describeOnNodes(starting, 'starts', 'start'),
+    // Without quorum it is unknown whether they still run.
+    ...(present.orders?.hasNoQuorum
+      ? describeOnNodes(staying, 'was started', 'were started')
+      : describeOnNodes(staying, 'runs', 'run')),
+    ...describeOnNodes(movedOn, 'is now', 'are now'),
+    ...describeOnNodes(onOwnNode, 'runs', 'run').map((words) => `${words} again`),
+  ];
   const event = wasShutDown ? `${node} was shut down` : `Failover from ${node}`;
   return `${event}: ${parts.join(', ')}`;
 }
@@ -186,17 +191,22 @@ const hasFailedBack = ({ news }: Incident, move: FailoverNews): boolean =>
       kind === 'ha-failback' && guest?.vmid === move.guest.vmid && endedAt >= (move.endedAt ?? 0),
   );
 
-function nameOrCount(guests: readonly GuestName[]): string {
-  if (guests.length > 2) return `${guests.length} guests`;
-  return guests.map(vmidAndName).join(' and ');
+/** Returns the guests for which HA has found no node yet. */
+function guestsWithoutNode({ news }: Incident, moves: readonly FailoverNews[]): GuestName[] {
+  const stalled = news.filter(({ kind }) => kind === 'recovery-stalled');
+  const latestByGuest = new Map(stalled.map((one) => [one.guest?.vmid, one]));
+  for (const { guest } of moves) latestByGuest.delete(guest.vmid);
+  return [...latestByGuest.values()].flatMap(({ guest, endedAt }) => (guest && endedAt === undefined ? guest : []));
 }
 
-function describeNewNodes(moves: readonly FailoverNews[], verb: 'start' | 'run'): string {
-  const guests = nameOrCount(moves.map(({ guest }) => guest));
-  const inflected = moves.length === 1 ? `${verb}s` : verb;
-  const nodes = [...new Set(moves.flatMap(({ to }) => to ?? []))];
-  const separator = nodes.length === 2 ? ' and ' : ', ';
-  return `${guests} ${inflected} on ${nodes.join(separator)}`;
+function waitingForHaLines(incident: Incident, moves: readonly FailoverNews[]): readonly string[] {
+  const waiting = guestsWithoutNode(incident, moves);
+  const starting = moves.filter((move) => move.endedAt === undefined && !staysDown(move));
+  const lines: string[] = [];
+  if (waiting.length > 0)
+    lines.push(`HA cannot start ${listVmidsAndNames(waiting)} until a node is up that its rules allow.`);
+  if (starting.length > 0) lines.push(`HA is starting ${listVmidsAndNames(starting.map(({ guest }) => guest))}.`);
+  return lines;
 }
 
 function resolvedTitle(incident: Incident, node: string): string {
@@ -265,17 +275,22 @@ export function unmanagedGuests({ news }: Pick<Incident, 'news'>): readonly Gues
 }
 
 /** Returns one text that names all guests which HA does not start elsewhere, or an empty list if there are none. */
-export function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly string[] {
+function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly string[] {
   const guests = unmanagedGuests(incident);
   return guests.length === 0 ? [] : [listVmidsAndNames(guests)];
 }
 
-/** When the node is up again, HA still does not start the guests that it does not manage. */
-function nodeBackLines(incident: Incident, node: string): readonly string[] {
-  if (incident.state === 'resolved' || nodeUpSince(incident) === undefined) return [];
-  return unmanagedGuestNames(incident).map(
-    (names) => `${node} is back, but these guests are not running yet: ${names}.`,
-  );
+/** Says which guests are down that HA does not manage, and what starts them. Their node's return may not. */
+export function unmanagedLines(incident: Incident, node: string, wasShutDown = false): readonly string[] {
+  const guests = unmanagedGuests(incident);
+  if (guests.length === 0) return [];
+  const names = listVmidsAndNames(guests);
+  if (nodeUpSince(incident) !== undefined) return [`${node} is back, but these guests are not running yet: ${names}.`];
+  if (wasShutDown) return [`Down until ${node} is back: ${names}`];
+  const [is, it] = guests.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  return [
+    `${names} ${is} down, and HA does not manage ${it}. Start ${it} from a replica or backup, or wait for ${node}.`,
+  ];
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */
@@ -300,7 +315,7 @@ function memoryLines(moves: readonly FailoverNews[]): readonly string[] {
     readings.map(({ node, used, total }) => [node, `${node} ${formatBytes(used)} of ${formatBytes(total)}`]),
   );
   if (byNode.size === 0) return [];
-  return [`Memory used: ${[...byNode.values()].join(', ')}`];
+  return [`Memory used after the failover: ${[...byNode.values()].join(', ')}`];
 }
 
 /** The state of an endangered copy says whether HA will move its guest back, so this names only the other guests. */
@@ -317,7 +332,15 @@ function failbackLines(incident: Incident, node: string): readonly CardText[] {
 const isShownElsewhere = (kind: News['kind']): boolean =>
   hasTrait(kind, 'failover') ||
   KINDS[kind].topic === 'replication' ||
-  isKind(kind, 'node-lost', 'node-shutdown', 'node-fenced', 'node-fencing-started');
+  isKind(
+    kind,
+    'node-lost',
+    'node-shutdown',
+    'node-fenced',
+    'node-fencing-started',
+    'fencing-stalled',
+    'recovery-stalled',
+  );
 
 /** Says what else went wrong during the failover. */
 function otherNewsLines({ news, state }: Incident): readonly string[] {
@@ -325,5 +348,5 @@ function otherNewsLines({ news, state }: Incident): readonly string[] {
     if (phase === 'note' || isShownElsewhere(kind)) return false;
     return phase !== 'ends' || state !== 'resolved';
   });
-  return others.slice(-4).map(titleOf);
+  return others.slice(-4).map(withoutAge).map(titleOf);
 }

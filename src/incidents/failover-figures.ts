@@ -83,7 +83,7 @@ export function nodeTimeLines(
 export function replicaLines(moves: readonly FailoverNews[], zone: string): readonly CardText[] {
   const replicas = moves.flatMap(({ dataLoss, guest }) => {
     if (dataLoss?.lastSync === undefined || dataLoss.isForecast) return [];
-    return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${dataLoss.orNewer ? ' or newer' : ''}`;
+    return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}${dataLoss.orNewer ? ' or newer' : ''}`;
   });
   if (replicas.length === 0) return [];
   const more = replicas.length > MAX_NAMED_REPLICAS ? ' …' : '';
@@ -94,7 +94,8 @@ export function replicaLines(moves: readonly FailoverNews[], zone: string): read
 export function describeRecovery(guest: GuestName & { to: string; dataLoss?: DataLoss }, zone: string): CardText {
   const { dataLoss, to } = guest;
   let text = `${vmidAndName(guest)} was started on ${to}`;
-  if (dataLoss?.lastSync !== undefined) text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone)}`;
+  if (dataLoss?.lastSync !== undefined)
+    text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}`;
   if (dataLoss?.orNewer) text += ' or newer';
   return dataLoss ? cardText`${text}: ${lossPart({ guest, dataLoss })}.` : `${text}.`;
 }

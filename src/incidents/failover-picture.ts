@@ -1,5 +1,6 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import type { DataLoss } from '../core/alerts/news.ts';
+import { toMs } from '../core/basics/time-units.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/chat/picture.ts';
 import { countOf, formatClockTime, formatUpperBound } from '../core/text/format.ts';
 import { vmidAndName } from '../core/text/parts.ts';
@@ -119,10 +120,14 @@ function shortLossText({ guest, dataLoss }: FailoverNews): string {
   return stated.loss(lossClaims(guest.vmid, dataLoss), { isForecast: dataLoss.isForecast, isShort: true }).says;
 }
 
-function describeRow({ name, says, copiedAt, upAt }: FailoverRow, loss: DataLoss | undefined, zone: string): string {
+function describeRow(
+  { name, says, copiedAt, aliveAt, upAt }: FailoverRow,
+  loss: DataLoss | undefined,
+  zone: string,
+): string {
   const parts = [says];
   if (copiedAt !== undefined)
-    parts.unshift(`last copy ${formatClockTime(copiedAt, zone)}${loss?.orNewer ? ' or newer' : ''}`);
+    parts.unshift(`last copy ${formatClockTime(copiedAt, zone, toMs(aliveAt))}${loss?.orNewer ? ' or newer' : ''}`);
   if (upAt !== undefined) parts.push(`runs again by ${formatClockTime(upAt, zone)}`);
   return `${name}: ${parts.join(', ')}.`;
 }

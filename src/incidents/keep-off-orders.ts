@@ -1,7 +1,7 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/alerts/keep-off.ts';
 import { hasTrait } from '../core/alerts/news-kinds.ts';
-import { forbidsRejoin } from '../core/ha/endangered-copy.ts';
+import { judgeRejoin } from '../core/ha/rejoin.ts';
 import type { Store } from '../core/store/store.ts';
 import { copiesOfAlert, nodeUpSince } from './alert-copies.ts';
 import { nodeOfAlertKey } from './kinds.ts';
@@ -44,30 +44,24 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
   const cleanups = open.filter(({ kind }) => kind === 'failover-cleanup');
   const keepOff: KeepOffOrder[] = [];
   const away: string[] = [];
-  const awaited: string[] = [];
   for (const incident of open.filter(isOfAbsentNode).toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
     const node = nodeOfAlertKey(incident.key) ?? incident.key;
-    const forbidding = [incident, ...cleanups].find((alert) =>
-      copiesOfAlert(alert).some((copy) => copy.node === node && forbidsRejoin(copy)),
+    const forbidding = [incident, ...cleanups].find(
+      (alert) => judgeRejoin(copiesOfAlert(alert).filter((copy) => copy.node === node))?.is === 'forbidden',
     );
     if (forbidding) keepOff.push({ node, alert: forbidding.id, isSoon: false });
     // Without quorum HA takes no guest, and every node that comes back helps.
     else if (isAboutToLoseChanges(incident) && !hasNoQuorum) keepOff.push({ node, alert: incident.id, isSoon: true });
     else away.push(node);
-    if (hasGuestWaitingFor(node, incident)) awaited.push(node);
   }
-  const orders = keepOff.length > 0 ? { keepOff, away, hasNoQuorum } : NO_ORDERS;
-  return awaited.length > 0 ? { ...orders, awaited } : orders;
+  // Each change redraws all open alerts, so the rest is noted only while some card depends on it.
+  if (keepOff.length === 0 && cleanups.length === 0 && !open.some(hasGuestsElsewhere)) return NO_ORDERS;
+  const idByNode = cleanups.flatMap(({ id, news: [first] }) => (first?.from ? [[first.from, id] as const] : []));
+  return { keepOff, away, hasNoQuorum, cleanups: Object.fromEntries(idByNode.sort()) };
 }
 
-/** The advice for a stalled recovery needs the guest's own node only if the guest is replicated. */
-function hasGuestWaitingFor(node: string, { news }: Incident): boolean {
-  const stalled = news.filter(({ kind }) => kind === 'recovery-stalled');
-  const latestByGuest = new Map(stalled.map((one) => [one.guest?.vmid, one]));
-  return [...latestByGuest.values()].some(
-    ({ endedAt, advice }) => endedAt === undefined && advice?.needs !== 'any' && advice?.needs.includes(node),
-  );
-}
+const hasGuestsElsewhere = ({ news }: Incident): boolean =>
+  news.some(({ kind, facts }) => hasTrait(kind, 'failover') || facts?.rescue || facts?.recovered);
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */
 const isOfAbsentNode = (incident: Incident): boolean =>

@@ -1,13 +1,15 @@
 import { adviceLines } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
-import { keepOffText, NO_ORDERS, type NodeOrders } from '../core/alerts/keep-off.ts';
+import { keepOffText, NO_ORDERS, type NodeOrders, returnSecondLines } from '../core/alerts/keep-off.ts';
 import type { CardText } from '../core/chat/card.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
+import { isCopyAtRisk } from '../core/ha/endangered-copy.ts';
+import { judgeRejoin } from '../core/ha/rejoin.ts';
+import { cardText, cardTextAsString } from '../core/text/card-text.ts';
 import { copyStateLines } from '../core/text/copy-states.ts';
 import { stated } from '../core/text/stated.ts';
 import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
-import { clockWithZone } from './card-text.ts';
+import { clockWithZone, linkToAlert } from './card-text.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 
 /** A failed node may still hold changes that no replica got. This file prints what monitoring has observed of them. */
@@ -33,27 +35,41 @@ export function observedCopyLines(incident: Incident, zone: string): readonly Ca
   return [...copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) }), ...switchedOffLines(copies)];
 }
 
+interface LostChangesText {
+  readonly lines: readonly CardText[];
+  readonly details: readonly CardText[];
+}
+
 /** Says whether the node still has the lost changes, and what to do about them. */
-export function lostChangesLines(
-  incident: Incident,
-  zone: string,
-  orders: NodeOrders = NO_ORDERS,
-): readonly CardText[] {
+export function describeLostChanges(incident: Incident, zone: string, orders: NodeOrders = NO_ORDERS): LostChangesText {
   const copies = copiesOfAlert(incident);
   const advice = adviceForCopies(copies);
   const lines = [...observedCopyLines(incident, zone), ...adviceLines(advice)];
   const node = nodeOfAlertKey(incident.key);
-  if (advice || node === undefined || incident.state === 'resolved') return lines;
+  if (node === undefined) return { lines, details: [] };
+  if (incident.state === 'open')
+    return { lines: advice ? lines : [...lines, ...rejoinLines(incident, node, orders)], details: [] };
 
+  // The cleanup has a card of its own with the same sentences. Only what cannot wait stands on both.
+  const cleanup = orders.cleanups?.[node];
+  if (cleanup === undefined || !advice || copies.some(isCopyAtRisk)) return { lines, details: [] };
+  return {
+    lines: [cardText`What is left to do is in ${linkToAlert(cleanup)}.`],
+    details: observedCopyLines(incident, zone),
+  };
+}
+
+function rejoinLines(incident: Incident, node: string, orders: NodeOrders): readonly CardText[] {
   // The node may hold more: from an earlier outage, of a guest that the reader may not see, or of one that HA is about to take.
   const order = orders.keepOff.find((one) => one.node === node);
-  if (order) return [...lines, keepOffText(order)];
-  if (!copies.some(({ nodeIs }) => nodeIs === 'away') || copies.some(({ state }) => state === 'unknown')) return lines;
-  const awaited = orders.awaited?.filter((other) => other !== node) ?? [];
-  if (awaited.length > 0) {
-    const risk = `If ${node} returns first, HA may start the waiting guests without their newest changes.`;
-    return [...lines, `A failover waits for ${awaited.join(', ')}. ${risk}`];
-  }
-  const says = stated.rejoin({ kind: 'rejoin', node, isSafe: true });
-  return [...lines, ...adviceLines({ id: 'may-rejoin', says, needs: [node] })];
+  if (order) return [keepOffText(order)];
+  const rejoin = judgeRejoin(copiesOfAlert(incident));
+  if (rejoin?.is === 'second') return returnSecondLines(node, rejoin.after);
+  if (rejoin?.is !== 'safe') return [];
+  // A node without quorum does not say which others are up.
+  if (orders.hasNoQuorum)
+    return [
+      `The cluster has no quorum. If the node to which the guests moved is down too, bring it back before ${node}.`,
+    ];
+  return adviceLines({ id: 'may-rejoin', says: stated.rejoin({ kind: 'rejoin', node, isSafe: true }), needs: [node] });
 }

@@ -11,10 +11,10 @@ import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { ENDING_LABELS } from './ending.ts';
-import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
+import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './failover-card.ts';
 import { describeRecovery } from './failover-figures.ts';
 import { nodeOfAlertKey } from './kinds.ts';
-import { describeEndedOutage, lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
@@ -30,26 +30,25 @@ export function recoveredGuestsCard(
   incident: Incident,
   zone: string,
   orders?: NodeOrders,
-): Pick<Card, 'title' | 'lines'> {
+): Pick<Card, 'title' | 'lines' | 'details'> {
   const guests = recoveredGuestsOf(incident);
   const node =
     incident.news.find((news) => news.node !== undefined)?.node ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const isOpen = incident.state === 'open';
   const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
 
-  const lines: CardText[] = [];
+  const lines: CardText[] = isOpen ? [...unmanagedLines(incident, node)] : [];
   if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations}.`);
   else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
-  if (isOpen) {
-    lines.push(...unmanagedGuestNames(incident).map((names) => `Not started elsewhere: ${names}`));
-  } else if (!wasNodeRemoved(incident)) {
+  if (!isOpen && !wasNodeRemoved(incident)) {
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
   }
-  lines.push(...lostChangesLines(incident, zone, orders));
+  const { lines: lostChanges, details } = describeLostChanges(incident, zone, orders);
+  lines.push(...lostChanges);
 
   if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations}`, lines };
-  return { title: resolvedTitle(incident, node), lines };
+  return { title: resolvedTitle(incident, node), lines, details };
 }
 
 function resolvedTitle(incident: Incident, node: string): string {

@@ -12,6 +12,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
+    '117 wiki is down, and HA does not manage it. Start it from a replica or backup, or wait for ovh2.',
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
     'Only ovh2 may still have the lost changes of 103, 110. When the node rejoins the cluster, replication will delete them.',
@@ -21,7 +22,6 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(details).toEqual([
     '103 robotoff was down at most 2 min 3 s',
     '110 metabase was down at most 2 min 3 s',
-    'HA does not manage these guests, so they are not started elsewhere: 117 wiki',
     'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
@@ -78,9 +78,9 @@ test('what is not known, what failed and what was not lost is said as it is', ()
   );
   expect(title).toBe('Failover from ovh2: 105 c DOWN, 103 a and 104 b run on ovh3');
   expect(lines?.slice(0, 3)).toEqual([
+    '105 c did not start on ovh3: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
     '103 a: data loss unknown (no replica on ovh3).',
     '104 b lost only what was not yet written to shared storage.',
-    '105 c did not start on ovh3: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
   ]);
 });
 
@@ -94,6 +94,32 @@ test('a replica that may be newer than the one that was seen is called so', () =
   const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
   expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
   expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
+});
+
+test('a replica from another day is named with its date', () => {
+  const dataLoss = { basis: 'job', lastSync: T - 3 * 86_400, lastAlive: T, seconds: [0, 3 * 86_400] } as const;
+  const { details } = drawnCard(of(moved(103, 'robotoff', T, { dataLoss })), scene);
+  expect(details).toContainEqual(expect.stringMatching(/^Started from replica: 103 as of Mon 9 Nov 13:41/));
+});
+
+test('a guest for which HA finds no node counts as down until it has one, and no age of that stays on the card', () => {
+  const waits = news({
+    kind: 'recovery-stalled',
+    phase: 'goes-on',
+    guest: { vmid: 110, name: 'db' },
+    text: 'for 40 s',
+  });
+  const cardAfter = (...more: (typeof waits)[]) => drawnCard(of(moved(103, 'robotoff', T - 60), waits, ...more), scene);
+  expect(cardAfter().title).toBe('Failover from ovh2: 110 db DOWN, 103 robotoff runs on ovh3');
+  expect(cardAfter().lines?.[0]).toBe('HA cannot start 110 db until a node is up that its rules allow.');
+  expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
+});
+
+test('the title follows a guest that has moved on, but not a list that still shows it on the failed node', () => {
+  const titleWith = (node: string) =>
+    drawnCard(of(moved(103, 'robotoff', T - 60)), { ...scene, nodeOfGuest: () => node }).title;
+  expect(titleWith('ovh4')).toBe('Failover from ovh2: 103 robotoff is now on ovh4');
+  expect(titleWith('ovh2')).toBe('Failover from ovh2: 103 robotoff runs on ovh3');
 });
 
 test('sixty guests are a table and one line', () => {

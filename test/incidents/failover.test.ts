@@ -57,8 +57,8 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
-  expect(card).toContain('HA does not manage these guests, so they are not started elsewhere: 104 mongodb');
-  expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
+  expect(card).toContain('104 mongodb is down, and HA does not manage it.');
+  expect(card).toMatch(/Memory used after the failover: ovh3 .* of 64 GiB/);
   expect(card).toContain('HA will move 105 back to ovh2 when that node rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
   expect(card).toContain('105 ledger lost only what was not yet written to shared storage vmstore');
@@ -72,6 +72,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
     expect.anything(),
     expect.stringContaining('Do not start or reconnect ovh2. Failover from ovh2'),
   ]);
+  expect(ofFailover.map((text) => text.match(/do not start or reconnect/gi)?.length)).toEqual([1, 1]);
   // The simulated replication keeps real time: whether it is late tells nothing here.
   const alerts = top.map((one) => world.slack.visibleText(one));
   expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(3);
@@ -106,8 +107,9 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await alice.reads(
     'ovh2 is back, replication of 103 nutrition is DISABLED',
     'can no longer be recovered',
-    'Next: /pve replication enable',
+    'What is left to do is in',
   );
+  await alice.reads('Left to do after the outage of ovh2', 'Next: /pve replication enable');
   expect(world.simulator.world.state.guests.get(103)?.node).toBe('ovh2');
   const after = world.slack.messages(OPS).map((one) => world.slack.visibleText(one));
   expect(after.join('\n')).not.toContain('keep them now');

@@ -65,12 +65,8 @@ test.each([
   ['is still running', { pid: 7 }],
   ['broke off its transfer', { fail_count: 2, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" }],
 ])('a disabled job that %s is not said to have kept anything', (_, job) => {
-  expect(
-    afterFailover()
-      .rejoins()
-      .sets({ ...DISABLED, ...job })
-      .card().state,
-  ).toBe('unknown');
+  const outage = afterFailover().rejoins();
+  expect(outage.sets({ ...DISABLED, ...job, last_try: outage.at }).card().state).toBe('unknown');
 });
 
 test('after the return the card leads to the files, and then undoes all that was switched off', () => {
@@ -260,12 +256,55 @@ test('what an earlier release stored promises nothing, until the first poll brin
   expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
 });
 
-test('the node with a replica is not cleared to start while the failover waits for the node with the newest changes', () => {
+test('a node is not cleared to start once the node to which its guest moved is away too', () => {
   const outage = afterFailover({ rule: { nodes: 'ovh2,ovh3', strict: 1 } }).sets(DISABLED);
   expect(outage.card().mayRejoin).toBe(true);
   die(outage, 'ovh3');
-  outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
-  expect(outage.card().mayRejoin).not.toBe(true);
-  expect(outage.card().text).toContain('A failover waits for ovh3. If ovh2 returns first, HA may start');
-  expect(outage.rejoins('ovh3').card().text).not.toContain('A failover waits');
+  const { text, mayRejoin } = outage.minutes().card();
+  expect(mayRejoin).toBeUndefined();
+  expect(text).toMatch(/^Failover from ovh2: 103 shop UNREACHABLE on ovh3\n/);
+  expect(text).toMatch(
+    /A failover waits for ovh3. If ovh2 returns first, HA may start.*\nNext: bring ovh3 back before/,
+  );
+  outage.minutes().service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
+  expect(outage.card().text).toContain('A failover waits for ovh3');
+  expect(outage.rejoins('ovh3').card().mayRejoin).toBe(true);
+});
+
+test('the return of a node need not wait for a guest that HA may not run there', () => {
+  const outage = afterFailover({ rule: { nodes: 'ovh3', strict: 1 } }).sets(DISABLED);
+  die(outage, 'ovh3');
+  expect(outage.minutes().card().mayRejoin).toBe(true);
+});
+
+test('without quorum, no card says that a guest runs or that a node may be started', () => {
+  const outage = afterFailover().sets(DISABLED);
+  die(outage, 'ovh3');
+  const { text, mayRejoin } = outage.node('ovh1', { quorate: false }).minutes(2).card();
+  expect(mayRejoin).toBeUndefined();
+  expect(text).toMatch(/103 shop was started on ovh3.*has no quorum.*bring it back before ovh2/s);
+});
+
+test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
+  // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
+  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 11 min 10 s of changes');
+});
+
+test('a transfer that failed before the outage casts no doubt on its lost changes', () => {
+  const outage = new OutageCards();
+  const failed = { fail_count: 1, last_try: outage.at - 600, error: "command 'pvesm export local-zfs:x' failed" };
+  expect(
+    outage
+      .failsOver()
+      .sets({ ...DISABLED, ...failed })
+      .card().state,
+  ).toBe('kept');
+});
+
+test('after the return, the steps stand on the card of the cleanup, to which that of the node links', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins();
+  expect(outage.card('failover/ovh2').text).toContain('Next: copy what you need from ovh2');
+  expect(outage.card().text).toContain('What is left to do is in alert');
+  expect(outage.card().text).not.toMatch(/Next:|are kept/);
 });

@@ -79,8 +79,8 @@ export class OutageCards extends Timeline {
     const alert = all.filter((one) => one.key === key)[index]!;
     const orders = ordersOfAlerts(all.filter(({ state }) => state === 'open'));
     const scene = { zone: 'UTC', nameOf: String, now: this.at * 1000, orders };
-    const { title, tone, lines = [] } = incidentCard(alert, scene);
-    const claims = lines
+    const { title, tone, lines = [], details = [] } = incidentCard(alert, scene);
+    const claims = [...lines, ...details]
       .flatMap(cardTextParts)
       .flatMap((part) => (typeof part === 'object' && 'claims' in part ? part.claims : []));
     const copy = claims.find((claim) => claim.kind === 'copy');

@@ -40,7 +40,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
     /104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes \(.* cut off\)\./,
   );
   expect(back).toContain('ovh2 does not start it again');
-  expect(back).toContain('replication enable job:104-0');
+  await world.oscar.reads('Left to do after the outage of ovh2', 'replication enable job:104-0');
   expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
 
   await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });

@@ -24,6 +24,14 @@ const HISTORIES = {
   'a named loss': { ...failback, interventions: [{ at: 920, vmid, acceptsLoss: true }] },
   'an unnamed loss': { ...failback, interventions: [{ at: 920, vmid }] },
   'a cut cable': { ...kept, interruptions: kept.interruptions.map((one) => ({ ...one, stoppedAt: 160 })) },
+  'two nodes': {
+    ...kept,
+    absences: [...kept.absences, { node: 'pve2', lost: 500, boots: [] }],
+    interruptions: [
+      ...kept.interruptions,
+      { vmid, from: 'pve2', stoppedAt: 500, resumed: { at: 930, on: node, lostSeconds: 270 } },
+    ],
+  },
   'no failover': { ...kept, copies: [], moves: [], interruptions: [{ vmid, from: node, stoppedAt: 100 }] },
 };
 
@@ -40,6 +48,8 @@ const CASES: readonly [Claim, number, keyof typeof HISTORIES, boolean][] = [
   [{ kind: 'copy', vmid, node, state: 'to-be-overwritten', at: 930 }, 910, 'kept', false],
   [{ kind: 'rejoin', node, isSafe: true }, 110, 'failback', false],
   [{ kind: 'rejoin', node, isSafe: true }, 300, 'kept', true],
+  [{ kind: 'rejoin', node, isSafe: true }, 300, 'two nodes', true],
+  [{ kind: 'rejoin', node, isSafe: true }, 600, 'two nodes', false],
   [{ kind: 'rejoin', node, isSafe: false }, 300, 'failback', true],
   [{ kind: 'rejoin', node, isSafe: false }, 300, 'kept', false],
   [{ kind: 'ha', vmid, will: 'start-elsewhere', nodes: ['pve2'] }, 110, 'kept', true],

@@ -105,10 +105,21 @@ const checkCopy: Check<'copy'> = (statement, reading) => {
   return verdict ?? { but: `${node} had not failed` };
 };
 
+/** Finds a guest whose own node was known to be away, and which HA started on `node` when that returned. */
+function startedWithoutChangesOn(node: string, { history, at, knownAt }: Reading) {
+  return history.interruptions.find(({ vmid, from, stoppedAt, resumed }) => {
+    if (resumed?.on !== node || from === node || resumed.lostSeconds === 0) return false;
+    const isByPerson = history.interventions.some((one) => one.vmid === vmid && one.at >= at && one.at <= resumed.at);
+    return stoppedAt < knownAt && resumed.at > at && !isByPerson;
+  });
+}
+
 const checkRejoin: Check<'rejoin'> = ({ claim: { node, isSafe } }, reading) => {
   const { history, at, knownAt, hasBalancer } = reading;
   const rejoined = history.absences.findLast((absence) => absence.node === node && absence.lost <= at)?.rejoined;
   if (rejoined === undefined) return 'untested';
+  const early = isSafe && startedWithoutChangesOn(node, reading);
+  if (early) return { but: `HA then started ${early.vmid} there, without its changes on ${early.from}` };
   const copies = history.copies.filter(
     (copy) =>
       copy.node === node &&

@@ -125,7 +125,11 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(80, 20);
     await world.simulator.plug('ovh2');
     await goesOn(80);
-    const back = await world.oscar.reads('ovh2 is back, replication of 103 nutrition is DISABLED', 'Open from');
+    await world.oscar.reads('ovh2 is back, replication of 103 nutrition is DISABLED', 'Open from');
+    const back = await world.oscar.reads(
+      'Left to do after the outage of ovh2: replication of 103',
+      'copy what you need',
+    );
     expect(back.includes('\npvesr enable 103-0')).toBe(setup === 'watch');
     expect(back.includes('then enable replication 103-0 by hand')).toBe(setup === 'watch');
     expect(back.includes('zfs list -o name,mountpoint | grep subvol-103-')).toBe(setup !== 'ssh');

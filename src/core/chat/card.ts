@@ -146,6 +146,8 @@ export interface Advice {
   readonly otherwise?: CardText;
   /** Data are lost unless people act now. These few words go before the title of a notification. */
   readonly urgent?: string;
+  /** `says` adds no step to `urgent`, so a card with that in its title leaves the sentence out. */
+  readonly isOnlyUrgent?: true;
   /** The button that carries it out. */
   readonly command?: CommandOffer;
   /** The lines that continue it. */

@@ -12,6 +12,8 @@ export type CopyPlace = {
   readonly node: string;
   /** A node is `away` whether it is off or cut off. Nothing can overwrite its disks until it rejoins the cluster. */
   readonly nodeIs: 'away' | 'joined' | 'removed';
+  /** While the node is away, these other absent nodes should return before it: see `findAwaitedNodes`. */
+  readonly awaited?: readonly string[];
 };
 
 export type JudgedCopy = CopyPlace & {

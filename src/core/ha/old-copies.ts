@@ -5,6 +5,7 @@ import type { JudgedCopy } from './endangered-copy.ts';
 import { haIsMoving, haServiceFor } from './ha.ts';
 import { type HaView, haFailoverOf, haMovesBecause, haMoveTo } from './ha-moves.ts';
 import { type CopyFacts, judgeCopy } from './judge-copy.ts';
+import { findAwaitedNodes } from './rejoin.ts';
 
 /**
  * A node that failed still has the old disks of its guests, with the changes that no replica got. This file reads them
@@ -58,7 +59,10 @@ export async function readOldCopies(
     return { guest, node, hosts: [guest.node], isHostAway, jobs, isRunWaiting, seen, mayHaveLostChanges };
   });
   const found = (await Promise.all(copies)).flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
-  return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, node, nodeIs }, copy, ha) }));
+  const known = { isAway: (name: string) => !online.has(name), isReplicated: (vmid: number) => jobsOf.has(vmid) };
+  const awaited = ha && nodeIs === 'away' ? findAwaitedNodes(ha, node, known) : undefined;
+  const place = { node, nodeIs, ...(awaited && { awaited }) } as const;
+  return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, ...place }, copy, ha) }));
 }
 
 function readStates(reader: ClusterReader, node: string) {

@@ -1,5 +1,5 @@
 import { unlessFailed } from '../failure.ts';
-import { isCopyKept, type JudgedCopy } from '../ha/endangered-copy.ts';
+import { isCopyAtRisk, isCopyKept, type JudgedCopy } from '../ha/endangered-copy.ts';
 import { readHaView } from '../ha/ha-moves.ts';
 import { type OldCopy, readOldCopies } from '../ha/old-copies.ts';
 import type { Plan, PlannedStep } from '../plans/plan.ts';
@@ -19,8 +19,10 @@ export type OldCopiesReport = {
   readonly node: string;
   readonly isAway: boolean;
   readonly copies: readonly JudgedCopy[];
-  /** Guests that the run is not about may have lost changes on the node that are not kept. */
+  /** Guests that the run is not about may have lost changes on the node that something would delete. */
   readonly areOthersAtRisk: boolean;
+  /** It could not be read whether they have. */
+  readonly areOthersUnknown?: true;
 };
 
 export const OLD_COPIES = {
@@ -33,11 +35,14 @@ export const OLD_COPIES = {
     const reports = nodes.map(async (node): Promise<OldCopiesReport> => {
       const all = await readOldCopies(reader, ha, node, vmids);
       if (all.some((copy) => isNamed(copy) && copy.isRunWaiting)) isRunWaiting = true;
+      const others = all.filter((copy) => !isNamed(copy) && copy.mayHaveLostChanges && !isCopyKept(copy.judged));
       return {
         node,
         isAway: !members.some(({ name, online }) => name === node && online),
         copies: all.filter(isNamed).map(({ judged }) => judged),
-        areOthersAtRisk: all.some((copy) => !isNamed(copy) && copy.mayHaveLostChanges && !isCopyKept(copy.judged)),
+        // While a guest's own node is away as well, an ordinary replica cannot be told from lost changes.
+        areOthersAtRisk: others.some(({ judged, isHostAway }) => isCopyAtRisk(judged) && !isHostAway),
+        ...(others.length > 0 && { areOthersUnknown: true }),
       };
     });
     const result = { oldCopies: await Promise.all(reports) };

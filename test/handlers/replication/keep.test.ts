@@ -236,6 +236,13 @@ planCases('replication keep', all(failedOver, typed({ node: 'ovh3' })), [
   ['offers the nodes if the name is unknown', { next: /node:ovh1/ }, typed({ node: 'ovh9' })],
 ]);
 
+test('with the guest’s new node away too, the result asks for that node first, as the alert does', async () => {
+  const bothAway = afterFailover(itsJob({ disabled: true }), off('ovh1'));
+  const { text } = await resultIn(bothAway, await keep(afterFailover()));
+  expect(text).toMatch(/Old disks on ovh3 protected.*A failover waits for ovh1.*Next: bring ovh1 back before ovh3/);
+  expect(text).not.toMatch(/may be started|Do not start/);
+});
+
 test('keeping is green only if the changes of every guest are kept', async () => {
   const toneWith = async (...given: Given[]) =>
     (await resultIn(afterFailover(...given, itsJob({ disabled: true })), await keep(afterFailover(...given)))).tone;

@@ -1,6 +1,8 @@
+import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import type { CopySwitch, EndangeredCopy } from '../../../core/ha/endangered-copy.ts';
 import { type HaView, haMoveTo, haPlacementOf, withHaSettings } from '../../../core/ha/ha-moves.ts';
 import { type CopyFacts, judgeCopy } from '../../../core/ha/judge-copy.ts';
+import { findAwaitedNodes } from '../../../core/ha/rejoin.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
 import type { EndangeredJob, HaContext, HaMemory } from './memory.ts';
 import { sidOfVmid } from './memory.ts';
@@ -63,6 +65,20 @@ function cameHomeWithoutDisks(context: HaContext, { node, job }: FollowedCopy): 
   return [node, job.host ?? node].some((name) => membershipOf(context, name) !== 'joined');
 }
 
+/** The copies of one node share the answer, which takes a pass over all services. */
+const awaitedByNode = cachePerObject((context: CopyContext) => {
+  const replicated = new Set(Object.values(context.memory.jobs).map(({ guest }) => guest));
+  const known = {
+    isAway: (name: string) => membershipOf(context, name) === 'away',
+    isReplicated: (vmid: number) => replicated.has(vmid),
+  };
+  const found = new Map<string, readonly string[] | undefined>();
+  return (node: string) => {
+    if (!found.has(node)) found.set(node, findAwaitedNodes(context.view, node, known));
+    return found.get(node);
+  };
+});
+
 export function observeCopy(context: CopyContext, copy: FollowedCopy): EndangeredCopy {
   const { memory, world } = context;
   const { node, id, job } = copy;
@@ -70,7 +86,8 @@ export function observeCopy(context: CopyContext, copy: FollowedCopy): Endangere
   const nodeIs = membershipOf(context, node);
   const switchedOff = findSwitchedOff(context, job, nodeIs);
   const guest = world.guests[vmid];
-  const place = { vmid, name: guest?.name, type: guest?.type, node, nodeIs };
+  const awaited = nodeIs === 'away' ? awaitedByNode(context)(node) : undefined;
+  const place = { vmid, name: guest?.name, type: guest?.type, node, nodeIs, ...(awaited && { awaited }) };
   const common = { ...judgeCopy(place, gatherFacts(context, copy, nodeIs), context.view), job: id, switchedOff };
   if (!job.fate) return { ...common, isGivenUp: (job.wasLeftDisabled && !job.disabled) || undefined };
   const staysAway = nodeIs === 'joined' && job.host !== node && haMoveTo(context.view, vmid, node).moves !== 'will';

@@ -141,7 +141,7 @@ export function adviceToKeepCopies(copies: Copies): Advice | undefined {
     const order = doNotRejoinText(away.node);
     const says = cardText`${order} before the lost changes are kept.`;
     const further = keep ? [cardText`To keep them: ${asText(keep)}`] : [];
-    return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), further };
+    return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), isOnlyUrgent: true, further };
   }
   if (!keep) return undefined;
   const says = cardText`if you need the lost changes, ${bold('keep them now')}: ${asText(keep)}`;

@@ -22,6 +22,7 @@ import {
   type HaServiceMemory,
   type NodeMemory,
   type RescueJob,
+  sidOfVmid,
   vmidInSid,
 } from './memory.ts';
 import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
@@ -48,7 +49,13 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
   }
   const basis = `replication job ${job} -> ${to}`;
   const replica = memory.replicas[job];
-  if (replica?.target !== to || node.open?.isFoundLate) return { basis, lastAlive, seconds: null };
+  if (node.open?.isFoundLate) return { basis, lastAlive, seconds: null };
+  if (replica?.target !== to) {
+    const leftAt = whenGuestLeftKeptDisks(memory, job, to);
+    if (leftAt === undefined) return { basis, lastAlive, seconds: null };
+    const ifCutOff = stoppedByIfCutOff === undefined ? undefined : stoppedByIfCutOff - leftAt;
+    return { basis: `its old disks on ${to}`, lastAlive, ifCutOff, seconds: [0, Math.max(0, stoppedBy - leftAt)] };
+  }
 
   const lastSync = toBotClock(memory, from, replica.lastSync);
   const atMost = Math.max(0, stoppedBy - lastSync);
@@ -65,6 +72,16 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
   }
   const earliestStop = node.open?.kind === 'node-shutdown' ? Math.min(node.open.startedAt, aliveAt) : aliveAt;
   return { ...known, seconds: [Math.max(0, earliestStop - lastSync), atMost] };
+}
+
+/** A guest that returns to the disks of an earlier outage lacks all that it wrote since it left them, at this time or later. */
+function whenGuestLeftKeptDisks(memory: HaMemory, job: string, node: string): number | undefined {
+  const kept = memory.aftermath?.[node]?.jobs[job];
+  const replica = memory.replicas[job];
+  if (!kept || kept.fate === 'overwritten' || kept.wasWrittenTo || replica?.source !== node) return undefined;
+  // A person may have moved the guest before its node was missed, which HA never does.
+  const isByHa = memory.services[sidOfVmid(memory, kept.vmid)] !== undefined;
+  return (isByHa ? kept.lostAt : undefined) ?? toBotClock(memory, node, replica.lastSync);
 }
 
 /** Finds the job whose replica lies on the guest's new node. A guest may have several, one for each target. */

@@ -88,7 +88,9 @@ function seeEndangeredRun({ memory }: HaContext, source: string, row: PolledRepl
       isRunning: row.pid !== undefined,
       isBeingRemoved: row.remove_job !== undefined,
     };
-    if (row.target === node && failedWhileSending(row.error)) job.wasWrittenTo = true;
+    // A node that was off still shows the failure from before the guest last ran on the other one.
+    const isSinceOutage = toBotClock(memory, source, row.last_try) >= (job.lostAt ?? 0);
+    if (row.target === node && isSinceOutage && failedWhileSending(row.error)) job.wasWrittenTo = true;
   }
 }
 

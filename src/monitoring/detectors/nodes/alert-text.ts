@@ -10,7 +10,7 @@ import {
 import { cardText } from '../../../core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../../core/text/common-words.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { agePart, guestPart } from '../../../core/text/parts.ts';
+import { agePart, guestPart, timePart } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 import { copiesOfPresentOutage } from '../ha/aftermath.ts';
 import { adviceToKeepCopies } from '../ha/copy-text.ts';
@@ -103,12 +103,14 @@ const MAX_COPY_LINES = 5;
 /** For the guests that nothing starts elsewhere, this names the copies that Proxmox has not made, as they were when the node went. */
 function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, up }: NodeOutageMemory): CardText[] {
   if (up !== undefined) return [];
+  const failedAt = timePart(startedAt, world.limits.zone);
   const knownCopies = findZfsCopyReport(world.systems);
   const lines: CardText[] = [];
   for (const guest of stillDown) {
     const place = { vmid: guest.vmid, node };
     const copy = diskCopyStatusOf(copiedDisks(place, knownCopies), startedAt, wereCopiesSearched(place, knownCopies));
-    if (copy) lines.push(cardText`Copied by zfs send: ${{ ...guestPart(guest), hasSentCopy: true }}, ${copy.says}.`);
+    const name = { ...guestPart(guest), hasSentCopy: true } as const;
+    if (copy) lines.push(cardText`Copied by zfs send: ${name}, ${copy.says}, as of ${failedAt}.`);
   }
   const shown = lines.slice(0, MAX_COPY_LINES);
   const lastLine = shown.pop();
