@@ -1,10 +1,12 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail, GuestType, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { findLongRun, replicationQueueOf } from '../../../src/core/pve/replication-health.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
@@ -59,7 +61,7 @@ export async function planMigration(
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
-  assertNotReplicating(guest, facts, what);
+  assertNotReplicating(guest, facts, toSeconds(context.clock.now()), what);
   const destination = await chooseBesideOthers(wanted.target, guest, facts, context, what);
   const target = destination.node;
   const speed = await lastMigrationSpeed(guest.node, target, context);
@@ -106,9 +108,11 @@ export async function canMigrateConnections(nodes: readonly string[], { everythi
 /** Proxmox waits 10 s for a replication of the same guest, and then gives up (VE 9.2). */
 const REPLICATION_WAIT = 10;
 
-function assertNotReplicating({ vmid }: GuestDetail, { states }: MigrationFacts, what: string): void {
+function assertNotReplicating({ vmid }: GuestDetail, { states }: MigrationFacts, now: number, what: string): void {
   const busy = states?.find(({ guest, running }) => guest === vmid && running);
-  if (!busy || (busy.lastSync > 0 && (busy.duration ?? 0) < REPLICATION_WAIT)) return;
+  if (!busy) return;
+  const isUsuallyShort = busy.lastSync > 0 && (busy.duration ?? 0) < REPLICATION_WAIT;
+  if (isUsuallyShort && !findLongRun(replicationQueueOf([busy]), now)) return;
   const last = busy.duration ? `; last time it took ${formatAge(busy.duration)}` : '';
   fail('conflict', {
     what,

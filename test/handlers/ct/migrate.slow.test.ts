@@ -176,12 +176,15 @@ describe('moving is refused', () => {
     expect((await refusal({ vmid: '103' }, (world) => Object.assign(world.guests[0]!, { lock: 'backup' }))).why).toBe(
       'The guest is locked (backup)',
     );
-    const copying = (lastSync: number) => (world: ReturnType<typeof fourNodes>) => {
-      world.states = [{ ...world.states[0]!, running: true, lastSync }];
-    };
+    const copying =
+      (lastSync: number, ranFor = 0) =>
+      (world: ReturnType<typeof fourNodes>) => {
+        world.states = [{ ...world.states[0]!, running: true, lastSync, lastTry: world.states[0]!.lastTry - ranFor }];
+      };
     expect((await refusal({ vmid: '103' }, copying(0))).why).toContain(
       'The guest is being replicated to ovh3 right now',
     );
+    expect((await refusal({ vmid: '103' }, copying(1, 3600))).why).toContain('being replicated');
     await expect(refusal({ vmid: '103' }, copying(1))).rejects.toThrow('should have been refused');
   });
 
