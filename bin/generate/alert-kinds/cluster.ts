@@ -167,8 +167,8 @@ export const REPLICATION = {
     ['A job has failed three times, or for 15 min (`watch.replicationFailing`).', 'error', JOB_SUCCEEDS],
   ],
   'replication-overdue': [
-    ['A job has not started although it is well past due.', 'warning', JOB_SUCCEEDS],
-    ['A run has lasted an hour plus twice the time of the last one, or a first run a day.', 'warning', JOB_SUCCEEDS],
+    ['A copy is overdue, and no job of its node sends data.', 'warning', JOB_SUCCEEDS],
+    ['A copy is an hour overdue, or a first run has lasted a week, although data is sent.', 'warning', JOB_SUCCEEDS],
   ],
   'replication-never-run': [['A job has not run within 2 h, or 1 h after it was due.', 'warning', JOB_SUCCEEDS]],
   'copy-stale': [
