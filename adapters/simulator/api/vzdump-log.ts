@@ -1,7 +1,7 @@
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
-import type { SimulatedGuest } from '../cluster/state.ts';
-import type { TaskRun } from '../cluster/tasks.ts';
+import type { SimulatedGuest, SimulatedStorage } from '../cluster/state.ts';
+import type { Progress, TaskRun } from '../cluster/tasks.ts';
 import { configuredGuestName } from '../cluster/world.ts';
 import { guestKindLabel, type RouteCall } from './call.ts';
 import { propertyValue } from './formats.ts';
@@ -64,6 +64,18 @@ export function logFreeze(guest: SimulatedGuest, run: TaskRun): void {
     run.log('INFO: resume vm');
     run.log(ONLINE_AGAIN);
   }
+}
+
+/** A container that is written to a file logs nothing meanwhile. */
+export function progressOf({ kind }: SimulatedGuest, { type }: SimulatedStorage, bytes: number): Progress | undefined {
+  if (kind === 'lxc' && type !== 'pbs') return undefined;
+  const gib = (percent: number) => `${((bytes * percent) / 100 / GIB).toFixed(1)} GiB`;
+  return (percent, seconds) => {
+    const time = `${Math.floor(seconds / HOUR)}h ${Math.floor((seconds % HOUR) / MINUTE)}m ${seconds % MINUTE}s`;
+    if (kind === 'lxc') return `INFO: processed ${gib(percent)} in ${time}, uploaded ${gib(percent)}`;
+    const speed = `${((bytes * percent) / 100 / MIB / Math.max(1, seconds)).toFixed(1)} MiB/s`;
+    return `INFO: ${String(percent).padStart(3)}% (${gib(percent)} of ${gib(100)}) in ${time}, read: ${speed}, write: ${speed}`;
+  };
 }
 
 /** Writes a length of time as `01:02:54`. */

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
-import type { TaskRun } from '../cluster/tasks.ts';
+import type { Progress, TaskRun } from '../cluster/tasks.ts';
 import type { RouteCall } from './call.ts';
 
 /**
@@ -13,6 +13,7 @@ export async function uploadToBackupServer(
   storage: SimulatedStorage,
   backup: SimulatedVolume,
   run: TaskRun,
+  progress: Progress | undefined,
 ): Promise<void> {
   const clientError = (reason: string): Error => {
     if (guest.kind === 'qemu') return new Error(`backup write data failed: command error: ${reason}`);
@@ -27,7 +28,7 @@ export async function uploadToBackupServer(
   };
   run.whenKilled(dropFragment);
   try {
-    await run.pass(0.6, 'writing');
+    await run.pass(0.6, 'writing', progress);
   } finally {
     dropFragment();
   }

@@ -19,8 +19,9 @@ import {
 import { configFileText } from './file-restore.ts';
 import { splitList } from './formats.ts';
 import { enumParam, flagParam, formatParam, integerParam, nodeParam, optionalParam, textParam } from './param-rules.ts';
-import { backupSizeText, elapsedText, logFreeze, logModeAndContents } from './vzdump-log.ts';
+import { backupSizeText, elapsedText, logFreeze, logModeAndContents, progressOf } from './vzdump-log.ts';
 import { checkNotesTemplate, expandNotesTemplate } from './vzdump-notes.ts';
+import { writeInStopMode } from './vzdump-stop.ts';
 import { uploadToBackupServer } from './vzdump-upload.ts';
 
 /**
@@ -226,8 +227,13 @@ async function writeArchive(
     used: size,
     ctime,
   };
-  if (storage.type === 'pbs') await uploadToBackupServer(call, guest, storage, backup, run);
-  else await run.pass(0.6, 'writing');
+  const progress = progressOf(guest, storage, bytes);
+  const write = () =>
+    storage.type === 'pbs'
+      ? uploadToBackupServer(call, guest, storage, backup, run, progress)
+      : run.pass(0.6, 'writing', progress);
+  if (mode === 'stop' && guest.running) await writeInStopMode(call, guest, run, write);
+  else await write();
   if (storage.offline)
     throw new Error(`unable to open '${description}' at storage '${storage.id}' - Input/output error`);
   if (call.world.available(guest.node, storage) < size) {

@@ -21,6 +21,7 @@ export type RequestFault =
   /** Answer late. */
   | { kind: 'delay'; ms: number };
 
+/** Runs that are no tasks in Proxmox VE match too: the type `replication`, and the workers of a Backup Server. */
 export interface TaskMatch {
   type?: string;
   id?: string;
@@ -35,6 +36,12 @@ export interface TaskFault {
   fail?: string;
   /** Kill without any clean-up: at `stage`, else at the first point. Stages of vzcreate: locked, complete. */
   kill?: boolean;
+  /** Stand still with a silent log until `mendTasks`: at `stage`, else before the work begins. */
+  hang?: boolean;
+  /** No list shows the task, and whoever started it goes on waiting, until `mendTasks`. */
+  neverBegins?: boolean;
+  /** The work at `stage` takes this long, and logs its progress if it has any to log. */
+  slowMs?: number;
   stage?: string;
   /** Lines to warn with; the task ends `WARNINGS: n`. */
   warnings?: string[];
@@ -79,6 +86,7 @@ export class Faults {
   readonly #requests: Armed<RequestMatch, RequestFault>[] = [];
   readonly #tasks: Armed<TaskMatch, TaskFault>[] = [];
   readonly #sshCalls: Armed<SshMatch, SshFault>[] = [];
+  readonly #stuckTasks: (() => void)[] = [];
 
   onRequest(match: RequestMatch, fault: RequestFault): void {
     this.#requests.push({ match, fault, left: match.times ?? 1 });
@@ -98,6 +106,16 @@ export class Faults {
     this.#tasks.length = 0;
   }
 
+  /** Later tasks work again, and those that hang or have not begun go on. */
+  mendTasks(): void {
+    this.#tasks.length = 0;
+    for (const resume of this.#stuckTasks.splice(0)) resume();
+  }
+
+  whenTasksAreMended(resume: () => void): void {
+    this.#stuckTasks.push(resume);
+  }
+
   takeRequest(method: string, path: string, node: string): RequestFault | undefined {
     return takeFault(this.#requests, (match) => {
       const pathMatches =
@@ -115,7 +133,7 @@ export class Faults {
     );
   }
 
-  takeTask(task: SimulatedTask): TaskFault | undefined {
+  takeTask(task: Pick<SimulatedTask, 'type' | 'id' | 'node'>): TaskFault | undefined {
     return takeFault(
       this.#tasks,
       (match) =>

@@ -1,6 +1,7 @@
 import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { nextRun, parseSchedule } from './calendar-events.ts';
 import { nowInSeconds } from './clock.ts';
+import type { Faults } from './faults.ts';
 import { prepareTarget, sendVolumes } from './replication-run.ts';
 import type {
   ClusterState,
@@ -17,6 +18,7 @@ import { kindLabel, type World } from './world.ts';
 export interface ReplicationRunSettings {
   /** Milliseconds of one run. */
   runMs: number;
+  faults: Faults;
 }
 
 const blankState = (): SimulatedReplicationState => ({ lastSync: 0, lastTry: 0, lastNode: '', failCount: 0, log: [] });
@@ -100,7 +102,6 @@ export class ReplicationScheduler {
   round(): void {
     const { nodes, state } = this.#world;
     this.#forgetMovedJobs();
-    const heldUp = new Set([...nodes.values()].filter((node) => this.#hasHangingRun(node)));
     for (const job of [...state.jobs.values()]) {
       const guest = state.guests.get(job.guest);
       // It waits until the guest is there again, as after a restore that broke off.
@@ -108,7 +109,7 @@ export class ReplicationScheduler {
       const node = nodes.get(guest.node);
       if (!node?.powered || !this.#world.quorate(node.name)) continue;
       reverseJobIfMoved(job, guest);
-      if (heldUp.has(node)) continue;
+      if (this.#hasHangingRun(node)) continue;
       if (job.removeJob) this.#remove(job, guest, node);
       else if (!job.disable) this.#runIfDue(job, guest, node);
     }
@@ -159,16 +160,20 @@ export class ReplicationScheduler {
     const due = nextSync(job, state, targetOnline, this.#world.zone);
     const now = nowInSeconds(this.#world.clock);
     if (state.runningSince !== undefined || due === 0 || due > now) return;
+    const { faults, runMs } = this.#settings;
+    const fault = faults.takeTask({ type: 'replication', id: job.id, node: node.name });
+    if (fault?.neverBegins) return;
     node.replication.set(job.id, state);
     state.runningSince = this.#world.clock.now();
     const started = now;
-    const cancel = this.#world.clock.after(this.#settings.runMs, () => {
+    const end = () => {
       this.#cancels.delete(state);
       // A migration waits for the job in Proxmox. Here its own copy replaces this run.
-      if (node.powered && guest.node === node.name) this.#finish(job, guest, node, state, started);
+      if (node.powered && guest.node === node.name) this.#finish(job, guest, node, state, started, fault?.fail);
       else state.runningSince = undefined;
-    });
-    this.#cancels.set(state, cancel);
+    };
+    if (fault?.hang) faults.whenTasksAreMended(() => state.runningSince === undefined || end());
+    else this.#cancels.set(state, this.#world.clock.after(runMs, end));
   }
 
   #finish(
@@ -177,12 +182,14 @@ export class ReplicationScheduler {
     node: NodeState,
     state: SimulatedReplicationState,
     started: number,
+    failure: string | undefined,
   ): void {
     const world = this.#world;
     const log = this.#startLog(job, guest, state);
     try {
       const volumes = replicatableVolumes(world, world.state, guest);
       log(`volumes => ${volumes.join(',')}`);
+      if (failure !== undefined) throw new Error(failure);
       sendVolumes(this.#world, job, { guest, node, state, started, volumes, log });
       for (const volid of volumes)
         for (const listener of world.onReplicated) listener(job.id, volid, node.name, job.target, started);

@@ -1,3 +1,4 @@
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from './clock.ts';
 import type { Faults, TaskFault } from './faults.ts';
 import type { ApiCaller, SimulatedTask } from './types.ts';
@@ -12,11 +13,14 @@ export interface TaskRun {
   /**
    * Lets `share` of a task's usual time pass. `stage` names the point, so that a test can kill the task there.
    * Rejects when the task is interrupted (clean up!); never comes back when it is killed.
+   * Where a test has made the stage slow, `progress` words a line for each percent.
    */
-  pass(share: number, stage?: string): Promise<void>;
+  pass(share: number, stage?: string, progress?: Progress): Promise<void>;
   /** A killed task cleans nothing up, but another machine may do so when its connection breaks. */
   whenKilled(listener: () => void): void;
 }
+
+export type Progress = (percent: number, seconds: number) => string;
 
 export type TaskWork = (run: TaskRun) => Promise<void>;
 
@@ -24,6 +28,7 @@ interface TaskControls {
   interrupt: (error: Error) => void;
   kill: () => void;
   onKilled?: () => void;
+  fault: TaskFault | undefined;
 }
 
 const hex = (value: number, digits = 8) => value.toString(16).toUpperCase().padStart(digits, '0');
@@ -85,15 +90,19 @@ export class SimulatedTasks {
       log: [],
       status: 'running',
     };
+    const fault = this.#faults.takeTask(task);
+    if (fault?.neverBegins) {
+      this.#faults.whenTasksAreMended(() => this.start(spec, work, ended));
+      return upid;
+    }
     this.#byNode.set(spec.node, [task, ...this.of(spec.node)]);
-    void this.#runToEnd(task, work).then(ended);
+    void this.#runToEnd(task, work, fault).then(ended);
     return upid;
   }
 
-  async #runToEnd(task: SimulatedTask, work: TaskWork): Promise<void> {
-    const fault = this.#faults.takeTask(task);
+  async #runToEnd(task: SimulatedTask, work: TaskWork, fault: TaskFault | undefined): Promise<void> {
     let warnings = 0;
-    const controls: TaskControls = { interrupt: () => {}, kill: () => {} };
+    const controls: TaskControls = { interrupt: () => {}, kill: () => {}, fault };
     this.#running.set(task.upid, controls);
     const run: TaskRun = {
       upid: task.upid,
@@ -102,7 +111,7 @@ export class SimulatedTasks {
         warnings++;
         task.log.push(...`WARN: ${line.replace(/^WARN: /, '')}`.split('\n'));
       },
-      pass: (share, stage) => this.#pass(task, controls, share, stage, fault),
+      pass: (share, stage, progress) => this.#pass(task, controls, share, stage, progress),
       whenKilled: (listener) => {
         controls.onKilled = listener;
       },
@@ -111,6 +120,7 @@ export class SimulatedTasks {
     const delayMs = fault?.delayMs;
     try {
       if (delayMs !== undefined) await this.#sleep(task, controls, delayMs);
+      if (fault?.hang && !fault.stage) await this.#hang(task, controls);
       if (fault?.fail !== undefined && !fault.stage) throw new Error(fault.fail);
       await work(run);
       for (const line of fault?.warnings ?? []) run.warn(line);
@@ -125,15 +135,41 @@ export class SimulatedTasks {
     controls: TaskControls,
     share: number,
     stage: string | undefined,
-    fault?: TaskFault,
+    progress: Progress | undefined,
   ): Promise<void> {
+    const { fault } = controls;
     const isFaultStage = fault && (fault.stage === undefined || fault.stage === stage);
     if (isFaultStage && fault.kill) {
       this.kill(task.upid);
       return new Promise(() => {});
     }
     if (isFaultStage && fault.fail !== undefined) return Promise.reject(new Error(fault.fail));
+    if (isFaultStage && fault.hang) return this.#hang(task, controls);
+    if (isFaultStage && fault.slowMs !== undefined) return this.#crawl(task, controls, fault.slowMs, progress);
     return this.#sleep(task, controls, share * this.usualMs);
+  }
+
+  #hang(task: SimulatedTask, controls: TaskControls): Promise<void> {
+    // The work may pass the same stage again, as for the next guest of a backup.
+    controls.fault = undefined;
+    return new Promise((resolve, reject) => {
+      controls.interrupt = reject;
+      this.#faults.whenTasksAreMended(() => {
+        if (task.status === 'running') resolve();
+      });
+    });
+  }
+
+  async #crawl(task: SimulatedTask, controls: TaskControls, ms: number, progress?: Progress): Promise<void> {
+    const { clock } = this.#world;
+    const begunAt = clock.now();
+    for (let percent = 1; percent <= 100; percent++) {
+      const elapsedMs = (ms * percent) / 100;
+      // After a jump of the clock, the log catches up at once.
+      const leftMs = begunAt + elapsedMs - clock.now();
+      if (leftMs > 0) await this.#sleep(task, controls, leftMs);
+      if (progress) task.log.push(progress(percent, Math.round(toSeconds(elapsedMs))));
+    }
   }
 
   #sleep(task: SimulatedTask, controls: TaskControls, ms: number): Promise<void> {
