@@ -1,0 +1,149 @@
+import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import type { Message } from '../channel.ts';
+import type { Judgement } from '../judge.ts';
+import { timeOfDay } from '../story-world.ts';
+import { agesOn, lastingPhrasesOn, linesOf } from './ages.ts';
+import type { Fact, Truth } from './truth.ts';
+import type { HangingWorld } from './world.ts';
+
+/** Compares the printed cards with the simulated servers. It knows nothing of the bot's outcomes, alerts or claims. */
+
+const everything = () => true;
+
+/** What the tick of each command vouches for. */
+export const COMMANDS = {
+  'alert list': everything,
+  'cluster status': everything,
+  'ha list': ({ isUnderHa = false }) => isUnderHa,
+  'backup list': ({ question }) => question === 'backup',
+  'replication list': ({ question }) => question === 'replica',
+} satisfies Record<string, (fact: Fact) => boolean>;
+
+export type Command = keyof typeof COMMANDS;
+
+/** A bot that arrives or returns has this long to tell what it finds. */
+const FIRST_LOOK = 30 * MINUTE;
+/** An open card may be this far behind the clock. */
+const STANDING_LAG = HOUR;
+const ROUNDING = 2 * MINUTE;
+
+const isFirstCard = ({ key }: Message) => key.startsWith('baseline/');
+const isReport = ({ key }: Message) => key.startsWith('digest/');
+const isAboutAlert = ({ key }: Message) => key.startsWith('incident/');
+const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
+const wordsOn = (card: Card) => linesOf(card).map(cardTextAsString).join('\n');
+const nameOf = ({ question, subject }: Fact) => `${question} ${subject}`;
+
+export class Judge implements Judgement {
+  readonly violations: string[] = [];
+  readonly confirmed = new Set<string>();
+  readonly #world: HangingWorld;
+  readonly #truth: Truth;
+  readonly #complaints = new Set<string>();
+  readonly #read = new WeakSet<Card>();
+  /** When each message first had a phrase such as `for 5 min`. */
+  readonly #phrasesSince = new Map<string, number>();
+  #botSince = 0;
+
+  constructor(world: HangingWorld, truth: Truth) {
+    this.#world = world;
+    this.#truth = truth;
+  }
+
+  botHasStarted(): void {
+    this.#botSince = this.#world.now();
+  }
+
+  get badFacts(): Fact[] {
+    return this.#truth.facts.filter(({ badAt }) => badAt <= this.#world.now());
+  }
+
+  /** The times by which the bot must tell what it has not told yet, unless there is a success before. */
+  get deadlines(): number[] {
+    return this.badFacts.filter((fact) => !this.#isTold(fact)).map((fact) => this.#deadlineOf(fact));
+  }
+
+  readChannel(): void {
+    const { channel, scenario, now } = this.#world;
+    for (const message of channel.messages) {
+      const { card, key } = message;
+      const isNew = !this.#read.has(card);
+      this.#read.add(card);
+      if (isNew && isFirstCard(message)) this.#checkTick('first card', card, everything);
+      if (isNew && isReport(message)) this.#checkTick('daily report', card, everything);
+      if (message.isAlert && isAlarming(message)) this.#checkAges('open alert', card, STANDING_LAG);
+      else if (isNew && !key.startsWith('answer/')) this.#checkAges('new message', card, 0);
+      if (scenario.calm && (isAboutAlert(message) || isAlarming(message)) && !key.startsWith('answer/'))
+        this.#holds('no alarm', false, `${key} says "${card.title}"`);
+    }
+    for (const fact of this.badFacts) {
+      const isTold = this.#isTold(fact);
+      if (isTold || now() >= this.#deadlineOf(fact))
+        this.#holds(`${fact.question} is told`, isTold, `no open alert tells of ${nameOf(fact)}`);
+    }
+  }
+
+  readAnswer(command: Command, card: Card): void {
+    this.#checkTick(command, card, COMMANDS[command]);
+    this.#checkAges('answer', card, 0);
+  }
+
+  /** A bot that never showed a tick, or never ended an alert, would pass every other check. */
+  checkAllIsWell(answers: ReadonlyMap<Command, Card>): void {
+    const { channel, scenario } = this.#world;
+    if (this.badFacts.length > 0) throw new Error(`the story has not mended ${this.badFacts.map(nameOf).join(', ')}`);
+    for (const [command, { tone, title }] of answers)
+      this.#holds('well is green', tone === 'good', `${command} says "${title}" (${tone})`);
+    if (scenario.calm && !channel.messages.some(isAboutAlert)) this.confirmed.add(`no alarm: ${scenario.calm}`);
+  }
+
+  #deadlineOf({ dueAt }: Fact): number {
+    return Math.max(dueAt, this.#botSince + FIRST_LOOK);
+  }
+
+  /** A report comes too late to count, and an answer only reaches who asks. */
+  #isTold({ marks }: Fact): boolean {
+    return this.#world.channel.messages
+      .filter((message) => (isAboutAlert(message) || isFirstCard(message)) && isAlarming(message))
+      .some(({ card }) => marks.every((mark) => mark.test(wordsOn({ ...card, details: [] }))));
+  }
+
+  #checkTick(what: string, card: Card, vouchesFor: (fact: Fact) => boolean): void {
+    const bad = this.badFacts.filter(vouchesFor);
+    if (bad.length > 0)
+      this.#holds(
+        `${what} is not green`,
+        card.tone !== 'good',
+        `"${card.title}", despite ${bad.map(nameOf).join(', ')}`,
+      );
+  }
+
+  #checkAges(where: string, card: Card, lag: number): void {
+    const now = this.#world.now();
+    for (const { says, successAt, facts } of agesOn(card, now, this.#truth.facts)) {
+      // Until then the bot need not know that the backup whose age it gives has vanished.
+      if (facts.some(({ question, dueAt }) => question === 'backup' && now < dueAt)) continue;
+      const isTrue = facts.some(({ lastSuccess }) => successAt <= lastSuccess + lag + ROUNDING);
+      this.#holds(`age on ${where}`, isTrue, `"${says}" makes ${facts.map(nameOf).join(' or ')} too recent`);
+    }
+    if (this.badFacts.length === 0) return;
+    for (const phrase of lastingPhrasesOn(card)) {
+      const key = `${phrase} ${card.title}`;
+      const since = this.#phrasesSince.get(key) ?? now;
+      this.#phrasesSince.set(key, since);
+      if (now - since > STANDING_LAG)
+        this.#holds('no frozen duration', false, `"${card.title}" has said "${phrase}" for over an hour`);
+    }
+  }
+
+  #holds(rule: string, isTrue: boolean, otherwise: string): void {
+    const complaint = `${rule}: ${otherwise}`;
+    if (isTrue) this.confirmed.add(rule);
+    if (isTrue || this.#complaints.has(complaint)) return;
+    this.#complaints.add(complaint);
+    this.violations.push(`${timeOfDay(this.#world.now())} ${complaint}`);
+    this.#world.tell(`VIOLATION ${complaint}`);
+  }
+}
