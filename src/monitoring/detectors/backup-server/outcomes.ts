@@ -56,9 +56,9 @@ const GOOD: PbsJudgement = { state: 'good' };
 const bad = (problem: PbsProblem, since?: number) =>
   ({ state: 'bad', why: PBS_PROBLEMS[problem], problem, since }) as const;
 
-/** A limit that has passed counts only once the server was read after it. */
-function excusedOrUnread(by: string, limit: number, at: number): PbsJudgement {
-  if (at < limit) return { state: 'excused', by, until: limit };
+/** A limit that has passed counts only once the server was read after it. It may move, but not beyond `latest`. */
+function excusedOrUnread(by: string, limit: number, at: number, latest = limit): PbsJudgement {
+  if (at < limit) return { state: 'excused', by, until: Math.max(limit, latest) };
   const until = limit + 2 * LIST_PBS_EVERY;
   return at < until ? { state: 'excused', by, until } : { state: 'unknown', why: 'its state could not be read' };
 }
@@ -115,7 +115,8 @@ function judgeState(memory: PbsMemory, state: PbsJobState, world: DetectorWorld,
   if (listing.at >= limit) return last?.error ? bad('failed', last.endedAt) : bad('not-run', lateAt);
   if (at < waitsUntil && listing.at < Math.min(lateAt, at - 2 * LIST_PBS_EVERY))
     return { state: 'unknown', why: 'its state could not be read' };
-  return excusedOrUnread(success ? 'its next run' : 'its first scheduled run', limit, at);
+  if (success) return excusedOrUnread('its next run', limit, at);
+  return excusedOrUnread('its first scheduled run', limit, at, listing.since + listing.pause + FIRST_RUN_GRACE);
 }
 
 function lateTimeOf({ listing, success }: PbsJobState): number | undefined {
@@ -136,7 +137,7 @@ function judgeRun({ last, log, success, listing }: PbsJobState, lateAt: number |
   const checkedAt = awaited && awaited.until - awaited.since >= LOG_WAIT ? awaited.until : readAt;
   if (checkedAt >= hangsAt) return bad('hangs', hangsAt);
   if (checkedAt >= tooLongAt) return bad('runs-long', tooLongAt);
-  return excusedOrUnread('its running task', Math.min(hangsAt, tooLongAt), at);
+  return excusedOrUnread('its running task', Math.min(hangsAt, tooLongAt), at, tooLongAt);
 }
 
 function judgeCopies(memory: PbsMemory, state: PbsJobState): PbsJudgement {
