@@ -95,6 +95,7 @@ describe('a task that does not end', () => {
     const down = { lock: 'migrate', status: 'stopped' };
     polls(2, { lock: 'migrate' }, tasks);
     expect([polls(20, down, tasks), polls(1, down, tasks)]).toEqual([[], [DOWN]]);
+    expect(polls(13 * HOURS, down, tasks)).toEqual([]);
   });
 
   test.each([

@@ -214,8 +214,8 @@ export interface DetectorWorld {
    * stopped it since. `stops` is when a task last began to stop, reboot, move or restore it.
    */
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>> & {
-    /** By vmid, until when a running task excuses a guest that is down. */
-    readonly down?: Readonly<Record<number, { readonly heldUntil?: number }>>;
+    /** By vmid of a guest that is down, whether it should run, and until when a running task excuses it. */
+    readonly down?: Readonly<Record<number, { readonly shouldRun?: boolean; readonly heldUntil?: number }>>;
     /** By UPID, when a running task was last seen to make progress. */
     readonly running?: Readonly<Record<string, { readonly movedAt?: number }>>;
   };

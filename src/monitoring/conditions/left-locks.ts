@@ -64,8 +64,10 @@ export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
     }
     if (observation.status !== 200) return undefined;
     seeLocks(memory, guestRows(observation.data), world);
-    // A backup that hangs has an alert of its own by then.
-    const left = Object.values(memory.locked).filter((guest) => guest.isLeft && guest.hangingTask?.type !== 'vzdump');
+    // A task that hangs has another alert by then if it is a backup, or keeps its guest down.
+    const isPostedAlready = ({ vmid, hangingTask: task }: LockedGuest) =>
+      task && (task.type === 'vzdump' || world.power.down?.[vmid]?.shouldRun);
+    const left = Object.values(memory.locked).filter((guest) => guest.isLeft && !isPostedAlready(guest));
     return { troubles: left.map((guest) => leftLock(guest, world)), endOf: (told) => endOfLock(told, world) };
   },
 });

@@ -73,8 +73,6 @@ export function downtimeTrouble(
   const advice = holder
     ? adviceToStopTask(holder, vmid, world)
     : { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
-  let cause = holder && `task/${holder.upid}`;
-  if (holder?.type === 'vzdump') cause = vzdumpLockCause(node);
   const isFromBefore = down.isFromBefore && down.since === firstLookAt;
   return {
     key: downAlertKey(vmid),
@@ -83,10 +81,16 @@ export function downtimeTrouble(
     since: ranAt ?? down.since,
     guest,
     node,
-    cause,
+    cause: causeOf(downtime, ranAt ?? down.since),
     ...worded(cardText`Guest DOWN: ${guestPart(guest)} on ${node}`, lines, advice),
     facts: isFromBefore ? { isFromBefore } : undefined,
   };
+}
+
+/** Guests that went down together share a card only if the same thing keeps them down, since joining one notifies nobody. */
+function causeOf({ down, holder }: Downtime, since: number): string {
+  if (!holder) return `down/${since}/${down.failedStart?.error.replace(/\d+/g, '') ?? ''}`;
+  return holder.type === 'vzdump' ? vzdumpLockCause(holder.node) : `task/${holder.upid}`;
 }
 
 function causeLines({ guest, down, holder, culprit }: Downtime, { limits }: DetectorWorld): CardText[] {

@@ -43,7 +43,9 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
   for (const down of Object.values(memory.down)) down.missed = (down.missed ?? 0) + 1;
   for (const row of guestRows(data)) {
     if (row.template) continue;
-    const { vmid, status } = row;
+    const { vmid } = row;
+    // The guests of a node that has failed are listed as running for five more minutes.
+    const status = row.status === 'running' && world.nodes[row.node]?.online === false ? 'unknown' : row.status;
     delete memory.down[vmid]?.missed;
     if (status === 'unknown' && at === memory.firstLookAt) memory.unseen[vmid] = true;
     if (status === 'unknown' || (isHaltedState(status) && look.open[downAlertKey(vmid)])) continue;
