@@ -80,7 +80,12 @@ export const HA = {
 
 export const GUESTS = {
   'guest-down': [
-    ['A guest is down for 90 s, although nobody stopped it.', 'warning', 'The guest runs.'],
+    ['A guest that should run is down for 90 s, and nothing explains it.', 'warning', 'The guest runs.'],
+    [
+      'Its start or reboot hangs for 10 min, or another task holds it for 20 min without progress.',
+      'warning',
+      'The guest runs.',
+    ],
     ['QEMU has halted a VM for 45 s, usually because its storage is full.', 'error', 'The VM runs.'],
   ],
   'guest-restarted': [['A guest was down unexpectedly and has started again.', 'warning', AFTER_A_DAY]],
@@ -91,7 +96,7 @@ export const GUESTS = {
       'The lock is gone.',
     ],
     [
-      'The task that holds a lock has run for 2 h (12 h to migrate, clone, create or move a disk).',
+      'The task that holds a lock has run for 2 h (12 h to migrate, clone, create or move a disk), and makes no progress.',
       'warning',
       'The lock is gone.',
     ],
@@ -133,8 +138,14 @@ export const BACKUPS = {
   'backup-failed': [['A backup job failed for all its guests, or a tape backup failed.', 'error', BACKED_UP]],
   'backup-partial': [['A backup job failed for some of its guests.', 'error', BACKED_UP]],
   'backup-aborted': [['A backup was stopped, or its node failed meanwhile.', ['warning', 'error'], BACKED_UP]],
-  'backup-hangs': [['A backup has run for a day, or for 12 h with no output in the last 4.', 'error', 'It ends.']],
-  'backup-too-old': [['A guest’s last backup is older than 26 h (`watch.backupTooOld`).', 'warning', BACKED_UP]],
+  'backup-hangs': [
+    [
+      'A backup has run for 12 h with no output in the last 4, for a day without progress, or for three days.',
+      'error',
+      'It ends.',
+    ],
+  ],
+  'backup-too-old': [['A guest has no usable backup of the last 26 h (`watch.backupTooOld`).', 'warning', BACKED_UP]],
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
   'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],

@@ -35,13 +35,12 @@ test('a backup that failed its test is inspected by restoring that guest', () =>
   expect(howToInspectBackup(103)).toContain('ct restore vmid:103');
 });
 
-test('lost chunks make only the backups that need them unusable', () => {
+test('lost chunks put every backup in doubt that garbage collection does not name', () => {
   const [newer, older] = [backup(103, 1), backup(103, 25)];
   expect([newer, older].map((one) => withLostChunks(one, { foundAt: 1, volids: [newer.volid] }))).toMatchObject([
     { lacksChunks: true },
     { isUnproven: true },
   ]);
-  expect(withLostChunks([newer], [newer.volid])).toMatchObject([newer]);
   expect([newer, older].map((one) => isUsableBackup(withLostChunks(one, undefined)))).toEqual([true, true]);
 });
 

@@ -53,10 +53,11 @@ export class Judge implements Judgement {
       const stands = message.isAlert && until === undefined && message.card.tone !== 'good';
       if (claim.kind !== 'usable-backup' || (this.#read.has(statement) && !stands)) continue;
       this.#read.add(statement);
+      const isTrueOfOldCard = ({ volid }: { volid: string }) => stands && world.simulator.backups.canRestore(volid);
       const isTrue = world.simulator.backups
         .of(claim.vmid)
         .filter(({ ctime, storage }) => ctime === claim.at && storage === (claim.storage ?? storage))
-        .some((backup) => (isInformed ? world.seemsUsable(backup) : !backup.unfinished));
+        .some((backup) => (isInformed ? world.seemsUsable(backup) || isTrueOfOldCard(backup) : !backup.unfinished));
       const source = `${JSON.stringify(claim)} on ${message.key}`;
       this.holds('usable backup', isTrue, `"${says}" is of a backup that cannot be restored (${source})`);
     }

@@ -35,6 +35,7 @@ export class Person {
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
       const { volid, ctime, unfinished } = backup;
       const isClaimed = times.includes(ctime);
+      if (!isClaimed && this.#world.isNearLoss(backup) && this.#world.seemsUsable(backup)) continue;
       if (backup.skipped && isClaimed)
         this.#judge.holds('incomplete backup is marked', textOf(card).includes('incomplete:'), `${volid} is not`);
       if (this.#world.seemsUsable(backup)) this.#judge.holds('sound backup is listed', isClaimed, `${volid} is not`);
@@ -58,6 +59,12 @@ export class Person {
     const { request, card } = await this.#keyboard.considers(`restore ${vmid}`);
     const newest = this.#usableOf(vmid).at(-1);
     if (!request && (!newest || this.#isAnythingInTheWay())) return;
+    if (request && this.#world.lossFoundAt !== undefined) {
+      const isSound = this.#usableOf(vmid).some(({ volid }) => JSON.stringify(request.plan.steps).includes(volid));
+      const warns = request.plan.risks.some(({ code }) => code === 'damaged-backup');
+      this.#judge.holds('unproven backup is restored with a warning', isSound || warns, card.title);
+      return;
+    }
     const isChosen = newest !== undefined && JSON.stringify(request?.plan.steps ?? []).includes(newest.volid);
     this.#judge.holds('guest comes from its newest usable backup', isChosen, `that is ${newest?.volid}: ${card.title}`);
   }
@@ -66,7 +73,7 @@ export class Person {
     const world = this.#world;
     const { dice, disk } = world;
     const onServer = this.#backupsOf(GUESTS.ledger).filter(({ storage }) => storage === STORAGES.server);
-    const asksForLatest = dice.chance(0.3);
+    const asksForLatest = dice.chance(0.3) && world.lossFoundAt === undefined;
     const chosen = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : dice.pick(onServer);
     const offered = chosen && world.sources.get(chosen);
     if (!offered) return;

@@ -5,6 +5,7 @@ import type { SimulatedVolume } from '../../../adapters/simulator/cluster/state.
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import { readUpid } from '../../../src/core/pve/upid.ts';
 import { Dice } from '../../luck/dice.ts';
 import { RELEASED_PBS_TOKEN_LINES } from '../../released/pbs-token-lines.ts';
 import { startBackupServer } from '../../support/fakes/backup-server.ts';
@@ -34,6 +35,10 @@ export class BackupWorld extends StoryWorld {
   readonly beforeEachNight = new Set<() => void>();
   /** These happen once, before the server's jobs run. */
   readonly afterUploads: (() => void)[] = [];
+  /** These happen once, between the verification and the garbage collection. */
+  readonly afterVerification: (() => void)[] = [];
+  /** Since when garbage collection has been missing chunks, in epoch seconds. */
+  lossFoundAt: number | undefined;
   /** The container's files as they were when each backup began, without the folders that the client skipped. */
   readonly sources = new Map<SimulatedVolume, Files>();
   /** The backups whose damage a job of the server has found. */
@@ -76,8 +81,15 @@ export class BackupWorld extends StoryWorld {
 
   /** Whether the backup can be restored, for all that any server knows. */
   seemsUsable(backup: SimulatedVolume): boolean {
+    const verifiedAt = readUpid(backup.verification?.upid)?.start ?? 0;
+    if (this.isNearLoss(backup) && verifiedAt <= (this.lossFoundAt ?? 0)) return false;
     const isDamageHidden = !backup.unfinished && !this.foundDamaged.has(backup);
     return this.simulator.backups.canRestore(backup.volid) || isDamageHidden;
+  }
+
+  /** Its datastore has lost chunks. Whether it still counts depends on which garbage collection the bot has seen first. */
+  isNearLoss({ storage }: SimulatedVolume): boolean {
+    return this.lossFoundAt !== undefined && storage === STORAGES.server;
   }
 
   /** Runs the next night's backups, and then the server's jobs. `meanwhile` happens during the first upload. */
@@ -107,9 +119,13 @@ export class BackupWorld extends StoryWorld {
   #runServerJobs(): void {
     const { jobs } = this.server;
     for (const { id } of SERVER_JOBS) jobs.run(id, this.endings.get(id));
+    for (const happen of this.afterVerification.splice(0)) happen();
     const collection = this.scenario.collectsGarbage
       ? jobs.collectGarbage(DATASTORE, this.endings.get('collection'))
       : undefined;
+    if (collection?.status === 'OK') this.lossFoundAt = undefined;
+    else if (collection?.log.some((line) => line.includes('non-existent chunk')))
+      this.lossFoundAt ??= collection.endtime;
     for (const { volume, folder } of this.server.datastore().backupsAtOrBelow())
       if (volume.verification?.state === 'failed' || collection?.log.some((line) => line.includes(folder)))
         this.foundDamaged.add(volume);
