@@ -68,7 +68,7 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
   const slack = await startSlack();
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-stage-'));
-  const program = await bundleProgram('test/system/bot-process.ts', join(folder, 'bundle'));
+  const program = await bundleProgram('test/system/bot-process.ts');
   const started: BotProcess[] = [];
   const user = (who: keyof typeof PEOPLE) => slack.user(PEOPLE[who].slack, { name: who });
   return {
@@ -80,7 +80,7 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
       const config = configFor(simulator, slack, github, store, hookSecret, real?.shell);
       const whole = strangers > 0 ? withNodes(config, simulator, names) : config;
       writeFileSync(file, JSON.stringify(whole), { mode: 0o600 });
-      const bot = launch([program, file], { NODE_COMPILE_CACHE: join(folder, 'compiled'), ...env });
+      const bot = launch([program, file], { NODE_COMPILE_CACHE: `${program}.compiled`, ...env });
       started.push(bot);
       await Promise.race([bot.prints('ready'), bot.ended]);
       return bot;

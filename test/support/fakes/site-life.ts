@@ -78,7 +78,10 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   const written = readConfig(file, {});
   const config = { ...written, limits: { ...written.limits, ...UNLIMITED } };
   const [cluster = ''] = Object.keys(config.clusters);
-  const clock = { now, wait: hurried.wait };
+  // Long waits are the bot's idle rounds. `passes` does their work, so they need not come fifty times a second.
+  const wait = (ms: number, signal?: AbortSignal) =>
+    ms < 5000 ? hurried.wait(ms, signal) : systemClock.wait(200, signal);
+  const clock = { now, wait };
   const log = makeLog('warn', { write: (line) => logged.push(line) });
   const { botToken, appToken, apiUrl } = slack;
   const bot = assembleBot({
