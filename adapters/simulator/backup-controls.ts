@@ -1,5 +1,6 @@
 import { GIB } from '../../src/core/basics/byte-units.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
+import { vmidsOfBackupJob } from './api/backup.ts';
 import { configFileText } from './api/file-restore.ts';
 import { firstFreeSecond, nameArchive } from './api/vzdump.ts';
 import { nowInSeconds } from './cluster/clock.ts';
@@ -47,6 +48,13 @@ export class BackupControls {
     world.volumes.push(backup);
     this.#disks.backUp(guest, backup);
     return backup;
+  }
+
+  /** Every enabled job has made its backups at that time, in epoch seconds. Default: now. */
+  addRunOfEachJob(at?: number): void {
+    const { state } = this.#world;
+    for (const job of state.backupJobs.values().filter(({ enabled }) => enabled))
+      for (const vmid of vmidsOfBackupJob(job, state)) this.add(vmid, { storage: job.storage, at });
   }
 
   /** The guest's backups on every storage, oldest first. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
-import { addPbsBackups, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
+import { addPbsBackups, lastNightOf, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
 import { DEMO_VM_SETTINGS, demoWorld, startSimulator, withVmSources } from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
@@ -12,6 +12,7 @@ import { assembleBot, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { wantedAllowances } from '../config/wanted-allowances.ts';
 import { GIB } from '../core/basics/byte-units.ts';
+import { MINUTE } from '../core/basics/time-units.ts';
 import type { Chat } from '../core/chat/chat.ts';
 import { systemClock } from '../core/clock.ts';
 import { type Log, makeLog } from '../core/log.ts';
@@ -93,6 +94,7 @@ export async function startDemo(options: DemoOptions = {}) {
     addPbsBackups(simulator.world, staging);
   }
   simulateDemoScripts(simulator.world);
+  simulator.backups.addRunOfEachJob(lastNightOf(simulator.world) - MINUTE);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({
     config,

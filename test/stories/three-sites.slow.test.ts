@@ -37,6 +37,7 @@ async function live(seconds: number, step = 4 * HOUR): Promise<void> {
 }
 
 async function liveForAWeek(reboot: () => Promise<void>) {
+  site.simulator.backups.addRunOfEachJob();
   await live(4 * MINUTE, MINUTE);
   const created = await change('ct create hostname:hello', 'Created: CT');
   const guest = [...site.simulator.world.state.guests.values()].find(({ config }) => config['hostname'] === 'hello');

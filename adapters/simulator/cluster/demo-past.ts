@@ -63,10 +63,15 @@ export function addPbs(world: World): void {
     if (guest.kind === 'lxc' && covered.has(guest.vmid)) addPbsBackups(world, guest);
 }
 
+/** When the newest past backups were made, in epoch seconds. */
+export function lastNightOf({ clock }: World): number {
+  const now = nowInSeconds(clock);
+  return now - ((now - HOUR) % DAY);
+}
+
 /** Puts a guest's backups of the last two nights on that server. */
 export function addPbsBackups(world: World, guest: SimulatedGuest): void {
-  const now = nowInSeconds(world.clock);
-  const nightly = now - ((now - HOUR) % DAY);
+  const nightly = lastNightOf(world);
   const type = guest.kind === 'lxc' ? 'ct' : 'vm';
   for (const night of [1, 0]) {
     const at = nightly - night * DAY + (guest.vmid % 60);

@@ -98,6 +98,7 @@ export class Month {
       taskMs: 40_000,
       ssh: { programSha256: nodeProgramSha256() },
     });
+    simulator.backups.addRunOfEachJob();
     const backupServer = await startBackupServer({ clock: hand, datastores: ['vault'] });
     const month = new Month(simulator, hand, backupServer);
     for (const node of simulator.world.nodes.values()) node.certificateEnds = hand.now() / 1000 + 400 * 86_400;
