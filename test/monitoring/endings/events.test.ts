@@ -7,6 +7,7 @@ import { endFailoverCleanup } from '../../../src/monitoring/detectors/ha/cleanup
 import { seeServiceAfterError } from '../../../src/monitoring/detectors/ha/errors.ts';
 import { endFailedMoves } from '../../../src/monitoring/detectors/ha/failing-moves.ts';
 import type { HaContext } from '../../../src/monitoring/detectors/ha/memory.ts';
+import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { reportNodeBack } from '../../../src/monitoring/detectors/nodes/back.ts';
 import { notificationsDetector } from '../../../src/monitoring/detectors/notifications.ts';
 import { checkReplicationJob } from '../../../src/monitoring/detectors/replication/news.ts';
@@ -18,7 +19,8 @@ import { type Course, courseOf, NOW } from './course.ts';
 
 /** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
 
-const worldWith = (more: object = {}) => ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, ...more }) as DetectorWorld;
+const worldWith = (more: object = {}) =>
+  ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: DEFAULT_MONITORING_LIMITS, ...more }) as DetectorWorld;
 
 /** Without news, the alert stays as it is. */
 function courseAfter(news: readonly DetectedNews[] | undefined): Course {
@@ -247,22 +249,25 @@ test.each<[string[], string[], Course]>([
   );
 });
 
+const idleNode = () => ({ queue: { roundSeconds: 0, lastEnd: 0 }, runner: undefined, at: NOW, world: worldWith() });
+
 test.each<[string, object, Course]>([
   ['has run', {}, 'resolved'],
-  ['is running', { pid: 1 }, 'stays open'],
+  ['is running', { pid: 1, last_sync: NOW - 120 }, 'stays open'],
+  ['has only forgotten its failures', { last_sync: NOW - 120, last_try: NOW - 120 }, 'stays open'],
   ['is disabled', { disable: true }, 'no longer seen'],
   ['is being removed', { remove_job: 'full' }, 'no longer seen'],
 ])('a replication that failed %s', (_, more, course) => {
   const times = { last_sync: NOW - 60, last_try: NOW - 60, next_sync: NOW + 60, fail_count: 0 };
   const job = {
     row: { id: '103-0', guest: 103, source: 'ovh1', target: 'ovh2', ...times, ...more },
-    open: { at: NOW - 900 },
+    open: { at: NOW - 900, lastSync: NOW - 120 },
   };
-  const news = checkReplicationJob(job as never, NOW, worldWith(), 0);
+  const news = checkReplicationJob(job as never, idleNode());
   expect(courseAfter(news)).toBe(course);
   expect('open' in job).toBe(course === 'stays open');
   const text = expect.stringMatching(
-    course === 'resolved' ? /last run (1 min|60 s) ago/ : /is (disabled|being removed),/,
+    course === 'resolved' ? /works again\nA new copy was made/ : /is (disabled|being removed),/,
   );
   const end = { kind: 'replication-recovered', incident: 'replication/103-0', facts: { lastSync: NOW - 60 }, text };
   for (const one of news) expect(one).toMatchObject(end);
@@ -270,7 +275,7 @@ test.each<[string, object, Course]>([
 
 test('a replication that is disabled before it ever ran has no time of a last run', () => {
   const row = { id: '103-0', target: 'ovh2', last_sync: 0, fail_count: 0, disable: true };
-  const [end] = checkReplicationJob({ row, open: { at: NOW } } as never, NOW, worldWith(), 0);
+  const [end] = checkReplicationJob({ row, open: { at: NOW } } as never, idleNode());
   expect(end?.facts).toEqual({ state: 'disabled' });
 });
 
