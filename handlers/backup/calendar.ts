@@ -29,11 +29,12 @@ export const backupCalendar = defineCommand({
   everyCluster: true,
   async answer(_, context) {
     const { alerts, reader, root, zone } = context;
-    const [visible, inventory, recorded, open] = await Promise.all([
+    const [visible, inventory, recorded, open, outcomes] = await Promise.all([
       reader.guests(),
       readBackupInventory(context),
       alerts.backupNights(reader.name),
       alerts.list({ cluster: reader.name, states: ['open'] }),
+      alerts.outcomes(reader.name),
     ]);
     if (visible.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
     // The archives also show the nights before the bot was installed.
@@ -41,9 +42,15 @@ export const backupCalendar = defineCommand({
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
     const { last, guests } = lastBackupNights(nights, visible);
-    const { says, tone } = summarizeLastNight(guests);
+    const { says, tone: toneOfNight } = summarizeLastNight(guests);
+    // A backup that was made last night may have been deleted or damaged since.
+    const isAnyLacking = outcomes.some(
+      ({ question, state, subject }) => question === 'backup' && state === 'bad' && subject,
+    );
+    const tone = toneOfNight === 'good' && isAnyLacking ? 'warning' : toneOfNight;
     const outside = await readBindMountWarning(visible, 'backup', reader);
     const lines: string[] = [];
+    if (tone !== toneOfNight) lines.push('Not every guest has a recent usable backup now.');
     if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
     const doubted = new Set(inventory.backups.filter(({ owner }) => owner === 'unknown').map(({ vmid }) => vmid));
     if (visible.some(({ vmid }) => doubted.has(vmid))) lines.push(UNKNOWN_OWNER_LINE);

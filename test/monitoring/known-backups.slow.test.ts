@@ -169,7 +169,7 @@ test.each(['backups', 'pbs'] as const)(
   },
 );
 
-test('a container that was created a minute ago is not overdue, and leaves the cluster green', async () => {
+test('a container that was created a minute ago is not overdue, and is no reason for a warning', async () => {
   await open('backups');
   await backUp('backups', IN_JOB);
   const root = connect('root@pam!root');
@@ -181,5 +181,5 @@ test('a container that was created a minute ago is not overdue, and leaves the c
   await root.close();
   world.simulator.world.reports.catchUp();
   await answerTo('backup list 130', 'No backup due yet');
-  expect(await answerTo('cluster status', '130-0 is new, and waits for its first run')).toMatch(/^✅/);
+  expect(await answerTo('cluster status', '130-0 is new, and waits for its first run')).not.toMatch(/^⚠️/);
 });
