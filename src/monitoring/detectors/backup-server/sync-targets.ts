@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { DAY, HOUR } from '../../../core/basics/time-units.ts';
+import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
 import { readableRows, strictName } from '../read-answers.ts';
@@ -12,7 +12,6 @@ import { type FullPbsMemory, type PbsDatastore, type PbsJobState, type PbsMemory
 
 /** A backup is named after its start, and is copied only once it has finished. */
 const BACKUP_TAKES = 6 * HOUR;
-const WEEK = 7 * DAY;
 const LONGEST_PAUSE = 32 * DAY;
 
 const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
