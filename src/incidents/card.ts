@@ -194,7 +194,10 @@ function mainMembers({ news }: Incident): readonly News[] {
   const all = newestPerMember(news);
   // An old backup is no side effect of another guest's missing job.
   if (news.some(({ kind }) => kind === 'backup-not-covered')) return all;
-  const main = newestPerMember(news.filter((item) => !isSideEffect(item)));
+  // The end of a hanging backup has the kind that also ends an old one.
+  const mainKeys = new Set(news.filter((item) => !isSideEffect(item)).map(({ incident }) => incident));
+  const isMain = (item: News) => !isSideEffect(item) || (!isOpen(item) && mainKeys.has(item.incident));
+  const main = newestPerMember(news.filter(isMain));
   const areOnlySideEffectsOpen = !main.some(isOpen) && all.some(isOpen);
   return main.length === 0 || areOnlySideEffectsOpen ? all : main;
 }

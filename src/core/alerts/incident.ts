@@ -270,8 +270,12 @@ export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>
 export const isAboutSilentCluster = ({ kind, key }: Pick<Incident, 'kind' | 'key'>): boolean =>
   kind === 'cluster-blind' && key === 'blind';
 
-/** An alert counts from its opening, but a gap in monitoring from the first missing answer. It is in epoch milliseconds. */
+/**
+ * An alert counts from its opening, but a gap in monitoring from the first missing answer, and a guest's downtime from
+ * its stop. It is in epoch milliseconds.
+ */
 export function alertSince(incident: Incident): number {
-  const startedAt = isMonitoringGap(incident) ? incident.news[0]?.startedAt : undefined;
+  const isPostedLate = isMonitoringGap(incident) || incident.kind === 'guest-down';
+  const startedAt = isPostedLate ? incident.news[0]?.startedAt : undefined;
   return startedAt === undefined ? incident.openedAt : toMs(startedAt);
 }
