@@ -177,6 +177,9 @@ function backupSummary(
   const lost = outcomes
     .flatMap(({ question, state, guest }) => (question === 'backup' && state === 'bad' && guest ? [guest.vmid] : []))
     .filter((vmid) => backedUp.delete(vmid));
+  // A new bot also hears of earlier nights, which say nothing of a guest that still waits for its backup.
+  for (const { question, state, guest } of outcomes)
+    if (question === 'backup' && state === 'excused' && guest) backedUp.delete(guest.vmid);
   const isNamed = (vmid: number) => [...tooOld, ...withoutJob].some((guest) => guest.vmid === vmid);
   const unusable = lost.filter((vmid) => !isNamed(vmid)).map((vmid) => ({ vmid }));
 
