@@ -10,7 +10,7 @@ const DURATION = String.raw`\d+ (?:d|h|min|s)\b(?: \d+ (?:h|min|s)\b)?`;
 const AGE = new RegExp(`(${DURATION}) (?:ago|old|of changes)`, 'g');
 const LASTING = new RegExp(`(?:\\S+ )?\\b(?:for|after|by) ${DURATION}`, 'g');
 const TIME = String.raw`(?:(\w{3}) )?(?:\d+ \w{3} )?(\d\d):(\d\d)`;
-const BEFORE_TIME = '(?:is from|, from|down since|last (?:seen|succe|ran|run|good|backup|copy)[a-z ]*?:?)';
+const BEFORE_TIME = '(?:is from|, from|\\bdown\\b.* since|last (?:seen|succe|ran|run|good|backup|copy)[a-z ]*?:?)';
 const SUCCESS_TIME = new RegExp(`${BEFORE_TIME} ${TIME}`, 'gi');
 
 /** The first that fits counts, since the words of a Backup Server's jobs also speak of backups. */

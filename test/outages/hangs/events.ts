@@ -79,9 +79,7 @@ const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
   },
   startall: (world) => {
     async function trigger() {
-      const isOff = world.simulator.shutDown('pve2', 'restart');
-      await world.settles();
-      await isOff;
+      await world.finishes(world.simulator.shutDown('pve2', 'restart'));
       await world.simulator.plug('pve2');
     }
     const whole = { match: { type: 'startall' }, error: 'unable to read the list of guests' };

@@ -23,11 +23,12 @@ export const COMMANDS = {
 
 export type Command = keyof typeof COMMANDS;
 
-/** A bot that arrives or returns has this long to tell what it finds. */
-const FIRST_LOOK = 30 * MINUTE;
+/** A bot that arrives or returns has this long to tell what it finds. Only watching shows whether a backup moves. */
+const firstLookAt = ({ question }: Fact) => (question === 'backup' ? 70 : 30) * MINUTE;
 /** An open card may be this far behind the clock. */
 const STANDING_LAG = HOUR;
 const ROUNDING = 2 * MINUTE;
+const ALARM_WORD = /\b(DOWN|FAILED|HANGS|LATE|OLD|RUNNING)\b/;
 
 const isFirstCard = ({ key }: Message) => key.startsWith('baseline/');
 const isReport = ({ key }: Message) => key.startsWith('digest/');
@@ -46,6 +47,7 @@ export class Judge implements Judgement {
   /** When each message first had a phrase such as `for 5 min`. */
   readonly #phrasesSince = new Map<string, number>();
   #botSince = 0;
+  #firstStart = 0;
 
   constructor(world: HangingWorld, truth: Truth) {
     this.#world = world;
@@ -54,6 +56,7 @@ export class Judge implements Judgement {
 
   botHasStarted(): void {
     this.#botSince = this.#world.now();
+    this.#firstStart ||= this.#botSince;
   }
 
   get badFacts(): Fact[] {
@@ -75,6 +78,8 @@ export class Judge implements Judgement {
       if (isNew && isReport(message)) this.#checkTick('daily report', card, everything);
       if (message.isAlert && isAlarming(message)) this.#checkAges('open alert', card, STANDING_LAG);
       else if (isNew && !key.startsWith('answer/')) this.#checkAges('new message', card, 0);
+      if (isNew && message.isAlert && card.tone === 'good')
+        this.#holds('tick has no alarm', !ALARM_WORD.test(card.title), `${key} is green, and says "${card.title}"`);
       if (scenario.calm && (isAboutAlert(message) || isAlarming(message)) && !key.startsWith('answer/'))
         this.#holds('no alarm', false, `${key} says "${card.title}"`);
     }
@@ -99,8 +104,8 @@ export class Judge implements Judgement {
     if (scenario.calm && !channel.messages.some(isAboutAlert)) this.confirmed.add(`no alarm: ${scenario.calm}`);
   }
 
-  #deadlineOf({ dueAt }: Fact): number {
-    return Math.max(dueAt, this.#botSince + FIRST_LOOK);
+  #deadlineOf(fact: Fact): number {
+    return Math.max(fact.dueAt, this.#botSince + firstLookAt(fact));
   }
 
   /** A report comes too late to count, and an answer only reaches who asks. */
@@ -125,7 +130,7 @@ export class Judge implements Judgement {
     for (const { says, successAt, facts } of agesOn(card, now, this.#truth.facts)) {
       // Until then the bot need not know that the backup whose age it gives has vanished.
       if (facts.some(({ question, dueAt }) => question === 'backup' && now < dueAt)) continue;
-      const isTrue = facts.some(({ lastSuccess }) => successAt <= lastSuccess + lag + ROUNDING);
+      const isTrue = facts.some((fact) => successAt <= this.#knowableSuccess(fact) + lag + ROUNDING);
       this.#holds(`age on ${where}`, isTrue, `"${says}" makes ${facts.map(nameOf).join(' or ')} too recent`);
     }
     if (this.badFacts.length === 0) return;
@@ -136,6 +141,11 @@ export class Judge implements Judgement {
       if (now - since > STANDING_LAG)
         this.#holds('no frozen duration', false, `"${card.title}" has said "${phrase}" for over an hour`);
     }
+  }
+
+  /** No server says when a guest died, so a bot that came later cannot know. */
+  #knowableSuccess({ question, lastSuccess }: Fact): number {
+    return question === 'guest' ? Math.max(lastSuccess, this.#firstStart) : lastSuccess;
   }
 
   #holds(rule: string, isTrue: boolean, otherwise: string): void {

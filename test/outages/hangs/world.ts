@@ -69,10 +69,11 @@ export class HangingWorld extends StoryWorld {
 
   /** Resolves once the bot has posted what it has found. */
   async botLooks(): Promise<void> {
+    const { bot } = this.running;
     await this.runTriggers();
     await this.poll();
-    await this.running.bot.incidents.tick();
-    await this.running.bot.outbox.settled();
+    await bot.incidents.tick();
+    await bot.outbox.settled();
     await this.runTriggers();
   }
 
