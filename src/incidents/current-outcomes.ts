@@ -19,14 +19,22 @@ export function currentOutcomes(parts: IncidentParts, cluster: string, open: rea
   });
 }
 
-function trustedOutcomes({ clock, config, isSilent, outcomes }: IncidentParts, cluster: string): readonly Outcome[] {
+function trustedOutcomes(parts: IncidentParts, cluster: string): readonly Outcome[] {
+  const { config, isSilent, outcomes } = parts;
   // A replay has only the answers of one event.
   if (!outcomes) return [];
-  const watch = config.clusters[cluster]?.watch;
-  if (!watch?.enabled) return allUnknown('monitoring is switched off');
+  if (!config.clusters[cluster]?.watch.enabled) return allUnknown('monitoring is switched off');
   if (isSilent?.(cluster)) return allUnknown('the cluster does not answer');
   const judged = outcomes(cluster);
   if (!judged) return allUnknown('monitoring has not checked them yet');
-  const isRecent = toSeconds(clock.now()) - judged.listedAt <= Math.max(LIST_VALID_FOR, 2 * watch.resources);
-  return isRecent ? judged.all : allUnknown('monitoring has no recent answer');
+  return isOutdated(parts, cluster, judged.checkedAt) ? allUnknown('monitoring has no recent answer') : judged.all;
+}
+
+const isOutdated = ({ clock, config }: IncidentParts, cluster: string, checkedAt: number): boolean =>
+  toSeconds(clock.now()) - checkedAt > Math.max(LIST_VALID_FOR, 2 * (config.clusters[cluster]?.watch.resources ?? 0));
+
+/** Whether the next poll will most likely renew the outcomes, as after the bot has stood still. */
+export function awaitsOutcomes(parts: IncidentParts, cluster: string): boolean {
+  const judged = parts.outcomes?.(cluster);
+  return judged !== undefined && !parts.isSilent?.(cluster) && isOutdated(parts, cluster, judged.checkedAt);
 }

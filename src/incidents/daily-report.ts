@@ -2,6 +2,7 @@ import { DateTime } from 'luxon';
 import { readActiveSilences } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
 import { backupCalendarPicture, lastBackupNights } from '../core/backups/backup-calendar.ts';
+import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
@@ -12,7 +13,7 @@ import { eachInSlices } from '../core/waiting/slices.ts';
 import { placeKey } from '../messages/places.ts';
 import type { BackupNightRecorder } from './backup-nights.ts';
 import type { CatchUp } from './catch-up.ts';
-import { currentOutcomes } from './current-outcomes.ts';
+import { awaitsOutcomes, currentOutcomes } from './current-outcomes.ts';
 import {
   type BackupTestResult,
   type DailyReportFacts,
@@ -31,6 +32,9 @@ import type { KeepOffOrders } from './keep-off-orders.ts';
 import type { IncidentParts } from './parts.ts';
 import { nextTimeOfDay } from './quiet-hours.ts';
 import { clusterAlertRoutes } from './routes.ts';
+
+/** A report waits this long for a poll that renews outdated outcomes. */
+const LONGEST_WAIT_MS = toMs(2 * MINUTE);
 
 /** A cluster whose report is due. The store has that time under `deadlineKey`. */
 interface DueReport {
@@ -67,6 +71,7 @@ export class DailyReport {
   readonly #clusterQueue: KeyedQueue;
   /** Each cluster's due time is cached here, so that a tick need not ask the store. */
   readonly #nextDueAt = new Map<string, number>();
+  #waitingSince: number | undefined;
 
   constructor(
     parts: IncidentParts,
@@ -101,7 +106,12 @@ export class DailyReport {
       const due: DueReport[] = [];
       for (const cluster of clusters) due.push(...(await this.#findDue(cluster, now)));
       if (due.every(({ cluster }) => this.#catchUp.awaitsCheck(cluster))) return;
-      if (!due.some(({ cluster }) => this.#catchUp.expectsCheck(cluster))) await this.#report(due, now);
+      if (due.some(({ cluster }) => this.#catchUp.expectsCheck(cluster))) return;
+      this.#waitingSince ??= now;
+      const mayWait = Math.abs(now - this.#waitingSince) < LONGEST_WAIT_MS;
+      if (mayWait && due.some(({ cluster }) => awaitsOutcomes(this.#parts, cluster))) return;
+      this.#waitingSince = undefined;
+      await this.#report(due, now);
     });
   }
 

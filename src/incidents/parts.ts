@@ -48,8 +48,8 @@ export interface IncidentParts
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
   /** Returns the oldest copies of a cluster, as monitoring knows them. */
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
-  /** Returns undefined until monitoring has listed the guests. `listedAt` is when it last did, in epoch seconds. */
-  readonly outcomes?: (cluster: string) => { readonly listedAt: number; readonly all: readonly Outcome[] } | undefined;
+  /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
+  readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   /** Returns the nodes that monitoring has seen online within the last minute. */
   readonly nodesUp?: (cluster: string) => readonly string[] | undefined;

@@ -21,7 +21,7 @@ const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: str
   backup: { bad: 'backup-too-old', ok: 'backup-recent', next: '{root}backup list' },
   replica: { bad: 'replication-overdue', ok: 'replication-recovered', next: '{root}replication list' },
   'backup-server-job': {
-    bad: 'backup-sync-failed',
+    bad: 'backup-server-job-late',
     ok: 'backup-sync-finished',
     next: 'check the job and its last task on the Backup Server.',
   },
@@ -75,7 +75,6 @@ export class UncoveredOutcomes {
     const [first] = bad;
     if (!first) return [];
     const { bad: kind, next } = ALERTS[first.question];
-    const label = first.question === 'backup-server-job' ? 'Backup Server job LATE' : KINDS[kind].label;
     const lines = doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC').slice(0, MAX_LINES);
     const guests = [...new Map(bad.flatMap(({ guest }) => (guest ? [[guest.vmid, guest]] : []))).values()];
     const seconds = Math.floor(toSeconds(at));
@@ -90,7 +89,11 @@ export class UncoveredOutcomes {
         startedAt: told?.startedAt ?? seconds,
         node: bad.every(({ node }) => node === first.node) ? first.node : undefined,
         ...(guests.length === 1 ? { guest: guests[0] } : { guests }),
-        ...worded(cardText`${label}: ${listOutcomes(bad, 2)}`, lines, { id: 'check-outcome', says: next, needs: [] }),
+        ...worded(cardText`${KINDS[kind].label}: ${listOutcomes(bad, 2)}`, lines, {
+          id: 'check-outcome',
+          says: next,
+          needs: [],
+        }),
         facts: { outcomes: bad.map(outcomeId), jobName: first.guest ? undefined : first.subject },
       },
     ];

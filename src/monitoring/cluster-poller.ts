@@ -45,6 +45,8 @@ export class ClusterPoller {
   readonly counts: PollCounts = { looks: 0, missed: 0, seenAt: 0, lag: 0, broken: 0, news: 0 };
   /** The number of polls in a row that got no answer. */
   missedPollsInARow = 0;
+  /** When the last complete poll ended, in epoch milliseconds. */
+  polledAt: number | undefined;
   readonly systems: SystemPoller;
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
@@ -64,7 +66,6 @@ export class ClusterPoller {
   /** The questions are worked out again only when what is known of the cluster changes. */
   #questionCache: { readonly known: KnownCluster; readonly all: readonly PollQuestion[] } | undefined;
   readonly #memory: ClusterMemory;
-  #hasPolled = false;
   #lastPoll: Promise<void> = Promise.resolve();
 
   constructor(cluster: string, connection: ClusterConnection, parts: PollerParts) {
@@ -129,9 +130,9 @@ export class ClusterPoller {
     await giveWay();
     await this.#memory.publishNews();
     await this.#memory.saveIfDue();
-    if (this.#hasPolled) return;
-    this.#hasPolled = true;
-    await this.#parts.onNews(this.cluster, []);
+    const isFirst = this.polledAt === undefined;
+    this.polledAt = clock.now();
+    if (isFirst) await this.#parts.onNews(this.cluster, []);
   }
 
   /** The status comes first: it shows who answers, and whether that node has quorum. It returns false if no node answers. */

@@ -72,21 +72,23 @@ export class Poller {
     return memory && systemReports(memory.parts);
   }
 
-  /** `listedAt` is when the guests were last listed, in epoch seconds. Before the first time, there is no result. */
-  outcomes(cluster: string): { readonly listedAt: number; readonly all: readonly Outcome[] } | undefined {
+  /** `checkedAt` is when a complete poll last listed the guests, in epoch seconds. Before that, there is no result. */
+  outcomes(cluster: string): { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined {
     const { clock, config, log } = this.#parts;
     const memory = this.memory(cluster);
     const listedAt = memory?.world.listedAt;
-    if (!memory || listedAt === undefined) return undefined;
+    const polledAt = this.#pollers.get(cluster)?.polledAt;
+    if (!memory || listedAt === undefined || polledAt === undefined) return undefined;
+    const checkedAt = Math.min(listedAt, toSeconds(polledAt));
     try {
-      return { listedAt, all: outcomesIn(memory, toSeconds(clock.now()), monitoringLimitsOf(config, cluster)) };
+      return { checkedAt, all: outcomesIn(memory, toSeconds(clock.now()), monitoringLimitsOf(config, cluster)) };
     } catch (error) {
       // Alerts and reports must still go out.
       log.error(
         { cluster, error: String((error as Error).stack) },
         'an error in Bascule: outcomes could not be judged',
       );
-      return { listedAt, all: allUnknown('Bascule met an error, which is in its log') };
+      return { checkedAt, all: allUnknown('Bascule met an error, which is in its log') };
     }
   }
 

@@ -157,11 +157,11 @@ function lastSeenOf(summary: ClusterSummary | undefined): LastSeenCluster | unde
 
 function outcomesOf(summary: ClusterSummary | undefined): Pulse['outcomes'] {
   if (!summary?.pulse.outcomes) return undefined;
-  const { listedAt, all } = summary.pulse.outcomes;
+  const { checkedAt, all } = summary.pulse.outcomes;
   const ofGuests = [...summary.guests.values()].flatMap(({ vmid, name, good = [] }) =>
     good.map((outcome): Outcome => ({ ...outcome, state: 'good', guest: { vmid, name } })),
   );
-  return { listedAt, all: [...all, ...ofGuests] };
+  return { checkedAt, all: [...all, ...ofGuests] };
 }
 
 const indexByVmid = (guests: readonly Guest[]) => new Map(guests.map((guest) => [guest.vmid, guest]));

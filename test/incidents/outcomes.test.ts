@@ -100,13 +100,13 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
 describe('with alerts', () => {
   let night: Night;
   let all: Outcome[];
-  let listedAt: number | undefined;
+  let checkedAt: number | undefined;
   async function open(outcomes: Outcome[], more: { isNew?: true } = {}) {
-    [all, listedAt] = [outcomes, undefined];
+    [all, checkedAt] = [outcomes, undefined];
     night = await openNight({
       ...more,
       alerts: [{ slack: 'C000OPS' }],
-      outcomes: () => ({ all, listedAt: listedAt ?? night.seconds() }),
+      outcomes: () => ({ all, checkedAt: checkedAt ?? night.seconds() }),
     });
     await night.hears();
     await night.passes(0);
@@ -139,10 +139,10 @@ describe('with alerts', () => {
     expect(night.told().chat).toEqual([expect.stringMatching(/^Guest DOWN: 101 g101\n.*its start failed/)]);
     all = [runs(101, UNREAD)];
     await night.passes(60);
-    [all, listedAt] = [[runs(101)], night.seconds() - HOUR];
+    [all, checkedAt] = [[runs(101)], night.seconds() - HOUR];
     await night.passes(1);
     expect(await night.open()).toHaveLength(1);
-    listedAt = undefined;
+    checkedAt = undefined;
     await night.passes(1);
     expect(await lastCard()).toMatchObject({ tone: 'good', title: 'Resolved: 101 g101 OK again' });
     expect(night.told().chat).toEqual([]);

@@ -109,7 +109,7 @@ test.each([
   ['autumn has twice', '2027-10-31T02:00+02:00'],
 ])('a daily report at a time that %s comes once, and again the next night', async (_when, at) => {
   await openAt(at, { cluster: { digest: { at: '02:30' } } });
-  await world.polls();
+  await world.bot.incidents.take('off', []);
   const seen: number[] = [];
   for (const hours of [0, 0.5, 1, 1.5, 23]) {
     await turnTo(moment(at) + hours * HOUR);
