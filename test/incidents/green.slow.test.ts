@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { haltGuest } from '../../adapters/simulator/cluster/world.ts';
+import { summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
+import { ClusterSummaries, summarizeCluster } from '../../src/spread/summaries.ts';
 import { type FleetWorld, openFleetWorld } from '../support/fakes/fleet-world.ts';
 
 /** Everything that may show green gives the same answer. */
@@ -33,6 +35,16 @@ test('each tick says what was checked, and none is left while a guest is down or
   haltGuest(cluster.world.guest(103100)!);
   await world.passes(30, 3);
   for (const line of COMMANDS) expect(await answerTo(line)).toMatch(/^[^✅].*103100/s);
+
+  // With `spread`, the leader learns the same from the owner's summary.
+  const { pulse, guests } = summarizeCluster(world.bot.poller, 'z3')!;
+  const leader = new ClusterSummaries(world);
+  await leader.refresh({ pulses: async () => [{ cluster: 'z3', edition: 1, pulse }], guests: async () => guests });
+  const [told, own] = [leader.seen, world.bot.poller].map((side) =>
+    summarizeOutcomes(side.outcomes('z3')!.all, { now: world.now(), zone: 'UTC' }),
+  );
+  expect(told).toEqual(own);
+  expect(told).toMatchObject({ headline: '1 guest DOWN', counts: { backupAge: 26 * 3600 } });
 
   await world.fleet.switchLines(false, ['z3']);
   await world.passes(1);

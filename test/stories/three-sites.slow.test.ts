@@ -54,7 +54,10 @@ async function liveForAWeek(reboot: () => Promise<void>) {
   return { created, guest };
 }
 
-/** These are the titles of all that the channel got. Times are left out, and so are the logs and files in threads. */
+/**
+ * These are the titles of all that the channel got. Times are left out, and so are the logs and files in threads. The daily
+ * reports stand last, since one may come before or after what is due in the same round.
+ */
 const titles = (): string[] =>
   site.slack
     .messages(OPS)
@@ -65,7 +68,8 @@ const titles = (): string[] =>
         .replace(/\n.*/s, '')
         .replace(MONITORING_STARTED, '<started>')
         .replace(/,? after \d.*/, ''),
-    );
+    )
+    .toSorted((one, other) => Number(one.includes('Daily report')) - Number(other.includes('Daily report')));
 
 test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
   const proxy = await startProxy();
@@ -85,17 +89,17 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
         "✅ <started>: no problems on cluster office",
         "✅ Created: CT 104 hello runs on pve2, 10.30.0.100",
         "Recovery plan OUTDATED: cluster office",
-        "✅ Daily report, cluster office: no open problems",
         "✅ CT 104 hello is shut down on pve2",
         "✅ CT 104 hello runs on pve2",
-        "✅ Daily report, cluster office: no open problems",
-        "✅ Daily report, cluster office: no open problems",
         "✅ Rebooted: pve3 is back",
-        "✅ Daily report, cluster office: no open problems",
-        "✅ Daily report, cluster office: no open problems",
-        "✅ Daily report, cluster office: no open problems",
-        "✅ Daily report, cluster office: no open problems",
         "Recovery plan: cluster office",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
+        "✅ Daily report, cluster office: no open problems",
       ]
     `);
   } finally {
@@ -125,12 +129,12 @@ test('one node with LVM-thin and DHCP', async () => {
     [
       "✅ <started>: no problems on cluster pve",
       "✅ Created: CT 106 hello runs on pve, 192.168.1.100",
-      "✅ Daily report, cluster pve: no open problems",
       "✅ CT 106 hello is shut down on pve",
       "✅ CT 106 hello runs on pve",
-      "✅ Daily report, cluster pve: no open problems",
-      "✅ Daily report, cluster pve: no open problems",
       "✅ Rebooted: pve is back",
+      "✅ Daily report, cluster pve: no open problems",
+      "✅ Daily report, cluster pve: no open problems",
+      "✅ Daily report, cluster pve: no open problems",
       "✅ Daily report, cluster pve: no open problems",
       "✅ Daily report, cluster pve: no open problems",
       "✅ Daily report, cluster pve: no open problems",
@@ -165,19 +169,19 @@ test('the cluster of the demo', async () => {
       "⚠️ <started>: 1 existing problem on cluster off",
       "✅ Created: CT 100 hello runs on ovh1, 10.1.0.100",
       "Recovery plan OUTDATED: cluster off",
-      "Daily report, cluster off: 1 open problem",
       "⚠️ 6 guests have no backup job",
       "✅ CT 100 hello is shut down on ovh1",
       "✅ CT 100 hello runs on ovh1",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
       "✅ Rebooted: ovh4 is back",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
       "⚠️ 8 guests without a known current copy on another node: cluster off",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
       "⚠️ Recovery plan: cluster off",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 1 open problem",
     ]
   `);
 });
