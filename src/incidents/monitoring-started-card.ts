@@ -44,7 +44,13 @@ function commandsToTry(size: ClusterSize): string {
 
 type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 
-/** Problems of systems are listed one by one even when they share a card, and so is each kind of failed backup job. */
+/** News of these kinds name one guest or job each, and the first card is the only message that they get. */
+const isAboutOneOutcome = ({ kind }: News): boolean =>
+  isKind(kind, 'guest-down', 'replication-failed', 'replication-overdue', 'replication-never-run') ||
+  isKind(kind, 'backup-server-job-late', 'backup-sync-failed', 'backup-verify-failed') ||
+  isKind(kind, 'datastore-gc-failed', 'datastore-prune-failed');
+
+/** Systems, guests and jobs are listed one by one even when they share a card, and so is each kind of failed backup. */
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
   const { id } = incident;
   const open = openMembers(incident);
@@ -52,12 +58,10 @@ function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[
   // An open member comes first, since the very last news may be good news about another guest or node.
   const newest = open.at(-1) ?? incident.news.at(-1);
   if (!newest) throw new Error(`alert ${id} has no news`);
-  const failedJobs = open.filter(
-    ({ kind }) =>
-      kind !== newest.kind && (isFailedBackup(kind) || isKind(kind, 'backup-sync-failed', 'backup-verify-failed')),
-  );
-  const oneOfEachKind = new Map(failedJobs.map((news) => [news.kind, { ...news, id }]));
-  return [...oneOfEachKind.values(), { ...newest, id, severity: incident.severity }];
+  const failedBackups = open.filter(({ kind }) => kind !== newest.kind && isFailedBackup(kind));
+  const oneOfEachKind = new Map(failedBackups.map((news) => [news.kind, news]));
+  const others = [...oneOfEachKind.values(), ...open.filter((news) => news !== newest && isAboutOneOutcome(news))];
+  return [...others.map((news) => ({ ...news, id })), { ...newest, id, severity: incident.severity }];
 }
 
 const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
