@@ -109,10 +109,20 @@ export class Judge implements Judgement {
   }
 
   /** A report comes too late to count, and an answer only reaches who asks. */
-  #isTold({ marks }: Fact): boolean {
+  #isTold(fact: Fact): boolean {
     return this.#world.channel.messages
       .filter((message) => (isAboutAlert(message) || isFirstCard(message)) && isAlarming(message))
-      .some(({ card }) => marks.every((mark) => mark.test(wordsOn({ ...card, details: [] }))));
+      .map(({ card }) => wordsOn({ ...card, details: [] }))
+      .some((words) => fact.marks.every((mark) => mark.test(words)) || this.#isCountedIn(words, fact));
+  }
+
+  /** `731 ledger and 5 more` tells of a guest if the count leaves nobody out. */
+  #isCountedIn(words: string, { question, marks: [, topic] }: Fact): boolean {
+    const alike = this.badFacts.filter((fact) => fact.question === question);
+    return words.split('\n').some((line) => {
+      const more = Number(/ and (\d+) more/.exec(line)?.[1]);
+      return topic?.test(line) && more >= alike.filter(({ marks: [name] }) => !name!.test(line)).length;
+    });
   }
 
   #checkTick(what: string, card: Card, vouchesFor: (fact: Fact) => boolean): void {

@@ -4,14 +4,15 @@ import { COMMANDS } from './judge.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playHangs } from './story.ts';
 
-/** Between them, these seeds make each of the four answers bad. The first has only a slow backup. */
-const SAMPLE = [41, 21, 36, 24];
+/** Between them, these seeds make each of the four answers bad. The first has only a slow backup, and in the next two the bot comes late. */
+const SAMPLE = [41, 21, 15, 32];
 
 const RULES = [
   ...['guest', 'backup', 'replica', 'server job'].map((question) => `${question} is told`),
   ...['first card', 'daily report', ...Object.keys(COMMANDS)].map((card) => `${card} is not green`),
   ...['open alert', 'new message', 'answer'].map((where) => `age on ${where}`),
   'no alarm: slow backup',
+  'tick has no alarm',
   'well is green',
 ];
 
