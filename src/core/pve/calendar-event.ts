@@ -59,39 +59,47 @@ function parseStoredSchedule(schedule = ''): CalendarEvent {
   return { hours: new Set([0]), minutes: new Set([0]) };
 }
 
+/** Returns the times at which a schedule runs on each of its days, in seconds after midnight and in order. */
+function timesOfDay(schedule: string): number[] {
+  const { hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
+  return [...hours]
+    .flatMap((hour) => [...minutes].map((minute) => hour * HOUR + minute * MINUTE))
+    .sort((a, b) => a - b);
+}
+
+/** Yields the days on which a schedule runs, up to so many after `from`. Each has the time of day of `from`. */
+function* daysOfRuns(schedule: string, from: number, days: number, zone: string): Generator<DateTime> {
+  const { date, weekdays } = parseStoredSchedule(schedule);
+  const firstDay = DateTime.fromSeconds(from, { zone: / utc$/i.test(schedule.trim()) ? 'UTC' : zone });
+  for (let ahead = 0; ahead <= days; ahead += 1) {
+    const day = firstDay.plus({ days: ahead });
+    if (weekdays && !weekdays.has(day.weekday - 1)) continue;
+    if (!date || (date.months.has(day.month) && date.days.has(day.day))) yield day;
+  }
+}
+
+const runOn = (day: DateTime, time: number): number =>
+  day.set({ hour: Math.floor(time / HOUR), minute: (time % HOUR) / MINUTE, second: 0, millisecond: 0 }).toSeconds();
+
 /** Once this many runs are listed, only the last run of each further day is added. */
 const MAX_DETAILED_RUNS = 200;
 
 /** Lists when a schedule runs within so many days after `from`. All times are epoch seconds. */
 export function scheduledRunsWithin(schedule: string, from: number, days: number, zone: string): readonly number[] {
-  const { date, weekdays, hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
-  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => ({ hour, minute })));
-  times.sort((a, b) => a.hour - b.hour || a.minute - b.minute);
-  const isUtc = / utc$/i.test(schedule.trim());
-  const firstDay = DateTime.fromSeconds(from, { zone: isUtc ? 'UTC' : zone });
+  const times = timesOfDay(schedule);
   const runs: number[] = [];
-  for (let ahead = 0; ahead <= days; ahead += 1) {
-    const day = firstDay.plus({ days: ahead });
-    if (weekdays && !weekdays.has(day.weekday - 1)) continue;
-    if (date && !(date.months.has(day.month) && date.days.has(day.day))) continue;
-    const listedTimes = runs.length < MAX_DETAILED_RUNS ? times : times.slice(-1);
-    runs.push(...listedTimes.map((time) => day.set({ ...time, second: 0, millisecond: 0 }).toSeconds()));
-  }
+  for (const day of daysOfRuns(schedule, from, days, zone))
+    runs.push(...(runs.length < MAX_DETAILED_RUNS ? times : times.slice(-1)).map((time) => runOn(day, time)));
   return runs.filter((at) => at > from);
 }
 
 /** Returns the first run after `from`, if there is one within a year. Both are epoch seconds. */
 export function nextScheduledRun(schedule: string, from: number, zone: string): number | undefined {
-  const { date, weekdays, hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
-  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => hour * 60 + minute)).sort((a, b) => a - b);
-  const start = DateTime.fromSeconds(from, { zone: / utc$/i.test(schedule.trim()) ? 'UTC' : zone });
-  for (let ahead = 0; ahead <= 366; ahead += 1) {
-    const day = start.plus({ days: ahead });
-    if (weekdays && !weekdays.has(day.weekday - 1)) continue;
-    if (date && !(date.months.has(day.month) && date.days.has(day.day))) continue;
-    const time = times.find((candidate) => ahead > 0 || candidate > start.hour * 60 + start.minute);
-    if (time !== undefined)
-      return day.set({ hour: Math.floor(time / 60), minute: time % 60, second: 0, millisecond: 0 }).toSeconds();
+  const times = timesOfDay(schedule);
+  for (const day of daysOfRuns(schedule, from, 366, zone)) {
+    const isLaterDay = day.toSeconds() - from > HOUR;
+    const time = times.find((candidate) => isLaterDay || candidate > day.hour * HOUR + day.minute * MINUTE);
+    if (time !== undefined) return runOn(day, time);
   }
   return undefined;
 }
@@ -117,9 +125,7 @@ export function longestGapBetweenRuns(schedule: string | undefined): number {
 export function longestPauseBetweenRuns(schedule: string): number {
   const gap = longestGapBetweenRuns(schedule);
   if (gap > DAY) return gap;
-  const { hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
-  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => hour * HOUR + minute * MINUTE));
-  times.sort((a, b) => a - b);
+  const times = timesOfDay(schedule);
   return Math.max(...times.map((time, index) => (times[index + 1] ?? times[0]! + DAY) - time));
 }
 
