@@ -6,7 +6,7 @@ import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/c
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { ARM_HA, haSid, isHaDisarmed } from '../../src/core/ha/ha.ts';
-import { type HaFailover, haFailoverOf, haPlacementOf } from '../../src/core/ha/ha-moves.ts';
+import { type HaFailover, haFailoverOf, haPlacementOf, vmidOfService } from '../../src/core/ha/ha-moves.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -92,7 +92,7 @@ export const haList = defineCommand({
 /** HA protects a guest only if that runs, and if the replica from which it would start is current. */
 async function readOutcomes(services: readonly HaService[], context: ReadContext): Promise<OutcomeSummary> {
   const { alerts, clock, reader, zone } = context;
-  const vmids = new Set(services.map(({ sid }) => Number(sid.slice(3))));
+  const vmids = new Set(services.map(({ sid }) => vmidOfService(sid)));
   const outcomes = (await alerts.outcomes(reader.name))
     .filter(({ question }) => question === 'guest-runs' || question === 'replica')
     .filter((outcome) => isAboutWholeQuestion(outcome) || vmids.has(outcome.guest?.vmid ?? 0));

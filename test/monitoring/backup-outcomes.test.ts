@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { GIB } from '../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { outcomesIn } from '../../src/monitoring/outcomes.ts';
 import { gistOf, LivingAlone } from './detector-driver.ts';
 
@@ -15,12 +17,13 @@ class Site extends LivingAlone {
   rights: object = { '/': OPERATE };
   inJob = '210,211';
   shared = 1;
+  usedBytes = 0;
   tasks: object[] = [];
   /** The times of the backups, by vmid. */
   backups: Record<number, number[]> = { 210: [NOW - HOUR], 211: [NOW - HOUR] };
 
-  /** Returns the news about the age of backups. */
-  looks(at: number, more = {}) {
+  /** Returns the news about the age of backups. `log` is that of the running task. */
+  looks(at: number, more = {}, log?: string[]) {
     const guest = { type: 'lxc', node: 'ovh1', status: 'running' };
     const storage = { type: 'storage', storage: 'nas', node: 'ovh1', shared: this.shared, status: 'available' };
     const rows = Object.entries(this.backups).flatMap(([vmid, times]) =>
@@ -30,11 +33,20 @@ class Site extends LivingAlone {
     this.sees('/cluster/tasks', this.tasks, at);
     this.sees(
       '/cluster/resources',
-      [{ ...guest, vmid: 210, name: 'shop' }, { ...guest, vmid: 211, name: 'erp' }, storage],
+      [
+        { ...guest, vmid: 210, name: 'shop' },
+        { ...guest, vmid: 211, name: 'erp' },
+        { ...storage, content: 'backup', disk: this.usedBytes },
+      ],
       at,
     );
     this.sees('/cluster/backup', [{ id: 'a', storage: 'nas', vmid: this.inJob, enabled: 1, schedule: '02:00' }], at);
     this.sees('/nodes/ovh1/storage/nas/content?content=backup', rows, at, more);
+    const lines = log?.map((t, index) => ({ n: index + 1, t }));
+    for (const endpoint of followUpEndpoints(this.memory.parts, at)) {
+      const [, from] = /\/log\?start=(\d+)/.exec(endpoint) ?? [];
+      if (lines && from) this.sees(endpoint, lines.slice(Number(from)), at);
+    }
     return this.waits(at).filter(({ incident }) => incident === 'backup-age');
   }
 
@@ -98,30 +110,55 @@ test('a guest that joins a job is excused, but not for ever', () => {
 describe('while the next backup of a large guest runs', () => {
   const start = NOW + 23 * HOUR;
   const upid = upidOf('vzdump', start);
-  function hoursUntilAlert(movingHours: number) {
+  const step = 30 * MINUTE;
+  /** Does the work of one step. `done` counts the steps that got anywhere. */
+  type Work = (site: Site, log: string[], done: number, minutes: number) => unknown;
+  const logs: Work = (_, log, done) => log.length <= done && log.push(`INFO: processed ${done} GiB`);
+  const repeats: Work = (_, log, done, minutes) =>
+    log.push(`INFO: processed ${done} GiB in ${minutes}m, ${minutes} MiB/s`);
+  const sends: Work = (_, log, done) => log.push(`INFO: 10:00:00 ${done}M rpool/data/subvol-210-disk-0`);
+  const packs: Work = (site, log, done) => {
+    log[1] = "INFO: creating vzdump archive '/mnt/pve/nas/dump/vzdump-lxc-210.tar.zst'";
+    site.usedBytes = done * 10 * GIB;
+  };
+
+  function untilAlert(work: Work, movingHours: number, firstLookAt = NOW) {
     const site = new Site();
-    site.looks(NOW);
+    if (firstLookAt < start) site.looks(firstLookAt);
     site.tasks = [{ upid }];
     const log = ['INFO: Starting Backup of VM 210 (lxc)'];
-    for (let at = start; at < start + 2 * DAY; at += 30 * MINUTE) {
-      if (at - start <= movingHours * HOUR) log.push('INFO: processed 1 GiB');
-      const lines = log.map((t, index) => ({ n: index + 1, t }));
-      site.sees(`/nodes/ovh1/tasks/${encodeURIComponent(upid)}/log?start=0&limit=500`, lines, at);
-      const [news] = site.looks(at);
-      if (news) return { hours: (at - start) / HOUR, text: news.text };
+    for (let at = start; at < start + 2 * DAY; at += step) {
+      work(site, log, 1 + Math.min(at - start, movingHours * HOUR) / step, (at - start) / MINUTE);
+      if (at < firstLookAt) continue;
+      const [news] = site.looks(at, {}, log);
+      const hangs = site.news.some(({ kind }) => kind === 'backup-hangs');
+      if (news) return { hours: (at - start) / HOUR, text: news.text, hangs };
     }
     throw new Error('no alert came');
   }
 
-  test.each([
-    ['it hangs at once', 0, 2.5],
-    ['it hangs after ten hours', 10, 11.5],
-    ['it never ends', 99, 26.5],
-  ])('and %s, the alert waits for as long as it moves, at most a day, and names it', (_, movingHours, hours) => {
-    expect(hoursUntilAlert(movingHours)).toEqual({
-      hours,
-      text: expect.stringContaining('A backup of 210 shop has been running on ovh1 since Thu 19 Nov 10:06 UTC'),
+  describe.each([
+    ['logs its progress', logs],
+    ['prints its line also while it is stuck', repeats],
+    ['counts in megabytes', sends],
+    ['is packed into a file in silence', packs],
+  ])('that %s', (_, work) => {
+    test.each([
+      ['it hangs at once', 0, 2.5],
+      ['it hangs after ten hours', 10, 11.5],
+      ['it never ends', 99, 26.5],
+    ])('and %s, the alert waits for as long as it moves, at most a day, and names it', (_, movingHours, hours) => {
+      expect(untilAlert(work, movingHours)).toEqual({
+        hours,
+        text: expect.stringContaining('A backup of 210 shop has been running on ovh1 since Thu 19 Nov 10:06 UTC'),
+        hangs: false,
+      });
     });
+  });
+
+  test('a bot that starts meanwhile gives it an hour to show progress', () => {
+    expect(untilAlert(logs, 0, start + 5 * HOUR).hours).toBe(6.5);
+    expect(untilAlert(logs, 10, start + 5 * HOUR).hours).toBe(11.5);
   });
 });
 

@@ -88,7 +88,9 @@ test('a failed backup to one storage is not over by a good one to another', () =
 test('a long backup that gets on is told after a day, and when it ends', () => {
   const watch = new Living();
   watch.sees('/cluster/tasks', [row(NOW)], NOW + 60);
-  expect(followUpEndpoints(watch.memory.parts, NOW + 7 * HOUR)).toContain(log(NOW));
+  watch.sees('/cluster/resources', [{ type: 'lxc', vmid: 101, node: 'ovh2', status: 'running' }], NOW + HOUR);
+  const asked = followUpEndpoints(watch.memory.parts, NOW + HOUR).filter((endpoint) => endpoint.includes('/log?'));
+  expect(asked).toEqual([log(NOW).replace('limit=500', 'limit=2000')]);
   for (let hour = 1; hour < 24; hour += 1) {
     watch.sees('/cluster/tasks', [row(NOW)], NOW + hour * HOUR);
     watch.sees(

@@ -3,6 +3,7 @@ import type { LostChunks } from '../backups/backups.ts';
 import type { CommandOffer } from '../chat/card.ts';
 import type { CurvesPicture } from '../chat/picture.ts';
 import type { RefusedCertificate } from '../network/refused-certificate.ts';
+import type { Upid } from '../pve/upid.ts';
 import type { ClusterSite } from '../site/locations.ts';
 import type { RightsTable } from '../site/monitoring-rights.ts';
 import type { SystemReport, SystemSettings } from '../systems/systems.ts';
@@ -216,8 +217,10 @@ export interface DetectorWorld {
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>> & {
     /** By vmid of a guest that is down, whether it should run, and until when a running task excuses it. */
     readonly down?: Readonly<Record<number, { readonly shouldRun?: boolean; readonly heldUntil?: number }>>;
-    /** By UPID, when a running task was last seen to make progress. */
-    readonly running?: Readonly<Record<string, { readonly movedAt?: number }>>;
+    /** By UPID. */
+    readonly running?: Readonly<Record<string, FollowedTask>>;
+    /** By node, when its last backup ended. */
+    readonly backedUp?: Readonly<Record<string, number>>;
   };
   /** The state that is requested of a guest in HA. It is `ignored` while HA is disarmed. */
   haRequest?(vmid: number): string | undefined;
@@ -234,9 +237,19 @@ export interface DetectorWorld {
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };
 }
 
+export type ListedGuest = DetectorWorld['guests'][number];
+
+/** A task that runs. Times are epoch seconds. */
+export interface FollowedTask extends Pick<Upid, 'node' | 'type' | 'start'> {
+  readonly upid: string;
+  /** When its log was first read to the end, and when it was last seen to make progress. */
+  readonly followedSince?: number;
+  readonly movedAt?: number;
+}
+
 /** What vzdump does on one node. Times are epoch seconds. */
 export interface BackupActivity {
-  /** When the running task began, or its log last grew. */
+  /** When the running task began, or last made progress. */
   readonly movedAt?: number;
   /** Where none runs, when the last one ended. */
   readonly endedAt?: number | undefined;

@@ -1,5 +1,5 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
-import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
+import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
 import { describeLostChunks } from '../../core/backups/usable-backups.ts';
 import type { CardText } from '../../core/chat/card.ts';
@@ -16,7 +16,6 @@ import {
   type BackupOutcome,
   backupKey,
   judgeBackupAges,
-  type ListedGuest,
   rememberJobMembers,
 } from './backup-age.ts';
 

@@ -1,4 +1,4 @@
-import type { BackupActivity, DetectorWorld } from '../../core/alerts/news.ts';
+import type { BackupActivity, ListedGuest } from '../../core/alerts/news.ts';
 import type { Outcome } from '../../core/alerts/outcome.ts';
 import {
   BACKUP_RUNNING_TIME,
@@ -14,6 +14,7 @@ import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups
 import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
 import { isGuestOutOfSight, wouldBackupsBeListed } from '../detectors/rights/sight.ts';
 import type { SystemContext } from '../systems/system.ts';
+import { PROGRESS_VALID_FOR } from './guest-downtime/progress.ts';
 
 /**
  * Judges from monitoring's memory whether each guest has the backups that its jobs promise. Each storage is judged by
@@ -40,8 +41,6 @@ export interface BackupAgeMemory extends ArchiveMemory {
   created?: Record<number, number>;
 }
 
-export type ListedGuest = DetectorWorld['guests'][number];
-
 export type BackupOutcome = Outcome & {
   readonly guest: ListedGuest;
   readonly subject: string;
@@ -54,8 +53,6 @@ export const BACKUP_AGE_KEY = 'backup-age';
 
 /** An older list of a storage proves nothing about now. */
 const LIST_VALID_FOR = 6 * HOUR;
-/** A backup task counts as making progress for this long after its log has grown. */
-const PROGRESS_VALID_FOR = HOUR;
 /** No task excuses a late backup for longer. */
 const MAX_DELAY = DAY;
 /** After a task has ended, its storage is listed again within this time. */

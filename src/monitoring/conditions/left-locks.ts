@@ -12,6 +12,7 @@ import { type GuestRow, guestRows } from '../detectors/resources.ts';
 import { hasTaskEnded, TASK_LIST_PATH, taskRows } from '../detectors/task-rows.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
+import { isMoving } from './guest-downtime/progress.ts';
 
 /** Detects guests with a lock that does not go by itself: no running task explains it, or its task hangs. */
 
@@ -43,10 +44,6 @@ function hangsAfter(lock: string): number {
   if (lock === 'backup') return DAY;
   return ['migrate', 'clone', 'create', 'disk'].includes(lock) ? 12 * HOUR : 2 * HOUR;
 }
-
-/** A large disk may take this long for one line of progress. */
-export const isMoving = (upid: string, { power }: DetectorWorld, at: number): boolean =>
-  at - (power.running?.[upid]?.movedAt ?? 0) < HOUR;
 
 export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
   name: 'locks',

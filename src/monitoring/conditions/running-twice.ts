@@ -1,5 +1,11 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
-import { type DetectorWorld, type GuestName, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
+import {
+  type DetectorWorld,
+  type GuestName,
+  type ListedGuest,
+  NO_LONGER_SEEN,
+  PROVEN_WELL,
+} from '../../core/alerts/news.ts';
 import type { Advice } from '../../core/chat/card.ts';
 import { GuestCardRow } from '../../core/pve/answers/node.ts';
 import { stopSecondCopyCommand } from '../../core/pve/second-copy.ts';
@@ -55,8 +61,6 @@ interface RunningTwiceMemory {
   jobs: readonly EnabledJob[];
   readonly nodes: Record<string, SuspectNode>;
 }
-
-type ListedGuest = DetectorWorld['guests'][number];
 
 const NETSTAT_PATH = /^\/nodes\/([^/]+)\/netstat$/;
 const GUESTS_PATH = '/cluster/resources';

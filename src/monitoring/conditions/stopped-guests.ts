@@ -1,5 +1,5 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
-import type { DetectorWorld } from '../../core/alerts/news.ts';
+import type { DetectorWorld, ListedGuest } from '../../core/alerts/news.ts';
 import type { Outcome, Verdict } from '../../core/alerts/outcome.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
@@ -14,7 +14,6 @@ import {
   type Downtime,
   downtimeTrouble,
   endOfDowntime,
-  type ListedGuest,
   nameOfTask,
   type ToldDowntime,
   whyDown,
@@ -129,7 +128,7 @@ function followDowntime(memory: StoppedGuestsMemory, guest: ListedGuest, down: D
   const { vmid } = guest;
   const holder = holderOf(memory, guest, world);
   if (holder?.type === 'vzdump') rememberTask(memory, vmid, holder, at);
-  const downtime = downtimeOf(memory, guest, down, world);
+  const downtime = { guest, down, holder, culprit: culpritOf(memory, guest, world) };
   const { culprit } = downtime;
   down.failedStart = culprit && hasTaskFailed(culprit) ? rememberFailedTask(down.failedStart, culprit) : undefined;
   down.isManagedByHa = haRequestOf(guest, world) !== undefined || undefined;
@@ -154,14 +153,14 @@ function hasInterrupted(task: GuestTask | undefined, { since }: DownGuest, world
   return botTimeOf(task, task.start, world) <= since + (STARTING_TASK.test(task.type) ? LIST_LAG : 0);
 }
 
-function downtimeOf(memory: StoppedGuestsMemory, guest: ListedGuest, down: DownGuest, world: DetectorWorld): Downtime {
+function culpritOf(memory: StoppedGuestsMemory, guest: ListedGuest, world: DetectorWorld): GuestTask | undefined {
   const { order, work } = memory.last?.[guest.vmid] ?? {};
   const newest = order && work && taskBeganBefore(order.upid, work.upid) ? work : (order ?? work);
   const task = newest === order && isPartOfWork(order, work) ? work : newest;
   const notBefore = Math.max((memory.ran[guest.vmid] ?? 0) - LIST_LAG, memory.bootedAt?.[guest.node] ?? 0);
   const isRecent = task?.end !== undefined && botTimeOf(task, task.end, world) >= notBefore;
   const hasLeftItDown = isRecent && (hasTaskFailed(task) || /reboot$|migrate$|^vzdump$/.test(task.type));
-  return { guest, down, holder: holderOf(memory, guest, world), culprit: hasLeftItDown ? task : undefined };
+  return hasLeftItDown ? task : undefined;
 }
 
 const botTimeOf = ({ node }: GuestTask, time: number, { nodes }: DetectorWorld): number =>
@@ -299,7 +298,7 @@ function verdictOn(
     // A VM that was seen stopped before runs only for its backup.
     return status === 'running' && !down?.looks ? { state: 'good' } : undefined;
   }
-  const downtime = downtimeOf(memory, guest, down, world);
+  const downtime = { guest, down, holder: holderOf(memory, guest, world), culprit: culpritOf(memory, guest, world) };
   const isWanted = shouldRun(memory, downtime, world);
   if (isWanted === false) return undefined;
   if (isWanted === undefined) return { state: 'unknown', why: 'it is stopped, and may be meant to run' };

@@ -1,4 +1,5 @@
 import type {
+  BackupActivity,
   DetectedNews,
   Detector,
   DetectorWorld,
@@ -268,8 +269,8 @@ class World implements DetectorWorld {
     return postedAlerts(this.#parts);
   }
 
-  backupActivity(node: string) {
-    return backupActivityOn(memoryOf(this.#parts, backupRunsDetector), node);
+  backupActivity(node: string): BackupActivity {
+    return backupActivityOn(memoryOf(this.#parts, backupRunsDetector), node, this);
   }
 
   storageAlert(id: string) {

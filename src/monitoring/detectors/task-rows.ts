@@ -53,3 +53,9 @@ export function tasksListedSince(tasksOfNode: readonly StartedTask[]): number {
   // A task that still runs is listed however old it is.
   return Math.min(Math.max(...startTimes), ...tasksOfNode.filter(hasTaskEnded).map(({ starttime }) => starttime));
 }
+
+/** Durations are in lower case: `512M` is what ZFS has sent. */
+const TIMES_AND_RATES = /\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|\b\d+(\.\d+)? ?[dhms]\b|[\d.]+ ?[a-zA-Z]*B\/s/g;
+
+/** `zfs send`, QEMU and the backup client go on writing their line while they are stuck, with only these parts changed. */
+export const withoutTimesAndRates = (line = ''): string => line.replace(TIMES_AND_RATES, '').replace(/\s+/g, ' ');

@@ -1,5 +1,5 @@
 import { worded } from '../../../core/alerts/advice.ts';
-import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
+import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
@@ -13,8 +13,6 @@ import type { DownGuest, GuestTask, RunningTask, StoppedGuestsMemory } from './m
 import { downAlertKey } from './polls.ts';
 
 /** Words the alert that a guest is down: since when, and what holds it. */
-
-export type ListedGuest = DetectorWorld['guests'][number];
 
 export interface ToldDowntime extends Pick<DownGuest, 'type' | 'node'> {
   readonly vmid: number;

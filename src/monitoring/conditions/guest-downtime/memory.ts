@@ -15,9 +15,10 @@ export interface RunningTask extends GuestTask {
   /** Its log is read at this interval, because something waits for it. */
   readEvery?: number;
   readAt?: number;
-  /** The log was read up to this line, and had no more. */
+  /** The log was read up to this line. */
   upTo?: number;
-  isReadToEnd?: boolean;
+  /** When it was first read to its end. */
+  followedSince?: number;
   /** Its last lines, without their times and rates. */
   lines?: string[];
   /** When it was last seen to make progress. */

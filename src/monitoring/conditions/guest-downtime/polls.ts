@@ -19,6 +19,9 @@ const LAG_AFTER_BACKUP = 2 * MINUTE;
 const ASK_AGAIN_AFTER = 5 * MINUTE;
 /** The task behind a lock that lasts this long is read now and then, also while its guest runs. */
 const LONG_LOCK = 5 * MINUTE;
+/** So is a long backup that holds no such lock, since it may still excuse the backups that wait for it. */
+const LONG_BACKUP = 45 * MINUTE;
+const READ_LONG_BACKUP_EVERY = 15 * MINUTE;
 
 export const downAlertKey = (vmid: number): string => `guest/${vmid}`;
 
@@ -38,7 +41,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
   for (const { node, status, uptime } of nodeRows(data))
     if (status === 'online' && uptime) memory.bootedAt[node] = at - uptime;
   seeStorageGrowth(memory, data, at);
-  const frozen = followLongLocks(memory, look);
+  const frozen = followLongTasks(memory, look);
 
   for (const down of Object.values(memory.down)) down.missed = (down.missed ?? 0) + 1;
   for (const row of guestRows(data)) {
@@ -64,11 +67,14 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
   forgetOldTasks(memory, at);
 }
 
-/** Has the tasks behind lasting locks read. It returns the containers that a backup has frozen. */
-function followLongLocks({ running = {} }: StoppedGuestsMemory, { at, world }: Look): Set<number> {
+/** Has long backups and the tasks behind lasting locks read. It returns the containers that a backup has frozen. */
+function followLongTasks({ running = {} }: StoppedGuestsMemory, { at, world }: Look): Set<number> {
   const frozen = new Set<number>();
   const tasks = Object.values(running);
-  for (const task of tasks) delete task.readEvery;
+  for (const task of tasks) {
+    const isLongBackup = task.type === 'vzdump' && at - task.start >= LONG_BACKUP;
+    task.readEvery = isLongBackup && world.nodes[task.node]?.online !== false ? READ_LONG_BACKUP_EVERY : undefined;
+  }
   for (const [vmid, { seenAt = at }] of Object.entries(world.locks)) {
     const guest = world.guests[Number(vmid)];
     if (!guest || at - seenAt < LONG_LOCK) continue;

@@ -1,29 +1,39 @@
-import type { Observation } from '../../../core/alerts/news.ts';
+import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
 import { MIB } from '../../../core/basics/byte-units.ts';
-import { MINUTE } from '../../../core/basics/time-units.ts';
+import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { decodePathPart, pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { storageRows } from '../../detectors/resources.ts';
-import { numberedLogLines, TASK_PATH } from '../../detectors/task-rows.ts';
+import { numberedLogLines, TASK_PATH, withoutTimesAndRates } from '../../detectors/task-rows.ts';
 import type { RunningTask, StoppedGuestsMemory } from './memory.ts';
 
-/** Finds out whether a running task makes progress. Only tasks that something waits for are asked. */
+/** Decides for all alerts whether a running task makes progress. Only tasks that something waits for are asked. */
 
 const PAGE = 2_000;
 /** A line that equals one of this many before it says nothing new. */
 const LINES_KEPT = 5;
-/** `zfs send`, QEMU and the backup client go on writing their line while they are stuck, with only these parts changed. */
-const TIMES_AND_RATES = /\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|\b\d+(\.\d+)? ?[dhms]\b|[\d.]+ ?[a-z]*B\/s/gi;
 const FREEZES = /^INFO: (suspending guest|suspend vm to make snapshot)/;
 const THAWS = /^(INFO: (guest is online again|Starting Backup of VM|Finished Backup of VM)|ERROR: Backup of VM)/;
 
-/** tar writes no line while it packs or unpacks a container. The kind of storage that it fills is given with each. */
+/** tar writes only warnings while it packs or unpacks a container. The kind of storage that it fills is given with each. */
 const SILENT_WORK = [
-  { lastLine: /creating vzdump archive '.*\.tar/, content: 'backup' },
+  { lastLine: /creating vzdump archive '.*\.tar|^INFO: tar: /, content: 'backup' },
   { lastLine: /restoring '.*' now|extracting archive|Detected container architecture/, content: 'rootdir' },
 ] as const;
 /** Other guests fill a storage too, but seldom for long at this many bytes a second. */
 const SLOWEST_COPY = MIB;
 const MEASURE_OVER = 5 * MINUTE;
+
+/** A large disk may take this long for one line of progress. */
+export const PROGRESS_VALID_FOR = HOUR;
+
+export const isMoving = (upid: string, { power }: DetectorWorld, at: number): boolean =>
+  at - (power.running?.[upid]?.movedAt ?? 0) < PROGRESS_VALID_FOR;
+
+/** Returns since when a task is known to have made no progress. That is unknown until its log was read. */
+export function stillSince(upid: string, { power }: DetectorWorld): number | undefined {
+  const { movedAt, followedSince } = power.running?.[upid] ?? {};
+  return movedAt ?? followedSince;
+}
 
 export const taskOfLog = (endpoint: string): string | undefined => {
   const [, upid = '', part] = TASK_PATH.exec(pathWithoutQuery(endpoint)) ?? [];
@@ -33,20 +43,20 @@ export const taskOfLog = (endpoint: string): string | undefined => {
 export function seeTaskLog(task: RunningTask, { endpoint, status, data, at }: Observation): void {
   task.readAt = at;
   if (status !== 200) return;
-  const { upTo = 0, isReadToEnd } = task;
+  const { upTo = 0, followedSince } = task;
   const page = numberedLogLines(data).filter(({ t }) => t !== 'no content');
   let lines = task.lines ?? [];
   for (const { n, t } of page.filter(({ n }) => n > upTo)) {
-    const line = t.replace(TIMES_AND_RATES, '').replace(/\s+/g, ' ').slice(0, 200);
+    const line = withoutTimesAndRates(t).slice(0, 200);
     if (FREEZES.test(t) || THAWS.test(t)) task.hasFrozen = FREEZES.test(t);
     task.upTo = n;
     if (lines.includes(line)) continue;
     lines = [...lines.slice(1 - LINES_KEPT), line];
     // Nobody knows when the lines of the first reading were written.
-    if (isReadToEnd) task.movedAt = at;
+    if (followedSince !== undefined) task.movedAt = at;
   }
   task.lines = lines;
-  if (page.length < Number(/[?&]limit=(\d+)/.exec(endpoint)?.[1])) task.isReadToEnd = true;
+  if (page.length < Number(/[?&]limit=(\d+)/.exec(endpoint)?.[1])) task.followedSince ??= at;
   else task.readAt = 0;
 }
 

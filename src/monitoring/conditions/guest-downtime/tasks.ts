@@ -1,4 +1,4 @@
-import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
+import type { DetectorWorld, ListedGuest, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { taskExplainsLock } from '../../../core/pve/locks.ts';
 import { readUpid, taskBeganBefore } from '../../../core/pve/upid.ts';
@@ -82,7 +82,7 @@ export const runningOn = ({ running = {} }: StoppedGuestsMemory, node: string, t
 /** Finds the running task that keeps a guest down: its own, or else the one that stops or starts all of its node. */
 export function holderOf(
   memory: StoppedGuestsMemory,
-  guest: DetectorWorld['guests'][number],
+  guest: ListedGuest,
   { nodes }: DetectorWorld,
 ): RunningTask | undefined {
   const { vmid, node } = guest;

@@ -12,7 +12,7 @@ import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart, timePart, vmidAndName } from '../../../core/text/parts.ts';
-import { isMoving } from '../../conditions/left-locks.ts';
+import { isMoving, stillSince } from '../../conditions/guest-downtime/progress.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 
@@ -21,11 +21,11 @@ import type { BackupTask, BackupTasksMemory } from './tasks.ts';
  * nothing else is backed up there, and the guest keeps its lock (PVE 9.2).
  */
 
-/** A backup whose log has gone quiet may still run this long, since a container writes no line while it is copied. */
+/** A backup without progress may still run this long, since that of a container cannot always be seen. */
 const MAX_RUNNING_TIME_IF_QUIET = 12 * HOUR;
 const QUIET_AFTER = 4 * HOUR;
-/** A log may grow without any progress. With progress, this is the end even for the largest guest. */
 const MAX_RUNNING_TIME = DAY;
+/** This is the end even for the largest guest. */
 const MAX_RUNNING_TIME_IF_MOVING = 3 * DAY;
 /** That Proxmox called it running longer ago than this proves nothing about now. */
 const STATUS_VALID_FOR = HOUR;
@@ -41,13 +41,13 @@ export function reportHangingBackups({ tasks }: BackupTasksMemory, at: number, w
 }
 
 function runsTooLong(
-  { upid, exit, runsAt = 0, start, grewAt = start }: BackupTask,
+  { upid, exit, runsAt = 0, start, logAt = start }: BackupTask,
   at: number,
   world: DetectorWorld,
 ): boolean {
   if (exit !== undefined || at - runsAt > STATUS_VALID_FOR) return false;
   if (isMoving(upid, world, at)) return at - start >= MAX_RUNNING_TIME_IF_MOVING;
-  const isQuiet = at - grewAt >= QUIET_AFTER;
+  const isQuiet = at - (stillSince(upid, world) ?? logAt) >= QUIET_AFTER;
   const limit = isQuiet ? MAX_RUNNING_TIME_IF_QUIET : MAX_RUNNING_TIME;
   return at - start >= limit;
 }

@@ -41,8 +41,6 @@ export interface BackupTask {
   logAt?: number;
   /** This is when Proxmox last said that it runs. */
   runsAt?: number;
-  /** This is when its log last had a new line. */
-  grewAt?: number;
   /** It was reported as still running. */
   long?: true;
   /** This counts the answers in a row that knew no such task. */
@@ -55,8 +53,6 @@ export interface BackupTasksMemory {
   told: Record<string, number>;
   /** This says for each node when its newest known task began. */
   newest: Record<string, number>;
-  /** For each node, when its last backup task ended. */
-  endedAt?: Record<string, number>;
   /** This says for each vmid when a guest with it was last destroyed. */
   destroyed?: Record<string, number>;
   /** The tasks of the cluster were last read at `listedAt`. The endpoints in `toAsk` have what that list has dropped. */
@@ -73,9 +69,6 @@ const DECISIVE_LINE = /^(WARN: |ERROR: Backup |INFO: (Starting|Finished) Backup 
 
 const ASK_STATUS_EVERY = MINUTE;
 const ASK_ENDED_LOG_EVERY = 5;
-/** The log of a task that still runs is read only after this time, and then only now and then. */
-const READ_RUNNING_LOG_AFTER = 45 * MINUTE;
-const READ_RUNNING_LOG_EVERY = 15 * MINUTE;
 /** A question to an unreachable node takes many seconds, so it is not repeated soon. */
 const PAUSE_IF_UNREACHABLE = 4 * MINUTE;
 
@@ -161,10 +154,8 @@ function seeSingleTask(memory: BackupTasksMemory, upid: string, isLog: boolean, 
   }
 
   const pageSize = requestedLines(endpoint);
-  const readBefore = task.upTo;
   addLogPage(task, data, pageSize);
   task.logAt = at;
-  if (task.upTo > readBefore) task.grewAt = at;
   // After a full page, the next one is asked for at once.
   if (Array.isArray(data) && data.length >= pageSize) task.lookedAt = at - ASK_STATUS_EVERY;
 }
@@ -220,15 +211,13 @@ function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
 export function markBackupTaskReported(memory: BackupTasksMemory, task: BackupTask): void {
   delete memory.tasks[task.upid];
   memory.told[task.upid] = task.start;
-  const end = task.end ?? task.endSeen ?? task.start;
-  memory.endedAt = { ...memory.endedAt, [task.node]: Math.max(end, memory.endedAt?.[task.node] ?? 0) };
   const oldestToKeep = Math.max(...Object.values(memory.newest), task.start) - REMEMBER_REPORTED_FOR;
   for (const [upid, start] of Object.entries(memory.told)) {
     if (start < oldestToKeep) delete memory.told[upid];
   }
 }
 
-/** Returns the endpoints that show how tasks have ended, and the rest of their logs. */
+/** Returns the endpoints that show how tasks have ended, and the rest of their logs. `progress.ts` asks for those that run. */
 export function backupTasksToAsk(memory: BackupTasksMemory, at: number): string[] {
   const endpoints = [...(memory.toAsk ?? [])];
   for (const task of Object.values(memory.tasks)) {
@@ -239,9 +228,6 @@ export function backupTasksToAsk(memory: BackupTasksMemory, at: number): string[
       continue;
     }
     if (at - task.lookedAt >= ASK_STATUS_EVERY) endpoints.push(`${base}/status`);
-    // Only its log shows whether a long task makes progress, and at which guest it is.
-    const isLong = at - task.start >= READ_RUNNING_LOG_AFTER;
-    if (isLong && at - (task.logAt ?? 0) >= READ_RUNNING_LOG_EVERY) endpoints.push(nextLogPage);
   }
   return endpoints;
 }

@@ -1,6 +1,7 @@
 import { MINUTE, toSeconds } from '../../../core/basics/time-units.ts';
 import { TaskLogRow } from '../../../core/pve/answers/tasks.ts';
 import { readableRows } from '../read-answers.ts';
+import { withoutTimesAndRates } from '../task-rows.ts';
 
 /**
  * Tells a long run that still sends data from one that hangs. Proxmox sets no time limit, so only the log shows it. That
@@ -43,9 +44,6 @@ export const isRunHanging = ({ suspectedAt, readAt = 0 }: RunProgress, at: numbe
 export const isRunLogDue = ({ suspectedAt, askedAt = 0 }: RunProgress, seenAt: number): boolean =>
   suspectedAt !== undefined && (askedAt < suspectedAt || seenAt - askedAt >= ASK_EVERY);
 
-/** A blocked `zfs send` goes on printing each second, with the same figure. */
-const withoutTimes = (line: string): string => line.replace(/^\S+ \S+ \d+-\d+: (?:\d\d:\d\d:\d\d )?/, '');
-
 /** The zone of the log is unknown, so only the difference between two of its times means anything. */
 const timeOfLine = (line = ''): number => toSeconds(Date.parse(`${line.slice(0, 19).replace(' ', 'T')}Z`));
 
@@ -58,7 +56,7 @@ export function seeRunLog(run: RunProgress, data: unknown, at: number, now: numb
     return seconds >= 0 ? Math.min(now, run.lineAt + seconds) : now;
   };
   const lastChange = lines.findLast(
-    (line, index) => index > 0 && withoutTimes(line) !== withoutTimes(lines[index - 1] ?? ''),
+    (line, index) => index > 0 && withoutTimesAndRates(line) !== withoutTimesAndRates(lines[index - 1]),
   );
   if (lastChange !== undefined) run.movedAt = writtenAt(lastChange);
   if (lines.length > 1) Object.assign(run, { lineAt: writtenAt(lines.at(-1)), line: run.line + lines.length - 1 });

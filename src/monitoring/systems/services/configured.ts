@@ -1,4 +1,4 @@
-import type { DetectorWorld } from '../../../core/alerts/news.ts';
+import type { DetectorWorld, ListedGuest } from '../../../core/alerts/news.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import type { ServiceRule } from '../../../core/systems/systemd-units.ts';
 import { cardText } from '../../../core/text/card-text.ts';
@@ -6,8 +6,6 @@ import { guestPart } from '../../../core/text/parts.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 
 /** Picks the services that the config names. All others fail all the time in containers, and mean nothing. */
-
-export type ListedGuest = DetectorWorld['guests'][number];
 
 const isCalled = ({ vmid, name }: ListedGuest, nameOrVmid: number | string): boolean =>
   nameOrVmid === name || String(nameOrVmid) === String(vmid);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
-import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
+import type { DetectorWorld, ListedGuest, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systems/systemd-units.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
@@ -9,13 +9,7 @@ import { guestRows } from '../../detectors/resources.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { askedNodeOf, isReadingRefused, nextReading, nodeQuestionEndpoint, type ReadingsByNode } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
-import {
-  configuredUnitsOf,
-  containerNameOf,
-  containersWithConfiguredUnits,
-  isGuestRemoved,
-  type ListedGuest,
-} from './configured.ts';
+import { configuredUnitsOf, containerNameOf, containersWithConfiguredUnits, isGuestRemoved } from './configured.ts';
 import { isUnitFault, type MonitoredUnit, systemdUnitFacts, trackUnit } from './unit-state.ts';
 
 /** Asks about the services in containers, and remembers the answers. Times are epoch seconds. */
