@@ -1,3 +1,4 @@
+import { describePromisedAge } from '../../src/core/alerts/outcome-text.ts';
 import { notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import {
   backupClaim,
@@ -6,7 +7,7 @@ import {
   describeLostChunks,
   isUsableBackup,
 } from '../../src/core/backups/usable-backups.ts';
-import { DAY, HOUR, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
+import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardText, Fact, Table } from '../../src/core/chat/card.ts';
 import type { Backup, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
@@ -149,9 +150,7 @@ function overviewLines(
   lines.push(...excuseLines(rows, context));
   if (toneOf(rows, inventory) === 'good') {
     const oldest = rows.reduce((most, { promisedAge }) => Math.max(most, promisedAge), 0);
-    lines.push(
-      `All have a usable backup from the last ${oldest > 2 * DAY ? countOf(Math.ceil(oldest / DAY), 'day') : countOf(Math.ceil(oldest / HOUR), 'hour')}.`,
-    );
+    lines.push(`All have a usable backup ${describePromisedAge(oldest)}.`);
   }
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   name('Unknown if there is a recent backup', unknown);

@@ -159,8 +159,9 @@ export function checkedLines(clusters: readonly GoodCounts[]): string[] {
   return sentences.length > 0 ? [`${sentences.join('. ')}.`] : [];
 }
 
-function describeBackup(age: number): string {
-  if (age === 0) return 'a current backup';
-  const span = age <= 3 * DAY ? countOf(Math.ceil(age / HOUR), 'hour') : countOf(Math.ceil(age / DAY), 'day');
-  return `a backup from the last ${span}`;
-}
+const describeBackup = (age: number): string =>
+  age === 0 ? 'a current backup' : `a backup ${describePromisedAge(age)}`;
+
+/** Writes seconds as `from the last 26 hours`, rounded up. */
+export const describePromisedAge = (age: number): string =>
+  `from the last ${age <= 3 * DAY ? countOf(Math.ceil(age / HOUR), 'hour') : countOf(Math.ceil(age / DAY), 'day')}`;

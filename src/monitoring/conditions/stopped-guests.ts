@@ -102,10 +102,10 @@ function assessGuests(memory: StoppedGuestsMemory, context: Context, listed?: re
     troubles.push(downtimeTrouble(memory, downtime, world));
   }
   const endOf: Assessment<ToldDowntime>['endOf'] = (told) => {
-    const row = listed?.find(({ vmid }) => vmid === told.vmid);
     const down = memory.down[told.vmid];
-    const isMeantOff = down?.shouldRun === false && row?.status === 'stopped' && !row.template;
-    return listed && (!down || isMeantOff) ? endOfDowntime(told, row) : undefined;
+    if (!listed || (down && down.shouldRun !== false)) return undefined;
+    const row = listed.find(({ vmid }) => vmid === told.vmid);
+    return !down || (row?.status === 'stopped' && !row.template) ? endOfDowntime(told, row) : undefined;
   };
   return { troubles, endOf };
 }
