@@ -168,11 +168,13 @@ export class ReplicationScheduler {
     const started = now;
     const end = () => {
       this.#cancels.delete(state);
+      // A run that hangs ends with its node's power.
+      if (fault?.hang && state.runningSince === undefined) return;
       // A migration waits for the job in Proxmox. Here its own copy replaces this run.
       if (node.powered && guest.node === node.name) this.#finish(job, guest, node, state, started, fault?.fail);
       else state.runningSince = undefined;
     };
-    if (fault?.hang) faults.whenTasksAreMended(() => state.runningSince === undefined || end());
+    if (fault?.hang) faults.whenTasksAreMended(end);
     else this.#cancels.set(state, this.#world.clock.after(runMs, end));
   }
 

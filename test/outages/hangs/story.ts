@@ -70,7 +70,7 @@ class Story {
     for (let next = this.#nextDeadline(); next < end; next = this.#nextDeadline()) await this.#livesUntil(next);
 
     if (!calm) {
-      await this.#asks((fact) => this.judge.badFacts.some(fact));
+      await this.#asks((vouchesFor) => this.judge.badFacts.some(vouchesFor));
       await allIsMended(world);
       this.#truth.record();
       await this.#step(world.now() + MINUTE);
