@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import { NO_ORDERS } from '../../src/core/alerts/keep-off.ts';
+import { summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { startCard } from '../../src/incidents/monitoring-started-card.ts';
 
 test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
@@ -18,6 +19,15 @@ test('failed jobs are listed on the first card although their alert ends with an
     ...worded(title, []),
   }));
   const existing = [{ id: 'abcde', severity: 'error', state: 'open', news }] as never;
-  const card = startCard({ cluster: 'off', since: 0, existing, hasGap: false, size: undefined, orders: NO_ORDERS });
+  const outcomes = summarizeOutcomes([], { now: 0, zone: 'UTC' });
+  const card = startCard({
+    cluster: 'off',
+    since: 0,
+    existing,
+    outcomes,
+    hasGap: false,
+    size: undefined,
+    orders: NO_ORDERS,
+  });
   expect(card.table?.rows).toEqual(Object.values(titles).map((title) => ['abcde', 'error', title]));
 });
