@@ -14,7 +14,7 @@ test('a replication that hangs gets one card with the jobs behind it, offers no 
   await site.startBot();
   await site.passes(2, 2);
   const { world } = site.fleet.cluster('z1');
-  const { replication } = world.node(world.guest(101100).node);
+  const { replication } = world.node(world.guest(101100)!.node);
   const hanging = replication.get('101100-0')!;
   const [waiting = ''] = [...replication.keys()].filter((id) => id !== '101100-0');
   hanging.runningSince = site.now();

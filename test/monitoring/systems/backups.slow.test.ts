@@ -32,6 +32,7 @@ function watched(settings: Partial<SystemSettings> = {}) {
     locks: {},
     posted: [],
     storageAlert: () => ({ isFull: false, isOffline: false }),
+    backupActivity: () => ({}),
     nodes: { pve1: { online: true }, pve2: { online: true } },
     systems: [{ system: 'ceph', title: 'Ceph', state: 'OK', seenAt: NOW, troubles: [] }],
     limits: { ...DEFAULT_MONITORING_LIMITS, systems: { ...DEFAULT_MONITORING_LIMITS.systems, ...settings } },

@@ -61,6 +61,7 @@ class Cluster {
       locks: {},
       posted: [],
       storageAlert: () => ({ isFull: false, isOffline: false }),
+      backupActivity: () => ({}),
       nodes,
       guests: this.guests,
       systems,
