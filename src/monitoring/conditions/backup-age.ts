@@ -129,7 +129,8 @@ function judgeStorage(
     const { vmid, node } = guest;
     const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
     if (covering.length === 0) return [];
-    const lastAt = lastBackups[vmid];
+    // Release 0.1.0 kept no times by storage, so until the next listing only its open alert has them.
+    const lastAt = goodOn ? lastBackups[vmid] : old[backupKey(vmid, storage)] || undefined;
     const maxAge = Math.max(world.limits.backupTooOld, Math.min(...covering.map((one) => one.maxAge)));
     const isRunSkipped = lastAt !== undefined && covering.every(({ runs }) => isFromLastDueRun(runs, lastAt, at));
     const promisedAge = isRunSkipped ? Math.max(maxAge, Math.ceil((at - lastAt) / HOUR) * HOUR) : maxAge;
