@@ -271,11 +271,11 @@ export const isAboutSilentCluster = ({ kind, key }: Pick<Incident, 'kind' | 'key
   kind === 'cluster-blind' && key === 'blind';
 
 /**
- * An alert counts from its opening, but a gap in monitoring from the first missing answer, and a guest's downtime from
- * its stop. It is in epoch milliseconds.
+ * An alert counts from its opening, but a gap in monitoring from the first missing answer, and a guest's downtime or
+ * lock from its beginning. It is in epoch milliseconds.
  */
 export function alertSince(incident: Incident): number {
-  const isPostedLate = isMonitoringGap(incident) || incident.kind === 'guest-down';
+  const isPostedLate = isMonitoringGap(incident) || incident.kind === 'guest-down' || incident.kind === 'guest-locked';
   const startedAt = isPostedLate ? incident.news[0]?.startedAt : undefined;
   return startedAt === undefined ? incident.openedAt : toMs(startedAt);
 }
