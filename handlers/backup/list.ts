@@ -180,7 +180,7 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
   else if (isUnknown && last) notes.push('a newer one may exist');
   if (flaw) notes.push(flaw === 'damaged' ? 'newest: damaged' : 'newest: not verified');
-  if (excuse) notes.push('not due yet');
+  if (excuse) notes.push('waiting');
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
   const name = `${guest.vmid} ${guest.name}`;

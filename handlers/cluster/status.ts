@@ -5,7 +5,7 @@ import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '.
 import { isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
-import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal } from '../../src/core/text/format.ts';
+import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal, listFirstNames } from '../../src/core/text/format.ts';
 import { clusterOption } from '../options/index.ts';
 import {
   describeJobState,
@@ -64,9 +64,11 @@ export const clusterStatus = defineCommand({
     const outcomes = summarizeOutcomes(await alerts.outcomes(reader.name), { now: clock.now(), zone });
     const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts])];
     const bad = outcomes.tone === 'warning' ? `, ${outcomes.headline}` : '';
-    let tone: Tone = outcomes.tone;
+    const disabled = known.filter((job) => job.disabled);
+    const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
+    let tone: Tone = outcomes.tone === 'good' && disabled.length > 0 ? 'plain' : outcomes.tone;
     if (!membership.quorate) tone = 'bad';
-    else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0 || isPartlyUnread) tone = 'warning';
+    else if (down.length > 0 || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
     const haFact = { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) };
     const versionFact = { label: 'Version', value: describeAttempt(version, ({ text }) => text) };
@@ -154,12 +156,15 @@ function haTroubleLines(services: readonly HaService[]): readonly string[] {
 }
 
 function failureLines(states: readonly ReplicationState[]): readonly string[] {
-  return states
-    .filter((state) => state.failCount > 0)
-    .map(
-      (state) =>
-        `Replication FAILED ${countOf(state.failCount, 'time')}: ${state.id} to ${state.target}. ${capitalize(state.error ?? 'no reason given')}`,
-    );
+  const failing = states.filter((state) => state.failCount > 0);
+  const alike = Map.groupBy(failing, ({ target, error }) => `to ${target}. ${capitalize(error ?? 'no reason given')}`);
+  return [...alike].map(
+    ([rest, jobs]) =>
+      `Replication FAILED: ${listFirstNames(
+        jobs.map(({ id }) => id),
+        MAX_NAMED_JOBS,
+      )} ${rest}`,
+  );
 }
 
 /** A job counts if its node answered or is offline. Nothing is known about the others. */

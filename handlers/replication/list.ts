@@ -45,12 +45,16 @@ export const replicationList = defineCommand({
     const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
     const now = toSeconds(clock.now());
     const rows = jobs.map((job) => ({ job, state: describeJobState(job, states.get(job.id), now, context.zone) }));
-    const badCount = rows.filter(({ state }) => !state.well).length;
+    // Like a stopped guest, a disabled job promises nothing. It is named, and gets neither a warning nor a tick.
+    const disabled = jobs.filter((job) => job.disabled).length;
+    const badCount = rows.filter(({ job, state }) => !state.well && !job.disabled).length;
     const total = countOf(jobs.length, 'replication job');
-    const summary = badCount === 0 ? `${total} OK` : `${badCount} of ${total} NOT OK`;
+    const okCount = disabled > 0 ? `${jobs.length - disabled} of ` : '';
+    const summary = badCount === 0 ? `${okCount}${total} OK` : `${badCount} of ${total} NOT OK`;
+    const calm = disabled > 0 ? 'plain' : 'good';
     return {
-      title: `${summary}: cluster ${reader.name}`,
-      tone: badCount === 0 ? 'good' : 'warning',
+      title: `${summary}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
+      tone: badCount === 0 ? calm : 'warning',
       nodes: badCount === 0 ? undefined : 'any',
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
       table: {

@@ -191,7 +191,7 @@ function backupSummary(
   if (unusable.length > 0) parts.push(`${unusable.length} missing (${listVmidsAndNames(unusable)})`);
   if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
   return {
-    line: `Backups: ${parts.join(', ') || 'none seen'}`,
+    line: `Backups: ${parts.join(', ') || 'no finished run seen'}`,
     backedUp: backedUp.size,
     hasProblems: failed.length + tooOld.length + unusable.length + withoutJob.length > 0,
   };

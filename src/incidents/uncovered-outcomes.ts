@@ -86,7 +86,7 @@ export class UncoveredOutcomes {
         incident: alertKeyOf(first),
         phase: told ? 'goes-on' : 'opens',
         at: seconds,
-        startedAt: told?.startedAt ?? seconds,
+        startedAt: told?.startedAt ?? (first.question === 'guest-runs' ? first.lastSuccessAt : undefined) ?? seconds,
         node: bad.every(({ node }) => node === first.node) ? first.node : undefined,
         ...(guests.length === 1 ? { guest: guests[0] } : { guests }),
         ...worded(cardText`${KINDS[kind].label}: ${listOutcomes(bad, 2)}`, lines, {
@@ -94,7 +94,7 @@ export class UncoveredOutcomes {
           says: next,
           needs: [],
         }),
-        facts: { outcomes: bad.map(outcomeId), jobName: first.guest ? undefined : first.subject },
+        facts: { outcomes: bad.map(outcomeId), reason: first.why, jobName: first.guest ? undefined : first.subject },
       },
     ];
   }

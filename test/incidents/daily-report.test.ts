@@ -44,7 +44,7 @@ test('the report counts the backups since the one before: those that failed once
     return lines.map(cardTextAsString).find((line) => line.startsWith('Backups'));
   };
   expect(on(0.5)).toBe('Backups: 1 guest OK, 1 failed (103)');
-  expect(on(1.5)).toBe('Backups: none seen');
+  expect(on(1.5)).toBe('Backups: no finished run seen');
 });
 
 test('the report says once that backups have warnings, and what they say, and counts their guests as backed up', () => {
@@ -88,7 +88,7 @@ test('the report names the oldest copies: what would be lost if everything faile
   };
   expect(dailyReportCard({ ...scene, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
-    lines: ['Backups: none seen'],
+    lines: ['Backups: no finished run seen'],
     details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
   });
 });
@@ -101,7 +101,7 @@ test('open problems stand first, each with its title, and one next step', () => 
   expect(title).toBe('Daily report, cluster off: 1 open problem');
   expect(lines?.map(cardTextAsString)).toEqual([
     'Node UNREACHABLE: ovh2, since Thu 12:41',
-    'Backups: none seen',
+    'Backups: no finished run seen',
     'Next: {root}alert list',
   ]);
 });

@@ -46,6 +46,12 @@ test('each tick says what was checked, and none is left while a guest is down or
   expect(told).toEqual(own);
   expect(told).toMatchObject({ headline: '1 guest DOWN', counts: { backupAge: 26 * 3600 } });
 
+  // The guests of a fenced node are down, as its own card says.
+  await cluster.unplug('z3b', 'reset');
+  await world.passes(4, 1);
+  expect(await answerTo('cluster status')).toMatch(/103107 z3-g7.*: the node has failed/);
+  expect((await world.hears(() => world.passes(12, 6))).messages).toEqual([]);
+
   await world.fleet.switchLines(false, ['z3']);
   await world.passes(1);
   expect(await answerTo('alert list')).not.toMatch(/guests run/);

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { alertSince } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import type { Outcome, Verdict } from '../../src/core/alerts/outcome.ts';
 import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
@@ -70,13 +71,13 @@ test.each<[string, Outcome[], string, string[]]>([
     'a replica is excused',
     [replica(101, { state: 'excused', until: T + HOUR, by: 'its first run' })],
     'plain',
-    ['Replica of 101 g101 on pve2: waiting for its first run, until 02:00 UTC at most.'],
+    ['Replica of 101 g101 on pve2: waiting for its first run until 02:00 UTC.'],
   ],
   [
     'guests are unknown',
     [runs(101, UNREAD), runs(102, UNREAD), runs(103)],
     'plain',
-    ['Guests 101 g101, 102 g102: unknown (its node does not answer).', '1 guest runs.'],
+    ['Guests 101 g101, 102 g102: unknown (the node does not answer).', '1 guest runs.'],
   ],
 ])('when %s, the tone and the lines say so', (_, outcomes, tone, lines) => {
   const summary = summarizeOutcomes(outcomes, { now: NOW, zone: 'UTC' });
@@ -137,6 +138,7 @@ describe('with alerts', () => {
     expect(await night.open()).toEqual([]);
     await night.passes(5);
     expect(night.told().chat).toEqual([expect.stringMatching(/^Guest DOWN: 101 g101\n.*its start failed/)]);
+    expect((await night.open()).map(alertSince)).toEqual([NOW - 3_600_000]);
     all = [runs(101, UNREAD)];
     await night.passes(60);
     [all, checkedAt] = [[runs(101)], night.seconds() - HOUR];

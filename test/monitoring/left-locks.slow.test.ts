@@ -79,7 +79,9 @@ describe('a task that does not end', () => {
     expect(polls(4, { lock }, tasks)).toEqual([]);
     expect(polls(2, { lock }, tasks)).toEqual([LOCKED]);
     expect(last().text).toContain(`The guest’s task (${type}) has been running since`);
-    expect(last().offers).toEqual([{ label: 'Stop the task', command: 'task stop', options: { id: hanging.upid } }]);
+    expect(last().offers).toEqual([
+      { label: 'Stop the task of 502', command: 'task stop', options: { id: hanging.upid } },
+    ]);
     expect(polls(30, { lock, status: 'stopped' }, tasks)).toEqual([DOWN]);
     expect(polls(3, { lock, status: 'stopped' }, { status: 500 })).toEqual([]);
     expect(polls(1, { lock, status: 'stopped' })).toEqual([

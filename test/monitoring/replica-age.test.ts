@@ -198,6 +198,17 @@ describe('a job that does not start', () => {
   });
 });
 
+test('the disabled job of a guest under HA takes the tick away', () => {
+  const node = new Node();
+  node.looks([row(100, { disable: 1 })], NOW);
+  node.sees(
+    '/cluster/resources',
+    [{ type: 'lxc', vmid: 100, node: 'ovh2', status: 'running', hastate: 'started' }],
+    NOW,
+  );
+  expect(node.states(NOW)).toEqual(['unknown']);
+});
+
 test('a replica is unknown until its node has reported it, and when that is long ago; a disabled job promises nothing', () => {
   const node = new Node();
   expect(node.states(NOW)).toEqual(['unknown']);

@@ -137,6 +137,14 @@ describe.each([
   });
 });
 
+test('a guest that a failed task has left locked must be unlocked before it starts', () => {
+  const site = running();
+  site.task('vzrollback', 'got timeout');
+  site.is('stopped', 'rollback');
+  site.passes(5);
+  expect(site.news[0]?.text).toContain('unlock and start it');
+});
+
 test('a start that fails after a reboot is quoted from its log', () => {
   const site = running({ type: 'qemu' });
   site.task('qmreboot', 'OK');
@@ -247,6 +255,27 @@ test.each<[string, (site: Site) => unknown]>([
   expect([site.news, site.outcome, site.asked.length]).toEqual([[], undefined, asked]);
 });
 
+test.each([true, false])(
+  'a shutdown that took an hour was wanted all the same (its task has ended: %s)',
+  (hasEnded) => {
+    const site = running();
+    const task = site.task('vzshutdown');
+    site.passes(60, undefined, 10);
+    if (hasEnded) site.ends(task);
+    site.is('stopped');
+    site.passes(30, undefined, 5);
+    expect([site.news, site.outcome]).toEqual([[], undefined]);
+  },
+);
+
+test('a guest that stopped while nobody looked is not said to have stopped at the last look', () => {
+  const site = running();
+  site.at += 120 * MINUTE;
+  site.is('stopped');
+  site.passes(5);
+  expect(site.news[0]?.text).toMatch(/down since .*11:08 UTC or later/);
+});
+
 test('a crash right after a person stopped and started a guest is posted', () => {
   const site = running();
   site.task('vzshutdown', 'OK');
@@ -256,14 +285,17 @@ test('a crash right after a person stopped and started a guest is posted', () =>
   expect(site.passes(5)).toEqual([3]);
 });
 
-test('a restore that hangs is posted although a person stopped the guest for it', () => {
+test('a restore that hangs is posted although a person stopped the guest for it, and no clone is blamed', () => {
   const site = running();
+  site.task('vzclone', undefined, { id: '102' });
   site.task('vzstop', 'OK');
   site.is('stopped');
   site.passes(2);
   site.task('vzrestore');
   site.is('stopped', 'create');
   expect(site.passes(25)).toHaveLength(1);
+  // A shared card shows only this of each guest.
+  expect(site.news[0]?.facts?.reason).toMatch(/^down since .*: its restore makes no progress$/);
 });
 
 test('a guest that was stopped an hour ago gets its full time when a task makes it wanted again', () => {

@@ -183,7 +183,7 @@ test('a snapshot that hangs is stopped from its alert, which then unlocks the gu
   vm.lock = 'snapshot';
   world.simulator.tasks.start({ node: vm.node, type: 'qmsnapshot', id: '200' }, (run) => run.pass(100_000));
   await goesOn(8400, 1200);
-  await world.oscar.clicks('Stop the task');
+  await world.oscar.clicks('Stop the task of 200');
   await approve('task stop');
   await goesOn(120, 40);
   await world.oscar.clicks('Unlock 200');

@@ -164,10 +164,7 @@ export interface DetectorWorld {
    * epoch seconds. If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.
    */
   readonly nodes: Readonly<
-    Record<
-      string,
-      { readonly online: boolean; readonly lastAlive?: number; readonly skew?: number; readonly state?: string }
-    >
+    Record<string, Readonly<{ online: boolean; lastAlive?: number; skew?: number; state?: string; isFenced?: true }>>
   >;
   /** The guests in /cluster/resources, by vmid. Their names are kept when the node that reported them is gone. */
   readonly guests: Readonly<

@@ -81,12 +81,13 @@ export function doubtLines(doubts: readonly Doubt[], now: number, zone: string):
     // `groupBy` makes no empty group.
     const first = group[0]!;
     const what = namesOfOutcomes(group);
+    const reason = group.length > 1 ? reasonOf(first).replace(/\bits\b/g, 'the') : reasonOf(first);
     if (first.state === 'excused') {
       const until = group.reduce((latest, doubt) => Math.max(latest, 'until' in doubt ? doubt.until : 0), 0);
-      return cardText`${what}: waiting for ${first.by}, until ${cardTimeNear(toMs(until), now, zone)} at most.`;
+      return cardText`${what}: waiting for ${reason} until ${cardTimeNear(toMs(until), now, zone)}.`;
     }
-    if (first.state === 'unknown') return cardText`${what}: unknown (${first.why}).`;
-    return cardText`${what}: ${first.why}.${lastSuccess(group, zone)}`;
+    if (first.state === 'unknown') return cardText`${what}: unknown (${reason}).`;
+    return cardText`${what}: ${reason}.${lastSuccess(group, zone)}`;
   });
 }
 

@@ -148,7 +148,9 @@ export function adviceToStopTask(
 ): Advice {
   // `task stop` takes the task of a single guest, and stops those of others through the node program.
   const canStop = task.id === `${vmid}` && limits.withAgent.includes(task.node);
-  const command = canStop ? { label: 'Stop the task', command: 'task stop', options: { id: task.upid } } : undefined;
+  const command = canStop
+    ? { label: `Stop the task of ${vmid}`, command: 'task stop', options: { id: task.upid } }
+    : undefined;
   const says = `read the log of that task on ${task.node}. If it stands still, stop it${canStop ? '' : ' in Proxmox'}.`;
   return { id: 'stop-task', says, needs: [task.node], command };
 }

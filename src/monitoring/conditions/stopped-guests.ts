@@ -220,7 +220,9 @@ function whenLeftOff(memory: StoppedGuestsMemory, vmid: number, down: DownGuest,
   }
   if (!order) return ranAt === undefined ? down.arrivedAt : undefined;
   const stoppedAt = botTimeOf(order, order.start, world);
-  return isStop && stoppedAt >= (ranAt ?? 0) - STOP_TAKES ? stoppedAt : undefined;
+  // A guest may take hours to shut down, as while it installs updates.
+  const lastedUntil = botTimeOf(order, order.end ?? down.since, world);
+  return isStop && lastedUntil >= (ranAt ?? 0) - STOP_TAKES ? stoppedAt : undefined;
 }
 
 /** Returns what still excuses a guest that should run. */
@@ -270,7 +272,8 @@ export function guestOutcomes(
     } as const;
     if (verdict.state !== 'bad') outcomes.push({ ...about, ...verdict });
     else {
-      const others = [world.alertSayingDown?.(vmid), downAlertKey(vmid)].flatMap((key) => key ?? []);
+      const outage = world.nodes[node]?.isFenced && ALERT_KEYS.node.of({ node });
+      const others = [world.alertSayingDown?.(vmid), outage, downAlertKey(vmid)].flatMap((key) => key ?? []);
       const alertKey = isHaltedState(status) ? ALERT_KEYS.haltedVm.of({ vmid }) : downAlertKey(vmid);
       outcomes.push({ ...about, ...verdict, alertKey, alsoCoveredBy: others.filter((key) => key !== alertKey) });
     }
@@ -290,7 +293,10 @@ function verdictOn(
   if (status === 'unknown' || world.nodes[node]?.online === false) {
     // A template is listed as stopped, and is not among the guests that are down.
     const isMeantOff = down ? down.shouldRun === false : lastStatus === 'stopped';
-    return isMeantOff ? undefined : { state: 'unknown', why: 'its node does not report its state' };
+    if (isMeantOff) return undefined;
+    // A node that is only unreachable may still run its guests.
+    if (world.nodes[node]?.isFenced && vmid in memory.ran) return { state: 'bad', why: 'its node has failed' };
+    return { state: 'unknown', why: 'its node does not report its state' };
   }
   if (isHaltedState(status)) return { state: 'bad', why: 'QEMU has halted it' };
   if (isTold && down && status !== 'stopped' && !down.lock) return { state: 'bad', why: 'it has not run again' };

@@ -18,7 +18,7 @@ test('a guest that was made after the last run of its job is not overdue', async
     title: expect.stringMatching(/^No backup is overdue, 1 of \d+ guests waits for one/),
     tone: 'plain',
   });
-  expect(all.table?.rows[0]?.slice(1, 3)).toEqual(['none found', 'not due yet']);
+  expect(all.table?.rows[0]?.slice(1, 3)).toEqual(['none found', 'waiting']);
   const one = await answerOf('backup list', { vmid: '103' }, madeHoursAgo(11));
   expect(one).toMatchObject({ title: expect.stringMatching(/^No backup due yet: CT 103/), tone: 'plain' });
 });

@@ -49,7 +49,7 @@ const row = (...cells: (string | RegExp)[]) => ({ table: { rows: [[...cells, /5 
 cases('replication list', answerTo('replication list'), all(), [
   ['shows a sound job', { title: /^1 replication job OK/, nodes: undefined, lines: undefined, ...row('103 robotoff', 'OK', '3 min old', 'ovh1 → ovh3') }],
   ['keeps schedule and id for wide screens', { table: { columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'], detailColumns: ['Schedule', 'Job'] } }],
-  ['counts and marks the problems', { title: /^1 of 2 .*NOT OK/, nodes: 'any', table: { problems: [1] } }, otherJob('110-0'), itsJob({ disabled: true })],
+  ['counts and marks the problems', { title: /^1 of 2 .*NOT OK/, nodes: 'any', table: { problems: [1] } }, otherJob('110-0'), state({ failCount: 1 })],
   ['shows only the guest that was named', fine('OK'), otherJob('110-0'), typed({ vmid: '103' })],
   ['offers a job for a guest without one', { title: /^110 .*not replicated/, tone: 'plain', hints: [/vmid:110 target:…/] }, typed({ vmid: '110' })],
   ['offers a first job', { title: /^No replication/, hints: [/vmid:… target:…/] }, noJob],
@@ -59,7 +59,7 @@ cases('replication list', answerTo('replication list'), all(), [
   ['accepts a removal', fine('being removed'), itsJob({ removing: true }), noState],
   ['accepts a run', fine('running now'), state({ running: true })],
   ['does not yet accept a retry', bad(/failed once, running now/), state({ running: true, failCount: 1 })],
-  ['warns of a disabled job', bad('disabled'), itsJob({ disabled: true })],
+  ['names a disabled job, without a tick', { title: /^0 of 1 .* OK, 1 disabled/, tone: 'plain', states: ['disabled'] }, itsJob({ disabled: true })],
   ['warns of a late job', bad('overdue'), state({ nextSync: ago(HOUR) })],
   ['does not accept a run that has made no copy for an hour', bad('overdue, running for 1 h'), state(HANGING)],
   ['names the job that holds up a late one', { states: [/running for/, 'overdue, waits for job 110-0'] }, otherJob('110-0', {}, HANGING), state(REQUESTED)],

@@ -1,5 +1,6 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
@@ -46,7 +47,7 @@ export const nameOfTask = ({ type }: GuestTask): string =>
 /** One phrase, for lists of outcomes. */
 export function whyDown({ down, holder, culprit }: Downtime): string {
   if (holder) return `${nameOfTask(holder)} makes no progress`;
-  if (!culprit) return 'it should run, and is stopped';
+  if (!culprit) return 'stopped, but should run';
   return down.failedStart ? `${nameOfTask(culprit)} failed` : `it did not start after ${nameOfTask(culprit)}`;
 }
 
@@ -61,13 +62,12 @@ export function downtimeTrouble(
   const ranAt = ran[vmid];
   const state = status === 'stopped' ? 'down' : 'paused';
   // A frozen container was listed as running all the time.
-  const isBound = ranAt === undefined || status === 'running';
+  let bound = ranAt === undefined || status === 'running' ? ' or earlier' : '';
+  // Nobody has looked in between.
+  if (!bound && down.since - (ranAt ?? 0) > 5 * MINUTE) bound = ' or later';
   const time = timePart(ranAt ?? down.since, world.limits.zone);
-  const lines = [
-    cardText`The guest has been ${state} since ${time}${isBound ? ' or earlier' : ''}.`,
-    ...causeLines(downtime, world),
-  ];
-  const says = 'check its log in Proxmox, then start it.';
+  const lines = [cardText`The guest has been ${state} since ${time}${bound}.`, ...causeLines(downtime, world)];
+  const says = `check its log in Proxmox, then ${listed.lock ? 'unlock and ' : ''}start it.`;
   const advice = holder
     ? adviceToStopTask(holder, vmid, world)
     : { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
@@ -81,7 +81,10 @@ export function downtimeTrouble(
     node,
     cause: causeOf(downtime, ranAt ?? down.since),
     ...worded(cardText`Guest DOWN: ${guestPart(guest)} on ${node}`, lines, advice),
-    facts: isFromBefore ? { isFromBefore } : undefined,
+    facts: {
+      reason: `${state} since ${time.text}${bound}: ${whyDown(downtime)}`,
+      ...(isFromBefore && { isFromBefore }),
+    },
   };
 }
 

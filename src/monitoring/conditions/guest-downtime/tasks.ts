@@ -7,7 +7,7 @@ import type { GuestTask, RunningTask, StoppedGuestsMemory } from './memory.ts';
 
 /** Keeps the last tasks of each guest, and all that run. */
 
-/** A stop still counts if it was asked for up to this long before the guest was last seen running. */
+/** A stop still counts if it ended up to this long before the guest was last seen running. */
 export const STOP_TAKES = 15 * MINUTE;
 
 export const STARTING_TASK = /^(vz|qm)(start|reboot|resume)$/;
@@ -93,7 +93,9 @@ export function holderOf(
     .filter((task) => taskExplainsLock(task, guest))
     .sort((a, b) => a.start - b.start);
   // A move or a backup starts the guest in a task of its own. Further backups only wait for the first.
-  const holder = own.find(({ type }) => STARTING_TASK.test(type)) ?? own[0];
+  // The clone of another guest takes the same lock as a restore of this one.
+  const holder =
+    own.find(({ type }) => STARTING_TASK.test(type)) ?? own.find(({ type }) => !type.endsWith('clone')) ?? own[0];
   if (holder) return holder;
   const { order } = memory.last?.[vmid] ?? {};
   const startAll = runningOn(memory, node, 'startall');

@@ -183,7 +183,8 @@ type NodeSummary = DetectorWorld['nodes'][string];
 function summarizeNode({ online, open: outage, alive, lastOnline, skew }: NodeMemory): NodeSummary {
   const isAway = outage !== undefined && (outage.kind === 'node-lost' || outage.wasAway === true);
   const lastAlive = Math.max(alive ?? 0, lastOnline ?? 0) || undefined;
-  return { online: !isAway && online !== false, lastAlive, skew: skew || undefined, state: outage?.kind };
+  const isFenced = (outage?.fencedAt !== undefined && !online) || undefined;
+  return { online: !isAway && online !== false, lastAlive, skew: skew || undefined, state: outage?.kind, isFenced };
 }
 
 type NodeTables = Pick<DetectorWorld, 'nodes' | 'trouble'>;

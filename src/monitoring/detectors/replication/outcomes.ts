@@ -18,6 +18,7 @@ import {
 const VERDICT_LASTS = 10 * MINUTE;
 
 const UNREAD: Verdict = { state: 'unknown', why: 'its node has not reported the state of its job' };
+const RELIED_ON: Verdict = { state: 'unknown', why: 'its job is disabled, although HA relies on it' };
 
 export function replicaOutcomes(memory: ReplicationMemory, world: DetectorWorld, at: number): Outcome[] {
   if (!memory.begun) return [{ question: 'replica', state: 'unknown', why: 'the replication jobs were not read' }];
@@ -33,8 +34,13 @@ export function replicaOutcomes(memory: ReplicationMemory, world: DetectorWorld,
 
 function outcomeOfJob(job: ReplicationJobMemory, world: DetectorWorld, at: number): Outcome | undefined {
   const { row, seenAt = 0, verdict = UNREAD } = job;
-  if (row.disable || row.remove_job !== undefined) return undefined;
+  if (row.remove_job !== undefined) return undefined;
   const guest = guestOfReplicationJob(row, world);
+  // A disabled job promises nothing, but HA would start the guest from whatever it has left.
+  if (row.disable)
+    return world.guests[guest.vmid]?.hastate === 'started'
+      ? { ...RELIED_ON, question: 'replica', guest, node: row.source, subject: row.target }
+      : undefined;
   const isOutdated = at - seenAt > VERDICT_LASTS;
   if (isOutdated && !(guest.vmid in world.guests)) return undefined;
   const lastSync = lastSyncOfJob(row, world);
