@@ -1,4 +1,4 @@
-import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import type { Message } from '../channel.ts';
@@ -34,7 +34,14 @@ const isFirstCard = ({ key }: Message) => key.startsWith('baseline/');
 const isReport = ({ key }: Message) => key.startsWith('digest/');
 const isAboutAlert = ({ key }: Message) => key.startsWith('incident/');
 const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
-const wordsOn = (card: Card) => linesOf(card).map(cardTextAsString).join('\n');
+/** The first card also says what is good, excused or unknown, which tells nobody of a problem. */
+const NO_ALARM = /waiting for .* until|: unknown \(|\d guests? (run|ha)|(is|are) (current|on schedule)|^Try:/;
+
+function alarmOn({ card }: Message): string {
+  const lines = linesOf({ ...card, details: [] }).map(cardTextAsString);
+  return lines.filter((line) => !NO_ALARM.test(line)).join('\n');
+}
+
 const nameOf = ({ question, subject }: Fact) => `${question} ${subject}`;
 
 export class Judge implements Judgement {
@@ -105,14 +112,16 @@ export class Judge implements Judgement {
   }
 
   #deadlineOf(fact: Fact): number {
-    return Math.max(fact.dueAt, this.#botSince + firstLookAt(fact));
+    // The task of a prune job does not name it, so a bot that comes during a run takes that for the first, and waits a day.
+    const isSuccessUnseen = fact.subject === 'prune' && fact.lastSuccess < this.#firstStart;
+    return Math.max(fact.dueAt + (isSuccessUnseen ? DAY : 0), this.#botSince + firstLookAt(fact));
   }
 
   /** A report comes too late to count, and an answer only reaches who asks. */
   #isTold(fact: Fact): boolean {
     return this.#world.channel.messages
       .filter((message) => (isAboutAlert(message) || isFirstCard(message)) && isAlarming(message))
-      .map(({ card }) => wordsOn({ ...card, details: [] }))
+      .map(alarmOn)
       .some((words) => fact.marks.every((mark) => mark.test(words)) || this.#isCountedIn(words, fact));
   }
 
