@@ -128,6 +128,17 @@ describe('with alerts', () => {
   const lastCard = async () => night.incidents.card((await night.store.incidents({}))[0]!);
   const firstCard = async () => (await night.store.message('baseline/off/slack:C000OPS'))!.card;
 
+  test.each(['guest-down', 'guest-locked'] as const)(
+    'a shared alert of %s counts from its oldest problem',
+    async (kind) => {
+      await open([]);
+      const late = (vmid: number, startedAt: number) =>
+        news({ kind, incident: `guest/${vmid}`, guest: guest(vmid), startedAt });
+      await night.hears(late(101, T - HOUR), late(102, T - 2 * HOUR));
+      expect((await night.open()).map(alertSince)).toEqual([(T - 2 * HOUR) * 1000]);
+    },
+  );
+
   test('an alert that was wrongly closed is raised again, stays while nothing is known, and ends on a success', async () => {
     await open([runs(101, DOWN)]);
     await night.hears(news({}));

@@ -275,7 +275,11 @@ export const isAboutSilentCluster = ({ kind, key }: Pick<Incident, 'kind' | 'key
  * lock from its beginning. It is in epoch milliseconds.
  */
 export function alertSince(incident: Incident): number {
-  const isPostedLate = isMonitoringGap(incident) || incident.kind === 'guest-down' || incident.kind === 'guest-locked';
-  const startedAt = isPostedLate ? incident.news[0]?.startedAt : undefined;
-  return startedAt === undefined ? incident.openedAt : toMs(startedAt);
+  const { news } = incident;
+  // The kind of an alert changes when a worse problem joins it.
+  const ofGuests = news.filter(({ kind }) => kind === 'guest-down' || kind === 'guest-locked');
+  let late = ofGuests[0] === news[0] ? ofGuests : [];
+  if (isMonitoringGap(incident)) late = news.slice(0, 1);
+  const starts = late.flatMap(({ startedAt }) => startedAt ?? []);
+  return starts.length === 0 ? incident.openedAt : toMs(Math.min(...starts));
 }
