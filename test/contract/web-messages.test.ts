@@ -23,6 +23,8 @@ describe('messages of the web page', () => {
   };
   const titles = ({ messages }: Listener) =>
     [...messages.values()].sort((a, b) => a.order - b.order).map((message) => message.card?.title ?? message.text);
+  // The panel is sent on a timer of its own, so it can come between any two events.
+  const kindsOf = (events: Listener['events']) => events.map(({ event }) => event).filter((kind) => kind !== 'panel');
   const shows = (listener: Listener, wanted: unknown[]) =>
     expect.poll(() => titles(listener), { interval: 10 }).toEqual(wanted);
 
@@ -90,14 +92,13 @@ describe('messages of the web page', () => {
     const before = alice.events.length;
     await alice.resume();
     await shows(alice, ['a 3', 'b', 'c']);
-    const replayed = alice.events.slice(before).map(({ event }) => event);
-    expect(replayed).toEqual(['message', 'message', 'ready']);
+    expect(kindsOf(alice.events.slice(before))).toEqual(['message', 'message', 'ready']);
   });
 
   test('a page with an id of another life starts anew', async () => {
     await web.post(place, card('a'), 'a', false);
     const alice = await page('alice');
-    expect(alice.events.map(({ event }) => event)).toEqual(['reset', 'message', 'ready']);
+    expect(kindsOf(alice.events)).toEqual(['reset', 'message', 'ready']);
     expect(alice.events[1]?.id).toMatch(/^[a-z]{12}\.\d+$/);
   });
 

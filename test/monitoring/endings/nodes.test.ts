@@ -31,7 +31,7 @@ function follow(kind: string, ofNode: object, ofOutage: object = {}, services: r
     services: Object.fromEntries(services.map((one, n) => [`ct:${103 + n}`, one])),
   };
   const news: DetectedNews[] = [];
-  const world = { guests: {}, nodes: {}, trouble: {}, syncs: {} };
+  const world = { guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: { zone: 'UTC' } };
   const report = (one: DetectedNews) => news.push(one);
   updateNodeOutages({ at: NOW, clusterNow: NOW, world, memory, report } as unknown as HaContext);
   return { open: node.open, memory, ends: news.filter(({ phase }) => phase === 'ends') };
