@@ -50,7 +50,7 @@ export class Judge implements Judgement {
   readonly #world: HangingWorld;
   readonly #truth: Truth;
   readonly #complaints = new Set<string>();
-  readonly #read = new WeakSet<Card>();
+  readonly #read = new WeakSet<Card | Message>();
   /** When each message first had a phrase such as `for 5 min`. */
   readonly #phrasesSince = new Map<string, number>();
   #botSince = 0;
@@ -79,8 +79,10 @@ export class Judge implements Judgement {
     const { channel, scenario, now } = this.#world;
     for (const message of channel.messages) {
       const { card, key } = message;
-      const isNew = !this.#read.has(card);
-      this.#read.add(card);
+      // A reminder speaks of the time at which it was posted, even when it is drawn again.
+      const version = key.includes('/reminder/') ? message : card;
+      const isNew = !this.#read.has(version);
+      this.#read.add(version);
       if (isNew && isFirstCard(message)) this.#checkTick('first card', card, everything);
       if (isNew && isReport(message)) this.#checkTick('daily report', card, everything);
       if (message.isAlert && isAlarming(message)) this.#checkAges('open alert', card, STANDING_LAG);
