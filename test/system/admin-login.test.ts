@@ -246,7 +246,8 @@ describe.skipIf(unfit())('the admin’s own login', () => {
     expect(await uninstall()).toEqual({ code: 1, said: expect.stringContaining('cluster off: the token still works') });
     expect(ovh1.asRoot('cat /etc/access')).toBe(others);
     simulator.withdrawToken(TOKEN);
-    expect(await uninstall()).toEqual({ code: 0, said: expect.stringContaining('were issued: github.token') });
+    const leftForYou = /were issued: github\.token.*replicas and kept disks still hold the accounts/s;
+    expect(await uninstall()).toEqual({ code: 0, said: expect.stringMatching(leftForYou) });
     expect(await tryKey()).toEqual(['rejected', 'rejected']);
     const paths = [unit, ...['bascule.env', 'bascule_ed25519', 'bascule.yaml', 'var/bascule.sqlite'].map(at)];
     expect(paths.filter(existsSync)).toEqual([at('bascule.yaml'), at('var/bascule.sqlite')]);

@@ -187,6 +187,10 @@ function listWhatIsLeft(
   if (others.length > 0) lines.push(`Revoke these secrets where they were issued: ${others.join(', ')}`);
   for (const { shell } of Object.values(config.clusters))
     if (shell?.jump && shell.key === undefined) lines.push(`Delete the key of the SSH agent on ${shell.jump.host}.`);
+  if (Object.values(config.clusters).some(({ shell }) => shell))
+    lines.push(
+      'Older snapshots, backups, replicas and kept disks still hold the accounts and keys of SSH grants. Remove them in any guest that starts from one.',
+    );
   const leftovers = findLeftovers(file, config).flatMap(({ unused, shared }) => [...unused, ...shared]);
   const named = new Set([...secretFilesNamedIn(file), ...(service?.environmentFiles ?? []), ...leftovers]);
   const files = [...named].filter((path) => existsSync(path) && !deleted.includes(path));

@@ -58,9 +58,9 @@ test('a node that stays at both limits is one alert that names the busiest guest
   expect(runs(30, { cpu: 1, mem: 99 })).toEqual([]);
   expect(runs(60, { cpu: 1, mem: 99 }).flatMap((text) => text.split('\n'))).toEqual([
     'Node OVERLOADED: pve, processor and memory at the limit for over 30 min',
-    'The node’s processor is at 100 %. Guests are slow.',
+    'The node’s processor has reached 100 %. Guests are slow.',
     'Busiest guests by processor: 502 ci (6.0 cores), 404 db (2.0 cores).',
-    'The node’s memory is at 99 %. No ZFS cache is counted in that. The kernel may kill a guest.',
+    'The node’s memory has reached 99 %. No ZFS cache is counted in that. The kernel may kill a guest.',
     'Busiest guests by memory: 404 db (30 GiB), 502 ci (4 GiB).',
     'Next: check its busiest guests, and limit or move one. If they do not explain it, run top on pve.',
   ]);
@@ -83,7 +83,7 @@ test.each([
   const { runs } = openNode(answers);
   expect(runs(60, { mem: 99 })).toEqual([]);
   Object.assign(answers, withCache(3));
-  expect(runs(60, { mem: 99 })).toEqual(one(/The node’s memory is at 96 %/));
+  expect(runs(60, { mem: 99 })).toEqual(one(/The node’s memory has reached 96 %/));
   Object.assign(answers, withCache(40));
   expect(runs(20, { mem: 99 })).toEqual(RESOLVED);
 });
@@ -95,6 +95,6 @@ test.each([
   const { runs, report } = openNode(answers);
   expect(runs(60, { mem: 99 })).toEqual([]);
   expect(report()?.lines?.[0]).toContain(why);
-  expect(runs(60, { mem: 99, database: 90 })).toEqual(one(/The node’s memory is at 94 %/));
+  expect(runs(60, { mem: 99, database: 90 })).toEqual(one(/The node’s memory has reached 94 %/));
   expect(runs(20, { mem: 99 })).toEqual(['unseen: load of pve']);
 });

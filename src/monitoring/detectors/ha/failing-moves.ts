@@ -45,7 +45,7 @@ function reportFailingMove(
   const knownTarget = target === node ? undefined : target;
   const companion = knownTarget === undefined ? findCompanion(context, sid, node, since) : undefined;
   const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
-  const title = `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`;
+  const title = `HA FAILS to move ${vmidAndName(guest)} ${direction}, at least ${count} times`;
   const lines: CardText[] = [`The guest stays on ${node}. HA tries again and again, and does not stop by itself.`];
   if (failedMove) lines.unshift([quoted(failedMove.error)]);
   if (companion)

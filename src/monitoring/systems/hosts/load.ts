@@ -18,7 +18,7 @@ type Resource = keyof typeof RESOURCES;
 
 function strainLines(resource: Resource, { fraction, busiest }: Strain): CardText[] {
   const { means, format } = RESOURCES[resource];
-  const line = `The node’s ${resource} is at ${Math.round(100 * fraction)} %. ${means}`;
+  const line = `The node’s ${resource} has reached ${Math.round(100 * fraction)} %. ${means}`;
   if (busiest.length === 0) return [line];
   const names = busiest.map((guest) => `${vmidAndName(guest)} (${format(guest.uses)})`);
   return [line, cardText`Busiest guests by ${resource}: ${guestsPart(busiest, names.join(', '))}.`];
