@@ -163,7 +163,7 @@ test.each(['backups', 'pbs'] as const)(
 
     await backUp(storage, IN_JOB.slice(1));
     await passes(24 * HOUR);
-    const alert = await world.vera.reads('Backup TOO OLD: 101 proxy');
+    const alert = await world.vera.reads('Backup TOO OLD: 101 proxy', 'Acknowledge');
     expect(alert).not.toContain('102');
     expect(alert.includes('comes from the task logs')).toBe(storage === 'pbs');
   },

@@ -41,6 +41,8 @@ const asked = (world: World) => world.simulator.requests.map(({ path }) => path.
 describe('the poller', () => {
   test('asks everything once at the first look, and from then on each thing in its own rhythm', async () => {
     const { world } = await watched({ automations: [] });
+    // The buttons of an alert about missing backups would be checked with requests of their own.
+    world.simulator.backups.addRunOfEachJob();
     world.simulator.haRound();
     await world.polls();
     await goesOn(world, 10);

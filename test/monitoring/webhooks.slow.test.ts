@@ -215,6 +215,8 @@ describe('from the node to the card', () => {
       cluster: { watch: { hookSecret: SECRET } },
     });
     world.simulator.notifyTo(`${world.bot.webhooksUrl}/hooks/pve/off`, SECRET);
+    // The buttons of an alert about missing backups would be checked with requests of their own.
+    world.simulator.backups.addRunOfEachJob();
     world.simulator.haRound();
     await world.polls();
     // The first look is over.

@@ -114,7 +114,8 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
       ].join('\n'),
     ];
     const possible = { watch: 0, changes: 1, ssh: 3 }[setup];
-    expect(labelsOn(card).slice(0, -3)).toEqual(buttons.slice(0, possible));
+    const labels = labelsOn(card);
+    expect(labels.slice(0, labels.indexOf('Acknowledge'))).toEqual(buttons.slice(0, possible));
     expect(lines.filter((line) => card.includes(line))).toEqual(lines.slice(possible));
     expectWayToAllow(card, only({ watch: BOTH_STEPS, changes: 'bascule init --ssh' }));
     await expectNothingRefuses();

@@ -150,6 +150,15 @@ function questionToOthers({ endpoint, via }: Asked): QuestionFields | undefined 
   const [system, name = ''] = via.split(':');
   if (endpoint === 'pbs:hosts')
     return { id: 'pbs/hosts', source: 'pbs', what: 'backups of hosts', limit: HOUR, explainedBy: isOfBackupServer };
+  // The answer to one list of tasks must not hide that the other gets none.
+  if (system === 'pbs' && /\/tasks\?.*\brunning=/.test(endpoint))
+    return {
+      id: `pbs/${name}/running`,
+      source: 'pbs',
+      name,
+      what: `running jobs of backup server ${name}`,
+      limit: HOUR,
+    };
   if (system === 'pbs' && pathWithoutQuery(endpoint).endsWith('/tasks'))
     return { id: `pbs/${name}/tasks`, source: 'pbs', name, what: `jobs of backup server ${name}` };
   const [, datastore, list] = DATASTORE_LIST.exec(endpoint) ?? [];
