@@ -78,9 +78,10 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   const written = readConfig(file, {});
   const config = { ...written, limits: { ...written.limits, ...UNLIMITED } };
   const [cluster = ''] = Object.keys(config.clusters);
-  // Long waits are the bot's idle rounds. `passes` does their work, so they need not come fifty times a second.
+  // Long waits are mostly the bot's idle rounds, which need not come fifty times a second. A jump of the clock ends them.
+  let jumped = new AbortController();
   const wait = (ms: number, signal?: AbortSignal) =>
-    ms < 5000 ? hurried.wait(ms, signal) : systemClock.wait(200, signal);
+    ms < 5000 ? hurried.wait(ms, signal) : systemClock.wait(200, AbortSignal.any([jumped.signal, signal ?? []].flat()));
   const clock = { now, wait };
   const log = makeLog('warn', { write: (line) => logged.push(line) });
   const { botToken, appToken, apiUrl } = slack;
@@ -108,6 +109,8 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   async function passes(seconds: number): Promise<void> {
     aheadMs += toMs(seconds);
     slack.clock.advance(toMs(seconds));
+    jumped.abort();
+    jumped = new AbortController();
     if (boot && boot.at <= now()) {
       boot.run();
       boot = undefined;
