@@ -288,9 +288,7 @@ export function unmanagedLines(incident: Incident, node: string, wasShutDown = f
   if (nodeUpSince(incident) !== undefined) return [`${node} is back, but these guests are not running yet: ${names}.`];
   if (wasShutDown) return [`Down until ${node} is back: ${names}`];
   const [is, it] = guests.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  return [
-    `${names} ${is} down, and HA does not manage ${it}. Start ${it} from a replica or backup, or wait for ${node}.`,
-  ];
+  return [`${names} ${is} down (no HA). Start ${it} elsewhere, or wait for ${node}.`];
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */

@@ -12,11 +12,11 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
-    '117 wiki is down, and HA does not manage it. Start it from a replica or backup, or wait for ovh2.',
+    '117 wiki is down (no HA). Start it elsewhere, or wait for ovh2.',
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
-    'Only ovh2 may still have the lost changes of 103, 110. When the node rejoins the cluster, replication will delete them.',
-    ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' before the lost changes are kept.'],
+    'Only ovh2 may still have the lost changes of 103, 110. When ovh2 rejoins, replication will delete them.',
+    ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' until the changes are kept.'],
     'To keep them: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([

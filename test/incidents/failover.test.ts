@@ -57,7 +57,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
-  expect(card).toContain('104 mongodb is down, and HA does not manage it.');
+  expect(card).toContain('104 mongodb is down (no HA). Start it elsewhere');
   expect(card).toMatch(/Memory used after the failover: ovh3 .* of 64 GiB/);
   expect(card).toContain('HA will move 105 back to ovh2 when that node rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
@@ -94,10 +94,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await world.becomes('done', 'replication disable');
   expect(world.simulator.world.state.jobs.get('103-0')?.disable).toBeTruthy();
   await goesOn(10);
-  await alice.reads(
-    'Failover from ovh2',
-    '103 nutrition. When the node rejoins the cluster, the HA failback will delete them',
-  );
+  await alice.reads('Failover from ovh2', '103 nutrition. When ovh2 rejoins, the HA failback will delete them');
   await oscar.clicks('Acknowledge', 'Failover from ovh2');
   await alice.reads('Failover from ovh2', 'Acknowledged by oscar');
 

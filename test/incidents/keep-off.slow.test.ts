@@ -66,12 +66,12 @@ test('one order holds on every card until the changes are safe, and what is left
 
   simulator.world.state.jobs.get('103-0')!.disable = true;
   await goesOn(70);
-  await world.alice.reads('Failover from ovh2', 'When the node rejoins the cluster, the HA failback will delete them');
+  await world.alice.reads('Failover from ovh2', 'When ovh2 rejoins, the HA failback will delete them');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
   await goesOn(20);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
-  expect(everything().join('\n')).not.toMatch(/will delete them|before the lost changes are kept/);
+  expect(everything().join('\n')).not.toMatch(/will delete them|until the changes are kept/);
 
   await simulator.plug('ovh2');
   await goesOn(70);
@@ -141,7 +141,7 @@ test('a request that needs the node says the order, and so do the notices of a b
 
 test('on 8.4 the order holds while the group of the guest would take it home', async () => {
   await afterFailover('8.4');
-  await world.alice.reads('Failover from ovh2', 'When the node rejoins the cluster, the HA failback will delete them');
+  await world.alice.reads('Failover from ovh2', 'When ovh2 rejoins, the HA failback will delete them');
   Object.assign(world.simulator.world.state.ha.groups.get('home')!, { nofailback: 1 });
   await goesOn(50);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');

@@ -93,7 +93,7 @@ function describeCopy({ node, state, at }: SharedCopyClaim, phrasing: CopyPhrasi
       if (!threats) return [`It is unknown whether ${node} still has ${changes} of`, `, because ${doubt}.`];
       return [mayHave, `. It is unknown whether they are safe, because ${doubt}.`];
     case 'to-be-overwritten': {
-      if (nodeIs === 'away') return [mayHave, `. When the node rejoins the cluster, ${threats} will delete them.`];
+      if (nodeIs === 'away') return [mayHave, `. When ${node} rejoins, ${threats} will delete them.`];
       const isBack = isLossUnproven ? 'is online' : 'has rejoined';
       if (at === undefined) return [mayHave, `. The node ${isBack}, so ${threats} can delete them at any moment.`];
       const when = formatTime ? `, which is due at ${formatTime(at)}` : '';

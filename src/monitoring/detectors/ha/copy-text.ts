@@ -139,7 +139,7 @@ export function adviceToKeepCopies(copies: Copies): Advice | undefined {
   const [keep] = keepOffers(away ? copies : copies.filter(({ isGivenUp }) => !isGivenUp));
   if (away) {
     const order = doNotRejoinText(away.node);
-    const says = cardText`${order} before the lost changes are kept.`;
+    const says = cardText`${order} until the changes are kept.`;
     const further = keep ? [cardText`To keep them: ${asText(keep)}`] : [];
     return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), isOnlyUrgent: true, further };
   }
