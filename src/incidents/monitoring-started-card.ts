@@ -1,7 +1,7 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../core/alerts/keep-off.ts';
 import type { News } from '../core/alerts/news.ts';
-import { isKind } from '../core/alerts/news-kinds.ts';
+import { isKind, KINDS } from '../core/alerts/news-kinds.ts';
 import { checkedLines, type OutcomeSummary } from '../core/alerts/outcome-text.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
@@ -10,7 +10,6 @@ import { MONITORING_STARTED } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
-import { isFailedBackup } from './kinds.ts';
 import type { IncidentParts } from './parts.ts';
 import { isSystemNews } from './system-groups.ts';
 
@@ -50,7 +49,7 @@ const isAboutOneOutcome = ({ kind }: News): boolean =>
   isKind(kind, 'backup-server-job-late', 'backup-sync-failed', 'backup-verify-failed') ||
   isKind(kind, 'datastore-gc-failed', 'datastore-prune-failed');
 
-/** Systems, guests and jobs are listed one by one even when they share a card, and so is each kind of failed backup. */
+/** Systems, guests and jobs are listed one by one even when they share a card, and so is each kind of backup problem. */
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
   const { id } = incident;
   const open = openMembers(incident);
@@ -58,8 +57,10 @@ function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[
   // An open member comes first, since the very last news may be good news about another guest or node.
   const newest = open.at(-1) ?? incident.news.at(-1);
   if (!newest) throw new Error(`alert ${id} has no news`);
-  const failedBackups = open.filter(({ kind }) => kind !== newest.kind && isFailedBackup(kind));
-  const oneOfEachKind = new Map(failedBackups.map((news) => [news.kind, news]));
+  const ofBackups = open.filter(
+    (news) => news.kind !== newest.kind && KINDS[news.kind].topic === 'backup' && !isAboutOneOutcome(news),
+  );
+  const oneOfEachKind = new Map(ofBackups.map((news) => [news.kind, news]));
   const others = [...oneOfEachKind.values(), ...open.filter((news) => news !== newest && isAboutOneOutcome(news))];
   return [...others.map((news) => ({ ...news, id })), { ...newest, id, severity: incident.severity }];
 }

@@ -7,6 +7,7 @@ import { startCard } from '../../src/incidents/monitoring-started-card.ts';
 test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
   const titles = {
     'backup-failed': 'Backup FAILED',
+    'backup-not-covered': '5 guests have no backup job',
     'backup-sync-failed': 'Sync FAILED',
     'backup-too-old': 'Backup TOO OLD',
   };

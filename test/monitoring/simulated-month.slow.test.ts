@@ -21,6 +21,8 @@ const KEEP_OFF =
   'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 /** The bot tries the addresses in turn, so it may reach any node first. */
 const ANSWERS_AGAIN = expect.stringMatching(/^Resolved: Cluster off answers again, through pve[123]$/);
+/** The month begins with a Backup Server whose prune job has yet to run for the first time. */
+const PENDING = `${MONITORING_STARTED}: 1 check PENDING on cluster off`;
 const STARTED = `${MONITORING_STARTED}: no problems on cluster off`;
 
 describe.runIf(IS_FULL_RUN)('in a month', () => {
@@ -33,7 +35,7 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
 
   test('each trouble is one message, which ends as its all-clear; ordinary life is none', () => {
     expect(alerts(month).map((one) => [titleOf(one, 0), titleOf(one)])).toEqual([
-      [STARTED, STARTED],
+      [PENDING, PENDING],
       ['pve3 was shut down: 202 erp starts on pve1', 'Resolved: pve3 is back after its shutdown'],
       [
         'Certificate expires on 2026-10-20: shop.example.org',

@@ -15,7 +15,7 @@ test('the fragment of a crashed backup does not stand in for the only good one',
   const good = backups.add(102, { storage: 'pbs', at: Math.floor(toSeconds(Date.now())) - 9 * DAY });
   backups.add(102, { storage: 'pbs', unfinished: true });
   await world.alice.says('backup list 102');
-  await world.alice.reads('1 backup, the last successful one is too old');
+  await world.alice.reads('1 backup, but NO recent one');
   await world.alice.says(`backup delete vmid:102 volume:${good.volid}`);
   await world.alice.reads('No other usable backup');
 });
