@@ -27,6 +27,7 @@ test('failed jobs are listed on the first card although their alert ends with an
     existing,
     outcomes,
     hasGap: false,
+    hasNewAlerts: false,
     size: undefined,
     orders: NO_ORDERS,
   });
