@@ -63,7 +63,7 @@ export const clusterStatus = defineCommand({
     const isPartlyUnread = 'failed' in services || 'failed' in jobs || states.unreachable.length > 0;
     const outcomes = summarizeOutcomes(await alerts.outcomes(reader.name), { now: clock.now(), zone });
     const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts])];
-    const bad = outcomes.tone === 'warning' ? `, ${outcomes.headline}` : '';
+    const bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
     const disabled = known.filter((job) => job.disabled);
     const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
     let tone: Tone = outcomes.tone === 'good' && disabled.length > 0 ? 'plain' : outcomes.tone;

@@ -65,7 +65,8 @@ export const haList = defineCommand({
     } else if (unknown > 0) summary = `HA: protection of ${unknown} of ${total} UNKNOWN`;
     if (!membership.quorate) summary = `HA: ${total} NOT protected without quorum`;
     const outcomes = await readOutcomes(services, context);
-    if (outcomes.tone === 'warning') summary += `, ${unprotected.length > 0 ? 'and' : 'but'} ${outcomes.headline}`;
+    if (outcomes.tone === 'warning' && outcomes.headline)
+      summary += `, ${unprotected.length > 0 ? 'and' : 'but'} ${outcomes.headline}`;
     // HA has yet to start or stop such a guest.
     const calmTone = outcomes.tone === 'good' && rows.some(({ rank }) => rank === PROTECTED) ? 'plain' : outcomes.tone;
     const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context)), ...outcomes.doubts];

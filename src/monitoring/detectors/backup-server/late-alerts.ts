@@ -90,7 +90,8 @@ function troubleOf(
 
 function explain(state: PbsJobState, problem: PbsProblem, time: (seconds: number) => CardTextPart): CardText {
   const { job, last, log, listing } = state;
-  const name = jobName(job) ? `Job ${jobName(job)}` : 'It';
+  const id = jobName(job);
+  const name = id ? `Job ${id}` : 'It';
   const running = last ? cardText`${name} has been running since ${time(last.startedAt)}` : name;
   switch (problem) {
     case 'hangs':

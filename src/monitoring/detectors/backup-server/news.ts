@@ -160,7 +160,7 @@ function describeReason({ run, damage, warning, groups = [] }: PbsAlert): string
   const runCount = damage ? runsWithoutNames(damage).length : 0;
   if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
   const [firstGroup] = groups;
-  if (groups.length < 2) return firstGroup ?? warning ?? run.reason;
+  if (!firstGroup || groups.length < 2) return firstGroup ?? warning ?? run.reason;
   const others = groups.slice(1).map((group) => group.split(' ')[0]!);
   return `${countOf(groups.length, 'group')} not synced: ${firstGroup}; also ${listFirstNames(others, MAX_GROUPS_ON_CARD)}`;
 }

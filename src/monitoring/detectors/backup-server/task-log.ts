@@ -90,9 +90,9 @@ function plainWarning(troubles: readonly string[]): string | undefined {
 /** A push gives its reason in the line before. */
 function groupNotSynced(line: string, lineBefore = ''): string | undefined {
   const [, pulled, error] = /\bsync group (\S+) failed - (.+)$/.exec(line) ?? [];
-  if (error) return `${pulled} failed - ${shortReason(error)}`;
+  if (pulled && error) return `${pulled} failed - ${shortReason(error)}`;
   const [, skipped, why] = /^Group '([^']+)' (.+), skipping/.exec(line) ?? [];
-  if (why) return `${skipped} skipped - ${why}`;
+  if (skipped && why) return `${skipped} skipped - ${why}`;
   const [, pushed] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
   const [, reason] = /^Encountered errors: (.+)/.exec(lineBefore) ?? [];
   return pushed && (reason ? `${pushed} failed - ${shortReason(reason)}` : `${pushed} failed`);
