@@ -346,6 +346,15 @@ describe('around the reboot of a node', () => {
     expect(site.news[0]?.text).toContain('(startall)');
   });
 
+  test('a start that is refused because the guest already runs is no failure, while the list lags behind', () => {
+    const site = rebooted();
+    expect(site.passes(4)).toEqual([]);
+    site.task('vzstart', 'CT 101 already running');
+    expect(site.passes(2)).toEqual([]);
+    site.is('running');
+    expect(site.passes(10)).toEqual([]);
+  });
+
   test('a guest that nothing starts is posted', () => {
     expect(rebooted().passes(15)).toEqual([10]);
   });

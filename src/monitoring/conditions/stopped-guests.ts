@@ -159,7 +159,9 @@ function culpritOf(memory: StoppedGuestsMemory, guest: ListedGuest, world: Detec
   const task = newest === order && isPartOfWork(order, work) ? work : newest;
   const notBefore = Math.max((memory.ran[guest.vmid] ?? 0) - LIST_LAG, memory.bootedAt?.[guest.node] ?? 0);
   const isRecent = task?.end !== undefined && botTimeOf(task, task.end, world) >= notBefore;
-  const hasLeftItDown = isRecent && (hasTaskFailed(task) || /reboot$|migrate$|^vzdump$/.test(task.type));
+  // After a boot, the list lags behind `startall`, and a second start is refused because the guest runs.
+  const hasFailed = isRecent && hasTaskFailed(task) && !/ already running/.test(task.status ?? '');
+  const hasLeftItDown = hasFailed || (isRecent && /reboot$|migrate$|^vzdump$/.test(task.type));
   return hasLeftItDown ? task : undefined;
 }
 
