@@ -64,6 +64,7 @@ export type {
 } from './cluster/faults.ts';
 export { SITE_WORLDS, type SimulatedSiteName } from './cluster/site-worlds.ts';
 export type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
+export { runsPve93 } from './cluster/versions.ts';
 export type { SimulatedGithub } from './github.ts';
 export type { AgentConfig, AgentLogLine, ScriptResult } from './node-agent/call.ts';
 export type { NodeAgent } from './node-agent/index.ts';

@@ -8,7 +8,7 @@ import {
   startSimulator,
 } from './index.ts';
 
-const usage = `npm run simulator -- [--site demo|homelab|company] [--pve 8.4|9.2] [--port 0] [--host 127.0.0.1] [--own-addresses] [--task-ms 400] [--speed 10] [--json] [--control]
+const usage = `npm run simulator -- [--site demo|homelab|company] [--pve 8.4|9.2|9.3] [--port 0] [--host 127.0.0.1] [--own-addresses] [--task-ms 400] [--speed 10] [--json] [--control]
 
   --site     demo: four nodes with ZFS (default); homelab: one node with LVM-thin and DHCP;
              company: three nodes with Ceph, VLANs and an SDN vnet
@@ -41,7 +41,7 @@ function readOptions() {
     if (!Number.isFinite(value) || value < 0) throw new Error(`--${name} must be a number of 0 or more`);
     return value;
   };
-  if (values.pve !== '8.4' && values.pve !== '9.2') throw new Error('--pve must be 8.4 or 9.2');
+  if (!['8.4', '9.2', '9.3'].includes(values.pve)) throw new Error('--pve must be 8.4, 9.2 or 9.3');
   if (!Object.hasOwn(SITE_WORLDS, values.site))
     throw new Error(`--site must be one of ${Object.keys(SITE_WORLDS).join(', ')}`);
   return {

@@ -55,7 +55,7 @@ export class RunningCluster {
   }) {
     this.#sim = parts.sim;
     this.#listeners = parts.listeners;
-    this.pve = parts.sim.world.pve;
+    this.pve = [...parts.sim.world.nodes.values()][0]?.pve ?? parts.sim.world.pve;
     this.world = parts.sim.world;
     this.tasks = parts.sim.tasks;
     this.faults = parts.sim.faults;

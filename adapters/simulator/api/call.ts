@@ -2,7 +2,7 @@ import type { EffectLog, Faults } from '../cluster/faults.ts';
 import type { AccessControl } from '../cluster/privileges.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage } from '../cluster/state.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
-import type { ApiCaller, SimulatedPveVersion } from '../cluster/types.ts';
+import type { ApiCaller, SimulatedApiVersion } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
 import type { ParamRules } from './param-rules.ts';
@@ -76,7 +76,7 @@ export interface ApiRoute {
   /** `/nodes/{node}/lxc/{vmid}/config` */
   path: string;
   /** The one version that has this route; by default both have it. */
-  only?: SimulatedPveVersion;
+  only?: SimulatedApiVersion;
   /** Parameters, those of the path included. */
   rules: ParamRules;
   /**

@@ -1,6 +1,7 @@
 import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
 import type { NodeState, SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
+import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
 import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
 import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
@@ -9,11 +10,6 @@ import { allowedTags } from './tags.ts';
 import { taskRow } from './task.ts';
 
 /** The routes about the whole cluster: its status, resources, tasks and corosync. */
-
-export const PVE_VERSION_ROWS = {
-  '8.4': { release: '8.4', repoid: '2606ac850d46da29', version: '8.4.21' },
-  '9.2': { release: '9.2', repoid: '14a22df3', version: '9.2.11' },
-};
 
 function clusterStatus(call: RouteCall): unknown[] {
   const { world, entry } = call;
@@ -186,7 +182,7 @@ const totemConfig = (call: RouteCall) => ({
 });
 
 export const clusterRoutes: ApiRoute[] = [
-  { method: 'GET', path: '/version', rules: {}, run: (call) => PVE_VERSION_ROWS[call.world.pve] },
+  { method: 'GET', path: '/version', rules: {}, run: (call) => PVE_VERSION_ROWS[call.world.node(call.entry).pve] },
   { method: 'GET', path: '/cluster/status', rules: {}, checkRights: requireSysAudit, run: clusterStatus },
   {
     method: 'GET',

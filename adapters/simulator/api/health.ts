@@ -121,10 +121,11 @@ function listCertificates({ node }: RouteCall, pems: readonly string[]): ApiRow[
 const MANAGER_VERSIONS = {
   '8.4': { installed: '8.4.21', updated: '8.4.22' },
   '9.2': { installed: '9.2.11', updated: '9.2.12' },
+  '9.3': { installed: '9.3.1', updated: '9.3.2' },
 };
 
-function versionsOf(name: string, { world }: RouteCall): { installed: string; updated: string } {
-  if (name === 'pve-manager') return MANAGER_VERSIONS[world.pve];
+function versionsOf(name: string, { node }: RouteCall): { installed: string; updated: string } {
+  if (name === 'pve-manager') return MANAGER_VERSIONS[node.pve];
   return { installed: '1.0-1', updated: '1.0-2' };
 }
 

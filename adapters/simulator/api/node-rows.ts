@@ -1,6 +1,7 @@
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { NodeState } from '../cluster/state.ts';
+import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
 import { packagesOf } from '../systems/packages.ts';
 import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
@@ -58,8 +59,6 @@ export function nodeRow(call: RouteCall, node: NodeState, list: 'nodes' | 'resou
   };
 }
 
-const MANAGER_VERSIONS = { '8.4': 'pve-manager/8.4.21/2606ac850d46da29', '9.2': 'pve-manager/9.2.11/14a22df3' };
-
 /** GET /nodes/N/status. */
 export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
   const { node, world } = call;
@@ -68,6 +67,7 @@ export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
   const load = nodeLoad(call, node);
   const root = rootDisk(call, node);
   const release = packagesOf(world, node.name).runningKernel;
+  const manager = PVE_VERSION_ROWS[node.pve];
   const version = '#1 SMP PREEMPT_DYNAMIC PMX';
   const cpuinfo: ApiRow = {
     cores: node.cores,
@@ -95,7 +95,7 @@ export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
     'boot-info': { mode: 'efi', secureboot: 0 },
     'current-kernel': { machine: 'x86_64', release, sysname: 'Linux', version },
     kversion: `Linux ${release} ${version}`,
-    pveversion: MANAGER_VERSIONS[world.pve],
+    pveversion: `pve-manager/${manager.version}/${manager.repoid}`,
     ksm: { shared: 0 },
     memory,
     rootfs: { total: root.total, used: root.used, free: root.total - root.used, avail: root.total - root.used },

@@ -1,7 +1,7 @@
 import { nowInSeconds } from '../cluster/clock.ts';
+import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
 import { hostStateOf } from '../systems/hosts.ts';
 import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect } from './call.ts';
-import { PVE_VERSION_ROWS } from './cluster.ts';
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
 import { enumParam, nodeParam, type ParamRule } from './param-rules.ts';
@@ -172,7 +172,7 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
     method: 'GET',
     path: '/nodes/{node}/version',
     rules: { node: nodeParam },
-    run: (call) => PVE_VERSION_ROWS[call.world.pve],
+    run: (call) => PVE_VERSION_ROWS[call.node.pve],
   },
   {
     method: 'GET',

@@ -1,4 +1,4 @@
-import type { SimulatedPveVersion } from '../cluster/types.ts';
+import type { SimulatedApiVersion } from '../cluster/types.ts';
 
 /**
  * The privileges of each version and what the built-in roles hold. VM.Monitor vanished in 9.0; VM.Replicate and
@@ -30,7 +30,7 @@ const guestAdminByVersion = {
   '9.2': [...guestAgent, 'VM.GuestAgent.Unrestricted', 'VM.Replicate'],
 };
 
-const guestAdminPrivileges = (pve: SimulatedPveVersion) => [
+const guestAdminPrivileges = (pve: SimulatedApiVersion) => [
   'VM.Allocate',
   'VM.Audit',
   'VM.Backup',
@@ -45,7 +45,7 @@ const guestAdminPrivileges = (pve: SimulatedPveVersion) => [
 ];
 
 /** Maps the id of each role to its sorted privileges. */
-export function builtInRoles(pve: SimulatedPveVersion): Map<string, string[]> {
+export function builtInRoles(pve: SimulatedApiVersion): Map<string, string[]> {
   const all = [
     ...dataStore,
     ...mapping,

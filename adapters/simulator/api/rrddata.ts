@@ -2,7 +2,7 @@ import { KIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, MINUTE, WEEK } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
-import type { SimulatedPveVersion } from '../cluster/types.ts';
+import type { SimulatedApiVersion } from '../cluster/types.ts';
 import { poolStalls } from '../systems/drives.ts';
 import {
   type ApiRoute,
@@ -19,7 +19,7 @@ import { enumParam, nodeParam, optionalParam, type ParamRule, vmidParam } from '
 /** `rrddata` of guests and nodes. The past is invented: it ends with today's values, and is busier by day than at night. */
 
 /** For each time frame, the seconds between two rows and the number of rows. */
-const TIME_FRAMES: Record<SimulatedPveVersion, Record<string, readonly [step: number, rows: number]>> = {
+const TIME_FRAMES: Record<SimulatedApiVersion, Record<string, readonly [step: number, rows: number]>> = {
   '8.4': { hour: [MINUTE, 70], day: [30 * MINUTE, 70], week: [3 * HOUR, 70], month: [12 * HOUR, 70], year: [WEEK, 70] },
   '9.2': {
     hour: [MINUTE, 60],

@@ -23,6 +23,7 @@ import type {
   UserSpec,
   WorldSpec,
 } from './types.ts';
+import { apiVersionOf } from './versions.ts';
 import { World } from './world.ts';
 
 const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
@@ -31,7 +32,7 @@ const byId = <T extends { id: string }>(items: T[]): Map<string, T> => new Map(i
 
 /** Turns a written-down world into a running one. */
 export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: SimulatorClock): World {
-  const nodes = new Map(spec.nodes.map((node, index) => [node.name, buildNode(node, index, clock)]));
+  const nodes = new Map(spec.nodes.map((node, index) => [node.name, buildNode(node, index, pve, clock)]));
   const storages: SimulatedStorage[] = spec.storages.map((each) => ({
     ...each,
     shared: each.shared ?? false,
@@ -49,7 +50,7 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
   for (const each of spec.guests ?? []) if (each.pool !== undefined) state.pools.get(each.pool)?.vms.push(each.vmid);
   const qdevice = spec.qdevice && { ...spec.qdevice, connected: true };
   return new World({
-    pve,
+    pve: apiVersionOf(pve),
     clock,
     cluster: spec.cluster,
     state,
@@ -115,10 +116,11 @@ function seedHa(state: ClusterState, nodes: Map<string, NodeState>, clock: Simul
   }
 }
 
-function buildNode(spec: NodeSpec, index: number, clock: SimulatorClock): NodeState {
+function buildNode(spec: NodeSpec, index: number, pve: SimulatedPveVersion, clock: SimulatorClock): NodeState {
   const nodeid = spec.nodeid ?? index + 1;
   return {
     name: spec.name,
+    pve: spec.pve ?? pve,
     nodeid,
     ip: spec.ip ?? `10.0.0.${nodeid}`,
     votes: spec.votes ?? 1,
@@ -134,7 +136,7 @@ function buildNode(spec: NodeSpec, index: number, clock: SimulatorClock): NodeSt
 }
 
 function buildState(spec: WorldSpec, pve: SimulatedPveVersion, storages: SimulatedStorage[]): ClusterState {
-  const builtIn = [...builtInRoles(pve)].map(([id, privs]) => [id, { privs, special: true }] as const);
+  const builtIn = [...builtInRoles(apiVersionOf(pve))].map(([id, privs]) => [id, { privs, special: true }] as const);
   const customRoles = (spec.roles ?? []).map((role) => [role.id, { privs: role.privs, special: false }] as const);
   const users = [{ userid: 'root@pam' }, ...(spec.users ?? [])];
   return {

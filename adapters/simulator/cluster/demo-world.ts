@@ -1,5 +1,5 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
-import type { GuestSpec, WorldSpec } from './types.ts';
+import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
 
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
 
@@ -16,9 +16,9 @@ const GUEST_PRIVILEGES = [
 ];
 
 /** What Bascule's own tokens hold; 8.4 has no VM.Replicate and wants Datastore.Allocate on /storage instead. */
-export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
-  const replicate = pve === '9.2' ? ['VM.Replicate'] : [];
-  const agents = pve === '9.2' ? ['VM.GuestAgent.Audit'] : [];
+export function basculeRights(pve: SimulatedPveVersion): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
+  const replicate = pve === '8.4' ? [] : ['VM.Replicate'];
+  const agents = pve === '8.4' ? [] : ['VM.GuestAgent.Audit'];
   const storagePrivileges = ['Datastore.AllocateSpace', 'Datastore.AllocateTemplate', 'Datastore.Audit'];
   if (pve === '8.4') storagePrivileges.push('Datastore.Allocate');
   const grants = [
@@ -64,7 +64,7 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
 }
 
 /** The cluster of the demo: four nodes, eight containers, two machines, some protected, replicated and under HA. */
-export const demoWorld = (pve: '8.4' | '9.2'): WorldSpec => ({
+export const demoWorld = (pve: SimulatedPveVersion): WorldSpec => ({
   cluster: 'off',
   nodes: nodes.map((name, index) => ({ name, cores: 16, memory: (index < 2 ? 128 : 64) * GIB })),
   storages: [

@@ -1,5 +1,5 @@
 import type { SimulatedFileSystem } from '../disks/vm-file-systems.ts';
-import type { BridgeSpec, MappingSpec, NetworkSpec, VnetSpec } from './types.ts';
+import type { BridgeSpec, MappingSpec, NetworkSpec, SimulatedPveVersion, VnetSpec } from './types.ts';
 
 /**
  * These types are the simulated cluster at run time. They are plain data, because a node that loses quorum keeps a
@@ -317,6 +317,7 @@ export interface SimulatedReplicationState {
 
 export interface NodeState {
   name: string;
+  pve: SimulatedPveVersion;
   nodeid: number;
   ip: string;
   votes: number;

@@ -1,6 +1,8 @@
 /** These types describe a cluster to simulate. They are plain data, so that a test can write its own. */
 
-export type SimulatedPveVersion = '8.4' | '9.2';
+/** The releases whose answers were recorded. */
+export type SimulatedApiVersion = '8.4' | '9.2';
+export type SimulatedPveVersion = SimulatedApiVersion | '9.3';
 
 /** The simulator's only source of time. Real by default; tests may pass their own. */
 export interface SimulatorClock {
@@ -12,6 +14,8 @@ export interface SimulatorClock {
 
 export interface NodeSpec {
   name: string;
+  /** Its release in a half-upgraded cluster of Proxmox VE 9. Default: that of the cluster. */
+  pve?: '9.2' | '9.3';
   /** Corosync node id, need not be contiguous. Default: position in the list, from 1. */
   nodeid?: number;
   /** Cluster address shown in answers (not the address of the listener). Default 10.0.0.<nodeid>. */

@@ -3,7 +3,7 @@ import type { PveNotification } from '../notifications/index.ts';
 import { GuestReports } from './guest-reports.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
-import type { SimulatedPveVersion, SimulatorClock } from './types.ts';
+import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
 
 export type NodePowerListener = (node: NodeState) => void;
 
@@ -12,7 +12,8 @@ export type NodePowerListener = (node: NodeState) => void;
  * without quorum answers from its frozen copy.
  */
 export class World {
-  readonly pve: SimulatedPveVersion;
+  /** What all nodes have in common: 9.2 also for 9.3. Each node has its own release. */
+  readonly pve: SimulatedApiVersion;
   readonly clock: SimulatorClock;
   readonly cluster: string | undefined;
   readonly state: ClusterState;

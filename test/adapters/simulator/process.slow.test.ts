@@ -71,6 +71,6 @@ test('an option it does not know is refused with the list of those it does', asy
   });
   const [code] = await once(child, 'close');
   expect(code).toBe(1);
-  expect(said).toContain('--pve must be 8.4 or 9.2');
+  expect(said).toContain('--pve must be 8.4, 9.2 or 9.3');
   expect(said).toContain('--control');
 });

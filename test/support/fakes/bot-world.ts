@@ -124,7 +124,7 @@ export interface World extends Readonly<Record<Name, Somebody>> {
 }
 
 export interface WorldOptions {
-  readonly pve?: '8.4' | '9.2';
+  readonly pve?: '8.4' | '9.2' | '9.3';
   readonly simulator?: Partial<SimulatorOptions>;
   /** A Backup Server `vault` on the bot's clock, which holds the cluster's storage `pbs`. */
   readonly backupServer?: true | Partial<BackupServerOptions>;
