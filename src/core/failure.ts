@@ -38,7 +38,7 @@ export const NODE_REASONS = [
 
 /** It tells failures of one kind apart. `about` names the unknown question. */
 export interface ReasonCode {
-  readonly reason?: (typeof NODE_REASONS)[number] | 'unfit-default' | 'certificate';
+  readonly reason?: (typeof NODE_REASONS)[number] | 'unfit-default' | 'certificate' | 'credentials';
   readonly about?: string;
 }
 

@@ -103,6 +103,7 @@ export interface ChatHistory {
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
+  /** After a failure it is called again, unless the failure has the reason `credentials`. */
   start(receiver: ChatListener): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
