@@ -11,6 +11,7 @@ import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { brokenNextIdRule } from '../../src/core/pve/next-id.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { guestDetailFrom, guestDetailFromConfig, guestsFrom, guestTemplatesFrom, hasPendingChanges } from './guests.ts';
@@ -124,19 +125,30 @@ export class GuestReader extends StorageReader {
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
     const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
-    const first = range?.[0] ?? (await this.get(apiReads.nextVmid(), schema.NextVmidAnswer));
-    return findFreeVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
-      this.vmidFree(vmid),
-    );
+    const lowest = () => this.get(apiReads.nextVmid(), schema.NextVmidAnswer);
+    const unwanted = (vmid: number) => skip.has(vmid) || taken.has(vmid);
+    const first = range?.[0] ?? (await lowest());
+    return findFreeVmid({ first, last: range?.[1], unwanted, lowest }, (vmid) => this.vmidRefusal(vmid));
   }
 
   async vmidFree(vmid: number): Promise<boolean> {
+    const refusal = await this.vmidRefusal(vmid);
+    if (!brokenNextIdRule(refusal)) return refusal === undefined;
+    // Proxmox names a guest that has the number before any rule. Only others' reports say so, hence the second look.
+    return !(await this.resources()).some((row) => isGuestResource(row) && row.vmid === vmid);
+  }
+
+  async vmidRefusal(vmid: number): Promise<string | undefined> {
     try {
       await this.get(apiReads.vmidFree(vmid), schema.NextVmidAnswer);
-      return true;
+      return undefined;
     } catch (error) {
-      if (error instanceof Failed && error.failure.kind === 'conflict') return false;
-      throw error;
+      if (!(error instanceof Failed)) throw error;
+      const { kind, parameters } = error.failure;
+      const said = parameters?.['vmid'];
+      if (kind === 'conflict' && !brokenNextIdRule(said)) return `The number ${vmid} is taken`;
+      if (said === undefined) throw error;
+      return `Proxmox gives the number ${vmid} to no new guest: ${said}`;
     }
   }
 

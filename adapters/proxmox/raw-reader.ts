@@ -4,7 +4,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
-import { refusalMessage } from './errors.ts';
+import { readParameterErrors, refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
 import { deniesQuorum, withCurrentQuorum } from './quorum.ts';
 
@@ -125,7 +125,8 @@ function parseEndpoint(endpoint: string) {
 
 function contentOf(answer: ApiResponse): Pick<Observation, 'status' | 'data' | 'error'> {
   const { status, body } = answer;
-  if (status !== 200) return { status, error: refusalMessage(answer) || `HTTP ${status}` };
+  if (status !== 200)
+    return { status, error: readParameterErrors(body)?.['vmid'] || refusalMessage(answer) || `HTTP ${status}` };
   if (typeof body === 'object' && body !== null && 'data' in body) return { status, data: body.data };
   return { status, error: 'the answer is not JSON with data: something other than Proxmox VE may be in front of it' };
 }

@@ -17,11 +17,11 @@ import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { backupsFrom } from '../../src/core/pve/answers/storage.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { parseArchivedConfig } from '../../src/core/pve/archived-guest.ts';
+import { mayBeDisk, mayHoldDisks } from '../../src/core/pve/content-types.ts';
 import { hostnameAndMacIn } from '../../src/core/pve/guest-config.ts';
 import { templatesForMachine } from '../../src/core/pve/processors.ts';
 import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { templateOrder } from '../../src/core/pve/templates.ts';
-import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/waiting/slices.ts';
 import { findOwnerInParentFolder } from './archive-owner.ts';
 import { weighBackupOnce } from './archive-size.ts';
@@ -80,8 +80,8 @@ export class StorageReader extends StorageStateReader {
     only?: readonly string[],
   ): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const storages = (await this.activeStorages(name, diskContentType(type))).filter(
-      ({ id }) => only?.includes(id) ?? true,
+    const storages = (await this.storages(name)).filter(
+      ({ id, active, content }) => active && mayHoldDisks(content, type) && (only?.includes(id) ?? true),
     );
     const lists = await Promise.all(
       storages.map(({ id }) => {
@@ -91,7 +91,7 @@ export class StorageReader extends StorageStateReader {
     );
     return lists
       .flat()
-      .filter((row) => row.vmid === vmid && (row.content === 'rootdir' || row.content === 'images'))
+      .filter((row) => row.vmid === vmid && mayBeDisk(row))
       .map(({ volid }) => volid)
       .sort();
   }

@@ -3,6 +3,7 @@ import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import type { StorageContentRow } from '../../src/core/pve/answers/storage.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { contentFilter } from '../../src/core/pve/content-types.ts';
 import { mayReserveMatter } from '../../src/core/pve/reserved-space.ts';
 import { asBystander, involve } from '../../src/core/waiting/bystanders.ts';
 import { CachingReader } from './caching-reader.ts';
@@ -59,10 +60,6 @@ export class StorageStateReader extends CachingReader {
       this.#readUnreported(name, unreported, storages),
     ]);
     return reported.map((storage) => live.find(({ id }) => id === storage.id) ?? storage);
-  }
-
-  protected async activeStorages(node: string, kind: string): Promise<readonly Storage[]> {
-    return (await this.storages(node)).filter(({ active, content }) => active && content.includes(kind));
   }
 
   /** Any node may hang but the one that answers the bot. So that one is asked for what all nodes see alike. */
@@ -158,7 +155,7 @@ export class StorageStateReader extends CachingReader {
     });
     return Promise.all(
       answers.map(async ({ storage, active = false }) => {
-        const content = storage.content.find((kind) => !silent.some((other) => other.content.includes(kind)));
+        const content = contentFilter(storage.content, contentOf(silent));
         if (!active || content === undefined) return { ...storage, active };
         const rows = await this.get(apiReads.storages(node, content), schema.StoragesAnswer);
         // An inactive storage reports zeroes, which would read as full.
@@ -172,7 +169,7 @@ export class StorageStateReader extends CachingReader {
   async #availableBytes(node: string, storage: Storage, all: readonly Storage[]): Promise<number | undefined> {
     const { id, type, free, total = 0 } = storage;
     const silent = all.filter(({ active, disabled }) => !active && !disabled);
-    const content = storage.content.find((kind) => !silent.some((other) => other.content.includes(kind)));
+    const content = contentFilter(storage.content, contentOf(silent));
     if (free === undefined || content === undefined || !mayReserveMatter(type, total - free, total)) return free;
     const read = () => this.get(apiReads.storages(node, content), schema.StoragesAnswer);
     const rows = await unlessFailed(() => asBystander(read));
@@ -208,3 +205,5 @@ export class StorageStateReader extends CachingReader {
     });
   }
 }
+
+const contentOf = (storages: readonly Storage[]): string[] => storages.flatMap(({ content }) => content);

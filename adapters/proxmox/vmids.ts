@@ -1,4 +1,5 @@
 import { fail } from '../../src/core/failure.ts';
+import { brokenNextIdRule } from '../../src/core/pve/next-id.ts';
 
 /** At most this many numbers are asked for one by one, since each costs a call. */
 const MAX_TRIES = 300;
@@ -10,21 +11,35 @@ export interface VmidSearch {
   readonly last: number | undefined;
   /** Such a vmid is known to be taken or not wanted, so Proxmox is not asked about it. */
   readonly unwanted: (vmid: number) => boolean;
+  /** Asks for the lowest vmid that Proxmox would give. */
+  readonly lowest: () => Promise<number>;
 }
+
+type AskRefusal = (vmid: number) => Promise<string | undefined>;
 
 /**
  * This finds the smallest free vmid. Guests may be hidden from our token, so Proxmox has the last word. Its `nextid`
  * reserves nothing.
  */
-export async function findFreeVmid(wanted: VmidSearch, isFree: (vmid: number) => Promise<boolean>): Promise<number> {
+export async function findFreeVmid(wanted: VmidSearch, refusalOf: AskRefusal): Promise<number> {
   const last = wanted.last ?? HIGHEST_VMID;
   let tries = 0;
+  let byRule: string | undefined;
   for (let vmid = Math.max(100, wanted.first); vmid <= last; vmid++) {
     if (wanted.unwanted(vmid)) continue;
     if (++tries > MAX_TRIES) break;
-    if (await isFree(vmid)) return vmid;
+    const refusal = await refusalOf(vmid);
+    if (refusal === undefined) return vmid;
+    const rule = brokenNextIdRule(refusal);
+    if (rule) byRule = refusal;
+    if (rule === 'too-high') break;
+    // Thousands of numbers may be below the range or used before, and one call passes them all.
+    if (rule) vmid = Math.max(vmid, (await wanted.lowest()) - 1);
   }
+  const what = 'no vmid was found';
+  const next = 'an admin checks Next Free VMID Range under Datacenter → Options against the range in the config';
+  if (byRule) return fail('conflict', { what, why: byRule, next });
   let why = `every number from ${wanted.first} to ${last} is taken or reserved`;
   if (tries > MAX_TRIES) why = `${MAX_TRIES} numbers from ${wanted.first} on are taken by guests the token cannot see`;
-  return fail('conflict', { what: 'no vmid was found', why, next: 'widen the range in the config, or name a vmid' });
+  return fail('conflict', { what, why, next: 'widen the range in the config, or name a vmid' });
 }

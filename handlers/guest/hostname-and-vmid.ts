@@ -58,7 +58,7 @@ export async function chooseFreeVmid(
   if (
     before !== undefined &&
     !ofOtherClusters.has(before) &&
-    (await context.everything.vmidFree(before)) &&
+    !(await context.everything.vmidRefusal(before)) &&
     hasFreeAddresses(before, addresses, context)
   ) {
     return requireFreeVmid(before, addresses, context, what);
@@ -142,7 +142,8 @@ async function requireFreeVmid(
     const why = `New containers get a number from ${range[0]} to ${range[1]}, not ${vmid} (house.ct.range in the config)`;
     fail('bad-input', { what, why, next });
   }
-  if (!(await everything.vmidFree(vmid))) fail('conflict', { what, why: `The number ${vmid} is taken`, next });
+  const refusal = await everything.vmidRefusal(vmid);
+  if (refusal) fail('conflict', { what, why: refusal, next });
   assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, next);
   for (const pattern of patterns) {
     const address = deriveAddress(pattern, vmid);

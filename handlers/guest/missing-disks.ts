@@ -2,9 +2,9 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail, Volume } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { mayHoldDisks } from '../../src/core/pve/content-types.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { commandText } from '../../src/core/text/card-text.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
@@ -141,10 +141,9 @@ export async function locateMissingDisks(detail: GuestDetail, context: Context):
 
 /** Returns the attached disks that the local storages of the guest's own node should have, and which they lack. */
 async function missingOnOwnNode(detail: GuestDetail, { everything }: Context) {
-  const kind = diskContentType(detail.type);
   const storages = await everything.storages(detail.node);
   const localStorages = storages.filter(
-    ({ active, disabled, shared, content }) => (active || disabled) && !shared && content.includes(kind),
+    ({ active, disabled, shared, content }) => (active || disabled) && !shared && mayHoldDisks(content, detail.type),
   );
   const localIds = new Set(localStorages.map(({ id }) => id));
   const localDisks = detail.volumes.filter(

@@ -1,6 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import type { ClusterReader, Storage } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
+import { mayBeDisk, mayHoldDisks } from '../../src/core/pve/content-types.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
@@ -98,14 +99,12 @@ async function backupsOn(place: NodeStorage, reader: ClusterReader): Promise<Fin
   return areHidden ? [...found, unreadPlace(nameStorage(place))] : found;
 }
 
-const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
-
 async function disksOn(place: NodeStorage, reader: ClusterReader): Promise<Findings> {
   const { node, storage } = place;
-  if (!storage.content.some(isDisk)) return [];
+  if (!mayHoldDisks(storage.content)) return [];
   if (!storage.active) return [unreadPlace(nameStorage(place))];
-  return findIn(nameStorage(place), reader.contents(node, storage.id), ({ vmid, content }) => {
-    if (vmid === undefined || !isDisk(content)) return [];
+  return findIn(nameStorage(place), reader.contents(node, storage.id), ({ vmid, ...volume }) => {
+    if (vmid === undefined || !mayBeDisk(volume)) return [];
     return [{ kind: 'disk', vmid, storage: storage.id, node }];
   });
 }

@@ -5,6 +5,7 @@ import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { type HaView, haFailoverOf, readHaView, WHY_HA_WAITS } from '../../src/core/ha/ha-moves.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
+import { configuredContent } from '../../src/core/pve/content-types.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -112,7 +113,7 @@ export function requireRootDiskSpace(
   if (!storage.content.includes('rootdir')) {
     return fail('bad-input', {
       what,
-      why: `Storage ${id} takes no containers (content: ${storage.content.join(', ')})`,
+      why: `Storage ${id} takes no containers (content: ${configuredContent(storage.content).join(', ')})`,
       next,
     });
   }

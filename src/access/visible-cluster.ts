@@ -38,6 +38,7 @@ export function visibleClusterOf(
     vnetSubnets: (vnet) => reader.vnetSubnets(vnet),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),
     vmidFree: (vmid) => reader.vmidFree(vmid),
+    vmidRefusal: (vmid) => reader.vmidRefusal(vmid),
     haManager: () => reader.haManager(),
     ceph: () => reader.ceph(),
     zfsPools: () => reader.zfsPools(),

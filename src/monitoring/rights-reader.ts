@@ -1,6 +1,7 @@
 import type { Observation } from '../core/alerts/news.ts';
 import { HOUR, MINUTE } from '../core/basics/time-units.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
+import { brokenNextIdRule } from '../core/pve/next-id.ts';
 import {
   findMonitoringGaps,
   idOfToken,
@@ -74,8 +75,8 @@ export class ClusterRightsReader {
     if (!table) return undefined;
     // The rights on a single guest are destroyed with it. Any token may ask whether a vmid is free, and so sees that.
     for (const vmid of missing.filter((id) => isVmid(id) && !mayAudit(table, `/vms/${id}`))) {
-      const { status } = await this.#connection.observe(`/cluster/nextid?vmid=${vmid}`);
-      if (status === 200) table[`/vms/${vmid}`] = { 'VM.Audit': false };
+      const { status, error } = await this.#connection.observe(`/cluster/nextid?vmid=${vmid}`);
+      if (status === 200 || brokenNextIdRule(error)) table[`/vms/${vmid}`] = { 'VM.Audit': false };
     }
     return table;
   }

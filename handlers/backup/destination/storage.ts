@@ -3,6 +3,7 @@ import type { Backup, BackupJob, Storage } from '../../../src/core/cluster/clust
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { configuredContent } from '../../../src/core/pve/content-types.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -42,7 +43,7 @@ export function pickBackupStorage(
     named === undefined ? storages.find(({ id }) => id === wanted) : findByName(storages, named, ({ id }) => id);
   if (!chosen) return fail('not-found', { what, why: `${node} has no storage ${wanted}`, next });
   if (!takesBackups(chosen)) {
-    const why = `Storage ${wanted} takes no backups (content: ${chosen.content.join(', ')})`;
+    const why = `Storage ${wanted} takes no backups (content: ${configuredContent(chosen.content).join(', ')})`;
     return fail('bad-input', { what, why, next });
   }
   if (!chosen.active) return fail('unavailable', { what, why: `Storage ${wanted} does not answer on ${node}`, next });

@@ -77,6 +77,7 @@ export async function chooseTemporaryVmid(
   }
   const reserved = reservedVmids(context).union(await readVmidsOfOtherClusters(context));
   const planned = previous?.intent.vmid;
-  if (planned !== undefined && !reserved.has(planned) && (await everything.vmidFree(planned))) return { vmid: planned };
+  if (planned !== undefined && !reserved.has(planned) && !(await everything.vmidRefusal(planned)))
+    return { vmid: planned };
   return { vmid: await everything.nextVmid(reserved.union(avoid)) };
 }

@@ -1,6 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { StorageUse } from '../../../src/core/cluster/guest-settings.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { mayBeDisk } from '../../../src/core/pve/content-types.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { backupUsage } from './backups.ts';
@@ -19,7 +20,7 @@ export async function readUsageRows(
     reader.replicationJobs(),
   ]);
   const now = toSeconds(clock.now());
-  const files = volumes.filter(({ content }) => content !== 'backup' && !isDisk(content));
+  const files = volumes.filter((volume) => volume.content !== 'backup' && !mayBeDisk(volume));
   let use: Promise<StorageUse> | undefined;
   const scan: StorageScan = {
     node,
@@ -29,10 +30,7 @@ export async function readUsageRows(
     context,
     readUse: () => (use ??= readStorageUse({ node, storage }, context)),
   };
-  const disks = Map.groupBy(
-    volumes.filter(({ content }) => isDisk(content)),
-    ({ vmid }) => vmid,
-  );
+  const disks = Map.groupBy(volumes.filter(mayBeDisk), ({ vmid }) => vmid);
   const backups = Map.groupBy(
     volumes.filter(({ content }) => content === 'backup'),
     ({ vmid }) => vmid,
@@ -46,8 +44,6 @@ export async function readUsageRows(
     holders.push({ what: countOf(files.length, 'template or image'), bytes: totalVolumeSize(files) });
   return holders.filter(({ bytes }) => bytes > 0).toSorted((a, b) => b.bytes - a.bytes);
 }
-
-const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
 
 async function readStorageUse({ node, storage }: NodeStorage, { reader }: ReadContext): Promise<StorageUse> {
   const read = await attempt(() => reader.storageUse(node, storage));

@@ -5,6 +5,7 @@ import {
 } from '../../../adapters/proxmox/reading-token.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { StorageConfigRow } from '../../core/pve/answers/storage.ts';
+import { mayHoldDisks } from '../../core/pve/content-types.ts';
 import { mayListBackups } from '../../core/pve/token-privileges.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { hostOfUrl } from './root-scripts.ts';
@@ -21,7 +22,7 @@ export async function findUnlistedStorages(connection: ClusterConnection): Promi
   const reader = connection.reader();
   const [rights, { data }] = await Promise.all([reader.permissions(), connection.observe('/storage')]);
   const storages = readableRows(StorageConfigRow, data).filter(({ storage, content = '', disable }) => {
-    const holdsOnlyBackups = /\bbackup\b/.test(content) && !/\b(images|rootdir)\b/.test(content);
+    const holdsOnlyBackups = /\bbackup\b/.test(content) && !mayHoldDisks(content.split(','));
     // The id goes into a line for a root shell.
     return holdsOnlyBackups && !disable && /^[\w.-]+$/.test(storage) && !mayListBackups(rights, storage);
   });

@@ -488,6 +488,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       hasGap: false,
     }),
     vmidFree: async (vmid) => !world.guests.some((guest) => guest.vmid === vmid),
+    vmidRefusal: async (vmid) =>
+      world.guests.some((guest) => guest.vmid === vmid) ? `The number ${vmid} is taken` : undefined,
     replicationJobs: async () => world.jobs.filter((each) => sees(each.guest)),
     async replicationLog(name, id) {
       nodeUp(name);

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Backup } from '../../backups/backups.ts';
+import { genericContentType, withGenericTypes } from '../content-types.ts';
 import { readUpid } from '../upid.ts';
 import { flag, maybe, name, num, orElse, text } from './fields.ts';
 
@@ -21,7 +22,7 @@ export const StorageLocation = z.object({
 export const StorageConfigRow = z.object({
   storage: name,
   type: maybe(name),
-  content: maybe(text),
+  content: maybe(text.transform(withGenericTypes)),
   nodes: maybe(text),
   shared: orElse(flag, false),
   disable: orElse(flag, false),
@@ -37,7 +38,7 @@ export type StorageConfigRow = z.output<typeof StorageConfigRow>;
 /** `/nodes/N/storage/S/content` lists disks, templates and backups. */
 export const StorageContentRow = z.object({
   volid: name,
-  content: maybe(text),
+  content: maybe(text.transform(genericContentType)),
   vmid: maybe(num),
   ctime: maybe(num),
   size: maybe(num),

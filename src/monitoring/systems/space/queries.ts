@@ -1,5 +1,6 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { HOUR } from '../../../core/basics/time-units.ts';
+import { contentFilter } from '../../../core/pve/content-types.ts';
 import { mayReserveMatter } from '../../../core/pve/reserved-space.ts';
 import { slowPaceSeconds } from '../../../core/systems/system-paces.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
@@ -42,10 +43,8 @@ function reserveQueries({ storages }: SpaceMemory, { world }: SystemContext): Sy
   return all.flatMap(({ storage, type, content, used, total, reportedBy: node = '' }) => {
     if (!mayReserveMatter(type, used, total) || !world.nodes[node]?.online) return [];
     const away = all.filter((other) => other.isAway && (other.node ?? node) === node);
-    const kind = content
-      .split(',')
-      .sort()
-      .find((one) => !away.some((other) => other.content.includes(one)));
+    const awayContent = away.flatMap((other) => other.content.split(','));
+    const kind = contentFilter(content.split(',').sort(), awayContent);
     return kind ? { endpoint: `/nodes/${node}/storage?storage=${storage}&content=${kind}`, every: HOUR } : [];
   });
 }

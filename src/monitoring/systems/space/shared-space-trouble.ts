@@ -1,6 +1,7 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../../core/chat/card.ts';
+import { mayHoldDisks } from '../../../core/pve/content-types.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';
@@ -115,8 +116,7 @@ function nextStepFor({ is }: SpaceMember, isFullNow: boolean): string {
 function consequenceLines(members: SharedSpace): string[] {
   const contents = members.filter((member) => member.is === 'storage').flatMap(({ gauge }) => gauge.content.split(','));
   const stops: string[] = [];
-  if (contents.includes('images') || contents.includes('rootdir'))
-    stops.push('Guests on it cannot write, and may stop.');
+  if (mayHoldDisks(contents)) stops.push('Guests on it cannot write, and may stop.');
   if (contents.includes('backup')) stops.push('Backups to it fail.');
   if (members.some(({ is }) => is === 'root')) stops.push('Tasks and changes of settings on this node may fail.');
   return stops.length > 0 ? [stops.join(' ')] : [];
