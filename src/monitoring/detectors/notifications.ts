@@ -18,6 +18,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { hasLeftCluster } from '../systems/readings.ts';
+import { multipathNode } from '../systems/san/notified.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
 import { guestList } from './guest-names.ts';
@@ -52,7 +53,7 @@ export const notificationsDetector: Detector<NotificationsMemory> = {
   readsEndpoint: isWebhookEndpoint,
   readAnswer(memory, observation, world) {
     let notification = readNotification(observation.data);
-    if (notification && isForOtherDetector(notification)) return [];
+    if (notification && (isForOtherDetector(notification) || multipathNode(notification, world))) return [];
     // What is left of these types names no node or no job, so nothing can be made of it.
     if (notification?.type === 'vzdump' || notification?.type === 'replication') notification = undefined;
     const digest = shortDigest(notification ?? observation.data);
@@ -236,7 +237,9 @@ const isAlarming = (text: string): boolean => ALARMING_WORDS.test(text) && !/_fi
 /** Forwarded mail has no severity of its own: it is `unknown`, also from SMART and ZED (PVE 9.2). */
 function mailSeverity({ severity, title, type, message }: ProxmoxNotification): Severity {
   if (severity === 'error' || severity === 'warning' || severity === 'notice') return severity;
-  if (type !== 'system-mail') return severity === 'info' ? 'info' : 'notice';
+  // A severity that is not known may be a grave one, and Proxmox sends some failures as `info`.
+  if (severity !== 'info' && (type !== 'system-mail' || severity !== 'unknown')) return 'warning';
+  if (type !== 'system-mail') return isAlarming(title) ? 'warning' : 'info';
   return isAlarming(title) || /with [1-9]\d* errors/.test(message) ? 'warning' : 'notice';
 }
 

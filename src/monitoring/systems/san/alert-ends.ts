@@ -5,7 +5,6 @@ import type { AffectedByKey } from '../affected.ts';
 import { type AlertEnd, assessEnds } from '../system.ts';
 import { isThinPoolActive, type SanLayout, type ThinPool, thinPoolKey, thinPoolName, volumeGroupKey } from './lvm.ts';
 import { SAN_FORGOTTEN_AFTER, type SanMemory } from './memory.ts';
-import type { SanConnection } from './paths.ts';
 
 /** Says whether a trouble that is gone was fixed, or only went out of sight. */
 
@@ -45,7 +44,8 @@ function endOf(
   if (matter === 'volumes') return { isHealthy: seesAll(node, about, memory) };
   if (matter !== 'paths' && matter !== 'cut-off') return { isHealthy: false };
   const { volumes = [], targets = [] } = paths.find((candidate) => candidate.node === node) ?? {};
-  return pathsEnd(node, about, [...volumes, ...targets]);
+  const notified = memory.notified?.filter((volume) => volume.node === node && volume.matter === 'restored') ?? [];
+  return pathsEnd(node, about, [...volumes, ...targets, ...notified]);
 }
 
 function poolEnd(pool: ThinPool, matter: string): AlertEnd {
@@ -60,7 +60,7 @@ function seesAll(node: string, uuids: readonly string[], { multipath, lvm }: San
 }
 
 /** A node that boots while the SAN is dead lists no failed path: it lists nothing. */
-function pathsEnd(node: string, names: readonly string[], listed: readonly SanConnection[]): AlertEnd {
+function pathsEnd(node: string, names: readonly string[], listed: readonly { name: string }[]): AlertEnd {
   const gone = names.filter((name) => !listed.some((candidate) => candidate.name === name));
   if (gone.length === 0) return { isHealthy: listed.length > 0 };
   return { isHealthy: false, says: `${listFirstNames(gone, 3)} on ${node}: removed, or cut off from the SAN` };

@@ -7,7 +7,8 @@ import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } fr
 import { keepOpenBesideWorse } from '../worsened.ts';
 import { sanAlertEnds } from './alert-ends.ts';
 import { isThinPoolActive, lvmLayoutOf, lvmTroubles, thinPoolName } from './lvm.ts';
-import { readsEndpoint, record, type SanMemory } from './memory.ts';
+import { currentNotices, readsEndpoint, record, type SanMemory } from './memory.ts';
+import { notifiedTroubles } from './notified.ts';
 import { type SanTrouble, sanPathsOf, sanPathTroubles } from './paths.ts';
 import { sanReport, summarizeSanState } from './report.ts';
 import { missingSanVolumeTroubles } from './volumes.ts';
@@ -37,6 +38,8 @@ function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
 function assess(memory: SanMemory, context: SystemContext): SystemAssessment | undefined {
   const layout = { paths: sanPathsOf(memory, context), ...lvmLayoutOf(memory, context) };
   const troublesOfPaths = layout.paths.flatMap((paths) => sanPathTroubles(paths, memory));
+  const notified = currentNotices(memory, context);
+  troublesOfPaths.push(...notifiedTroubles(notified, troublesOfPaths));
   const cutOff = new Set(troublesOfPaths.filter(({ nature }) => nature === 'data').flatMap(({ nodes = [] }) => nodes));
   const troubles = [
     ...troublesOfPaths,
@@ -51,7 +54,7 @@ function assess(memory: SanMemory, context: SystemContext): SystemAssessment | u
   const ends = sanAlertEnds(ending, concerned, layout, memory);
   const times = (layout.paths.length > 0 ? layout.paths : [...layout.groups, ...layout.pools]).map(({ at }) => at);
   const hangs = Object.values(memory.lvm).some(({ failed }) => failed?.status === NODE_ANSWER_STATUS.hangs);
-  if (times.length + troubles.length === 0 && !hangs) return undefined;
+  if (times.length + troubles.length + notified.length === 0 && !hangs) return undefined;
   const unknown = [
     ...describeUnreadNodes('Paths', memory.multipath, context),
     ...describeUnreadNodes('iSCSI sessions', memory.iscsi, context),

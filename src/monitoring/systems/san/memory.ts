@@ -1,17 +1,21 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/alerts/news.ts';
-import { WEEK } from '../../../core/basics/time-units.ts';
+import { HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { num } from '../../../core/pve/answers/fields.ts';
+import { isWebhookEndpoint, readNotification } from '../../detectors/notification-text.ts';
 import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
 import { storageRows } from '../../detectors/resources.ts';
 import type { AffectedByKey } from '../affected.ts';
 import {
   askedNodeOf,
+  hasLeftCluster,
   nodeQuestionEndpoint,
   parseNodeQuestion,
   type ReadingsByNode,
   recordNodeReading,
 } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { multipathNode, type NotifiedVolume, withNotice } from './notified.ts';
 
 /** Keeps what the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
 
@@ -79,6 +83,7 @@ export interface SanMemory {
   concerned?: AffectedByKey;
   /** The nodes of which a missing path or volume was forgotten since the last assessment. */
   forgetful: string[];
+  notified?: readonly NotifiedVolume[];
 }
 
 /** What is gone without a trace for this long counts as removed on purpose. */
@@ -88,15 +93,33 @@ const THIN_POOLS_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
 
 export const readsEndpoint = (endpoint: string): boolean =>
   pathWithoutQuery(endpoint) === '/cluster/resources' ||
+  isWebhookEndpoint(endpoint) ||
   THIN_POOLS_PATH.test(pathWithoutQuery(endpoint)) ||
   ['multipath', 'iscsi', 'lvm'].includes(parseNodeQuestion(endpoint)?.question ?? '');
 
-export function record(memory: SanMemory, observation: Observation): void {
+export function record(memory: SanMemory, observation: Observation, { at, world }: SystemContext): void {
+  if (isWebhookEndpoint(observation.endpoint)) {
+    const notice = readNotification(observation.data);
+    const sender = notice && multipathNode(notice, world);
+    if (notice && sender) memory.notified = withNotice(memory.notified ?? [], sender, notice, at);
+    return;
+  }
   const { node, question } = parseNodeQuestion(observation.endpoint) ?? {};
   const apiNode = THIN_POOLS_PATH.exec(pathWithoutQuery(observation.endpoint))?.[1];
   if (node) trackWayCounts(memory, node, recordAndCountWays(memory, question, observation), observation.at);
   else if (apiNode) recordLvm(memory, lvmOfApi, { ...observation, endpoint: nodeQuestionEndpoint(apiNode, 'lvm') });
   else recordStorages(memory, observation.data);
+}
+
+/** A notice holds until polling sees all paths of its volume. Its recovery may never come, as after a reboot. */
+export function currentNotices(memory: SanMemory, { at, world }: SystemContext): readonly NotifiedVolume[] {
+  memory.notified &&= memory.notified.filter(({ node, wwid, of, matter, at: toldAt }) => {
+    const { facts, at: polledAt = 0 } = memory.multipath[node]?.good ?? {};
+    const isPolled = facts?.maps.some(({ uuid, paths }) => !wwid || (uuid === wwid && paths.length >= of));
+    if (hasLeftCluster(node, world) || (isPolled && polledAt > toldAt)) return false;
+    return at - toldAt < (matter === 'restored' ? HOUR : SAN_FORGOTTEN_AFTER);
+  });
+  return memory.notified ?? [];
 }
 
 /** A repair begins by deactivating the pool, and LVM then no longer says that it has failed. */

@@ -34,7 +34,7 @@ export function summarizeSanState(
   if (!isKnown) return 'partly unknown';
   if (ways.length > 0) return `OK, ${countOf(sumSanWays(ways, 'of'), 'path')}`;
   if (pools.length > 0) return `OK, ${countOf(pools.length, 'thin pool')}`;
-  return `OK, ${countOf(groups.length, 'volume group')}`;
+  return groups.length > 0 ? `OK, ${countOf(groups.length, 'volume group')}` : 'paths restored';
 }
 
 export function sanReport({
