@@ -1,0 +1,25 @@
+import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
+import { IDENTITY_VERSION, keepsIdentities } from '../../../src/core/pve/guest-identity.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import type { PlacementObstacle } from './verdict.ts';
+
+/** In a half-upgraded cluster, Proxmox lets no guest with an identity move to a node that would drop it. */
+
+/** It is undefined for a node that does not answer. */
+export async function nodeKeepsIdentities(node: string, reader: ClusterReader): Promise<boolean | undefined> {
+  return keepsIdentities(answerOf(await attempt(() => reader.node(node)))?.pveVersion);
+}
+
+/** Those of `targets` that are too old for a guest that has got its identity on `source`. */
+export async function nodesTooOldFor(source: string, targets: readonly string[], reader: ClusterReader) {
+  if (targets.length === 0 || !(await nodeKeepsIdentities(source, reader))) return [];
+  const answers = await Promise.all(targets.map((node) => nodeKeepsIdentities(node, reader)));
+  return targets.filter((_, index) => answers[index] === false);
+}
+
+export const tooOldObstacle = (node: string) =>
+  ({
+    code: 'identity',
+    why: `${node} needs Proxmox VE ${IDENTITY_VERSION} or newer to keep the guest’s identity`,
+    next: `update ${node} first: {root}node update node:${node}`,
+  }) satisfies PlacementObstacle;
