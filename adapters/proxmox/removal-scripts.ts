@@ -1,4 +1,5 @@
 import { fail } from '../../src/core/failure.ts';
+import { removeRightsLine } from './replace-token.ts';
 import { NOTIFICATION_MATCHER, NOTIFICATION_TARGET } from './setup-text.ts';
 
 /**
@@ -32,7 +33,10 @@ function readTokenId(token: string): { readonly user: string; readonly name: str
 export function pveRemovalScript(token: string): string {
   const { user, name } = readTokenId(token);
   return bashScript(`tokens() { pveum user token list "$1" --output-format json | rows '$_->{tokenid}'; }
-drop() { pveum user token remove "$1" "$2"; echo "removed the token $2 of $1"; }
+drop() {
+  ${removeRightsLine('pve', '"$1!$2"')}
+  pveum user token remove "$1" "$2"; echo "removed the token $2 of $1"
+}
 USERS=$(pveum user list --output-format json | rows '$_->{userid}')
 if has '${user}' "$USERS"; then
   TOKENS=$(tokens '${user}')

@@ -1,6 +1,7 @@
 import { fail } from '../../src/core/failure.ts';
 import { TOKEN_GENERATION_MARK, tokenSeriesOf } from '../../src/core/pve/token-series.ts';
 import type { ProxmoxProduct } from '../../src/core/site/monitoring-rights.ts';
+import { chooseExpiryLines, READ_TOKEN_POLICY } from './token-expiry.ts';
 
 /** These scripts make the successor of an API token, and delete a token. Root runs them on a node or a Backup Server. */
 
@@ -11,6 +12,8 @@ const COMMANDS = {
     remove: 'user token remove',
     add: "qw(user token add), $user, $name, '--privsep', $old->{privsep} // 1, qw(--output-format json)",
     give: "qw(acl modify), $_->{path}, '--roles', $_->{roleid}, '--tokens', $id",
+    take: 'qw(acl delete), $_->{path}, q(--roles), $_->{roleid}, q(--tokens), $_->{ugid}',
+    policy: READ_TOKEN_POLICY,
     separator: '=',
   },
   pbs: {
@@ -19,6 +22,8 @@ const COMMANDS = {
     remove: 'user delete-token',
     add: 'qw(user generate-token), $user, $name',
     give: "qw(acl update), $_->{path}, $_->{roleid}, '--auth-id', $id",
+    take: 'qw(acl update), $_->{path}, $_->{roleid}, q(--auth-id), $_->{ugid}, qw(--delete true)',
+    policy: 'undef',
     separator: ':',
   },
 } as const;
@@ -34,9 +39,21 @@ function splitTokenId(id: string): { readonly user: string; readonly name: strin
   });
 }
 
+/**
+ * Proxmox VE keeps the rights of a deleted token in `user.cfg`, and all its programs then warn of them. `quotedId` is a
+ * word of the shell.
+ */
+export function removeRightsLine(product: ProxmoxProduct, quotedId: string): string {
+  const { program, take } = COMMANDS[product];
+  const perl = `system(q(${program}), ${take}) and exit 1 for grep { $_->{ugid} eq $ENV{ID} } @{decode_json $_}`;
+  return `${program} acl list --output-format json | ID=${quotedId} perl -MJSON::PP -0777 -ne '${perl}'`;
+}
+
+/** The token goes even if its rights could not be removed, since its secret may have leaked. */
 export function removeTokenLine(product: ProxmoxProduct, id: string): string {
   const { user, name } = splitTokenId(id);
-  return `${COMMANDS[product].program} ${COMMANDS[product].remove} ${user} ${name}`;
+  const { program, remove } = COMMANDS[product];
+  return `${removeRightsLine(product, `'${id}'`)}; ${program} ${remove} ${user} ${name}`;
 }
 
 /** Proxmox forgets the rights of a deleted token. This says what its successor gets then. */
@@ -49,9 +66,9 @@ export interface DeletedTokenRights {
 
 const EXIT_CODE_NOTHING_TO_COPY = 200;
 
-/** The new token gets the old one's user, ACL entries and privilege separation, and its expiry date unless that has passed. */
+/** The new token gets the old one's user, ACL entries and privilege separation, and a renewed expiry date. */
 export function successorTokenScript(product: ProxmoxProduct, oldId: string, ifDeleted?: DeletedTokenRights): string {
-  const { program, list, add, give, separator } = COMMANDS[product];
+  const { program, list, add, give, policy, separator } = COMMANDS[product];
   const { user, name } = splitTokenId(oldId);
   const copy = String.raw`perl - <<'BASCULE_END'
 use strict; use JSON::PP;
@@ -67,7 +84,7 @@ unless ($old || ($has_user && @rights)) { warn "There are no rights of $model to
 my ($name, $number) = ($series, 1);
 $name = "$series${TOKEN_GENERATION_MARK}" . ++$number while $tokens{$name};
 my $id = "$user!$name";
-my @expiry = ($old->{expire} // 0) > time ? ('--expire', $old->{expire}) : ();
+${chooseExpiryLines(policy, '($old->{expire} // 0) > time ? $old->{expire} : 0').join('\n')}
 my ($secret) = run(${add}, @expiry) =~ /"value" *: *"([^"]+)"/ or die "$id got no secret\n";
 run(${give}, '--propagate', $_->{propagate} ? 1 : 0) for @rights;
 print "\nPaste this line where bascule init asks for it:\n", $id, '${separator}', "$secret\n";

@@ -1,6 +1,7 @@
 import { PVE_TOO_OLD } from '../../src/core/pve/versions.ts';
 import type { CommandWithPrivileges } from './command-privileges.ts';
 import { AGENTS_ROLE, backupStorageRole, changingRoles, type PveRole, WATCH_ROLE } from './roles.ts';
+import { EXPIRY_FUNCTION } from './token-expiry.ts';
 
 /**
  * `bascule init` prints this block for a root shell of any node. It adds roles, user and token, and prints one line to
@@ -40,7 +41,8 @@ export function pveSetupScript(
     `NAME=${token}; N=2`,
     `while [[ "$TOKENS" =~ \\"tokenid\\"\\ *:\\ *\\"$NAME\\" ]]; do NAME=${token}-$N; N=$((N+1)); done`,
     `ID='${USER}!'"$NAME"`,
-    `SECRET=$(pveum user token add ${USER} "$NAME" --privsep 1 --output-format json | sed -E 's/.*"value" *: *"([^"]*)".*/\\1/')`,
+    ...EXPIRY_FUNCTION,
+    `SECRET=$(pveum user token add ${USER} "$NAME" --privsep 1 $(expiry) --output-format json | sed -E 's/.*"value" *: *"([^"]*)".*/\\1/')`,
     ...(onlyReads ? LOOK_FUNCTION : []),
     giveToLook(WATCH_ROLE),
     ...furtherRoles,

@@ -8,6 +8,7 @@ import {
 } from './command-privileges.ts';
 import { BACKUP_RIGHTS_ALLOW, BACKUP_RIGHTS_SHOW, giveBackupRightsLines } from './reading-token.ts';
 import { AGENTS_ROLE, addRoleLine, changingRoles, type PveRole, WATCH_ROLE } from './roles.ts';
+import { EXPIRY_FUNCTION } from './token-expiry.ts';
 
 /**
  * `bascule setup pve` prints what an administrator pastes on a node so that Proxmox VE speaks to the bot. It changes
@@ -80,7 +81,8 @@ function readingText(): readonly string[] {
     '#    guests, and the names of all backups.',
     addRoleLine(WATCH_ROLE),
     `pveum user add bascule@pve --comment 'Bascule, the chat bot'`,
-    'pveum user token add bascule@pve watch --privsep 1',
+    ...EXPIRY_FUNCTION,
+    'pveum user token add bascule@pve watch --privsep 1 $(expiry)',
     `pveum acl modify / --roles BasculeWatch --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
   ];
 }
@@ -104,10 +106,14 @@ function notificationsText(cluster: string, hook: string): readonly string[] {
   return [
     '# 2. The target. Type the secret when you are asked: it stays out of the history and of this text.',
     '#    Webhooks need Proxmox VE 8.3 or newer. Paste everything from this brace to the last one at once.',
+    '#    To change the secret or the address, paste that part again.',
     // Without the braces, `read` can take the next pasted line for the secret.
     '{',
     `read -rsp 'hookSecret of ${cluster}: ' SECRET; echo`,
-    `pvesh create /cluster/notifications/endpoints/webhook --name ${NOTIFICATION_TARGET} --method post \\`,
+    `exists() { pvesh get "/cluster/notifications/$1" --output-format json | grep -E "\\"name\\" *: *\\"$2\\"" >/dev/null; }`,
+    `HOW=(create /cluster/notifications/endpoints/webhook --name ${NOTIFICATION_TARGET})`,
+    `exists endpoints/webhook ${NOTIFICATION_TARGET} && HOW=(set /cluster/notifications/endpoints/webhook/${NOTIFICATION_TARGET})`,
+    `pvesh "\${HOW[@]}" --method post \\`,
     `  --url '${hook}' \\`,
     `  --header "name=Authorization,value=$(printf '%s' 'Bearer {{ secrets.bot }}' | base64 -w0)" \\`,
     `  --header 'name=Content-Type,value=${base64('application/json')}' \\`,
@@ -121,7 +127,8 @@ function notificationsText(cluster: string, hook: string): readonly string[] {
     '',
     '# 3. The matcher: everything, so that the bot and not Proxmox decides what is posted. Forwarded system mail',
     '#    (SMART, ZED) has the severity unknown, which a filter by severity would drop.',
-    `pvesh create /cluster/notifications/matchers --name ${NOTIFICATION_MATCHER} --target ${NOTIFICATION_TARGET} --comment 'All to Bascule'`,
+    `exists matchers ${NOTIFICATION_MATCHER} ||`,
+    `  pvesh create /cluster/notifications/matchers --name ${NOTIFICATION_MATCHER} --target ${NOTIFICATION_TARGET} --comment 'All to Bascule'`,
     '#    Mail is still sent as before: the default matcher does not change.',
     '',
     '# 4. Backup jobs that send mail by themselves never reach a webhook. Those that do:',
@@ -173,7 +180,7 @@ function changesText({ changes, major, replicates, backupRights }: PveSetup): re
     '#    Fewer: print this again with --for "ct start" --for snapshot, and so on. Nothing here may change users, rights or the settings of nodes.',
     ...allowedLines(roles),
     ...roles.map(addRoleLine),
-    'pveum user token add bascule@pve operate --privsep 1',
+    'pveum user token add bascule@pve operate --privsep 1 $(expiry)',
     `pveum acl modify / --roles BasculeWatch --tokens 'bascule@pve!operate'`,
   ];
   if (major >= 9)

@@ -98,6 +98,8 @@ function subjectNames(news: News): readonly string[] {
   if (isKind(kind, 'link-down', 'link-up'))
     return [`corosync link ${ALERT_KEYS.corosyncLink.read(incident)?.link ?? incident}`];
   if (kind === 'node-crashed' && node) return [node];
+  const inMaintenance = ALERT_KEYS.datastoreMaintenance.read(incident);
+  if (inMaintenance) return [`${inMaintenance.store} on ${inMaintenance.server}`];
   const guests = guestsWithProblem(news);
   if (!isRootCause(news) && guests.length > 0) return guests.map(vmidAndName);
   const isAboutStorage = isRootCause(news) || isKind(kind, 'zfs-degraded', 'zfs-ok');

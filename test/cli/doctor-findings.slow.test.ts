@@ -19,6 +19,7 @@ import { useRealTime } from '../setup/time.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { runWithPveum } from './init/token-programs.ts';
 
 // A certificate is good for two years from the real time too.
 useRealTime();
@@ -127,6 +128,25 @@ test('what is wrong is named, each with a remedy, and no secret with it', async 
   expect(said).toMatch(/FAIL {2}Slack: channel C0NOWHERE/);
   expect(said).toMatch(/FAIL {2}webhook \/hooks\/pve\/off: .* answered 403/);
   for (const hidden of [slack.botToken, discord.token, 'another-secret', off.token]) expect(said).not.toContain(hidden);
+});
+
+test('rights that a deleted token has left are named, until a replication runs without the warning', async () => {
+  const own = await startSimulator({ pve: '9.2', speed: 0 });
+  onTestFinished(() => own.close());
+  const off = { urls: own.urls, token: own.token('bascule@pve!operate'), fingerprints: [own.fingerprint] };
+  async function afterReplication() {
+    const runs = () => [...own.world.nodes.values()].flatMap(({ replication }) => [...replication.values()]);
+    for (const node of own.world.nodes.values()) node.replication.clear();
+    own.replicationRound();
+    await vi.waitFor(() => expect(runs().some(({ log }) => log.length > 0)).toBe(true), 10_000);
+    return (await examined({ clusters: { off } })).lines.filter((line) => line.includes('old rights'));
+  }
+  own.withdrawToken('bascule@pve!watch');
+  expect(await afterReplication()).toEqual([
+    expect.stringMatching(/^WARN .*deleted tokens: bascule@pve!watch → .*pveum user modify root@pam$/),
+  ]);
+  runWithPveum('pveum user modify root@pam', own, folder);
+  expect(await afterReplication()).toEqual([]);
 });
 
 test('a vnet in use that the token may not use is named, with the line that grants it', async ({ onTestFinished }) => {

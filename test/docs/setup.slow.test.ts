@@ -74,10 +74,12 @@ function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'toke
   return {
     users: [{ userid: 'bascule@pve' }],
     roles: roles.map(([, id, privileges]) => ({ id: id!, privs: privileges!.split(',') })),
-    tokens: [...lines.matchAll(/^pveum user token add (\S+) (\w+) --privsep 1$/gm)].map(([, user, name]) => ({
-      id: `${user}!${name}`,
-      privsep: true,
-    })),
+    tokens: [...lines.matchAll(/^pveum user token add (\S+) (\w+) --privsep 1 \$\(expiry\)$/gm)].map(
+      ([, user, name]) => ({
+        id: `${user}!${name}`,
+        privsep: true,
+      }),
+    ),
     acl: grants.flatMap(([, path, role, user, token]) =>
       [user, token].flatMap((ugid) => (ugid ? [{ path: path!, role: role!, ugid }] : [])),
     ),

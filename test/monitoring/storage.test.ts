@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { describeNewsSubject } from '../../src/incidents/group-card.ts';
 import { guestsWithoutBackupJob } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recordings } from './detector-driver.ts';
+import { answers, gistOf, Living, LivingAlone, recordings } from './detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const RESOURCES = '/cluster/resources';
@@ -127,6 +128,15 @@ describe('a storage', () => {
       [],
     );
   });
+});
+
+test('a shared card names a datastore by its name, also once its maintenance has ended', () => {
+  const watch = new LivingAlone();
+  const sees = (row: object, at: number) =>
+    watch.sees('/status/datastore-usage', [{ store: 'second', ...row }], NOW + at, { via: 'pbs:vault' });
+  for (const at of [0, 90_000]) sees({ error: 'offline maintenance mode' }, at);
+  for (const at of [90_060, 91_000]) sees({ total: 100, used: 1 }, at);
+  expect(watch.news.map(describeNewsSubject)).toEqual(['second on vault', 'second on vault']);
 });
 
 test('a ZFS pool is told when it degrades, gets worse, and is well', () => {

@@ -21,6 +21,11 @@ sub remove {
     exit;
 }
 
+# Proxmox VE keeps the rights of a deleted token, and warns of them.
+for my $id (map { /^acl (\S+\@pve!\S+)/ } @lines) {
+    warn "user config - ignore invalid acl token '$id'\n" if !grep { $_ eq "token $id" } @lines;
+}
+
 local $_ = join ' ', $0 =~ s{.*/}{}r =~ s/proxmox-backup-manager/pbs/r, @ARGV;
 if (s/ --output-format json$//) {
     list('user (?<userid>.*)') if /^\w+ user list$/;
@@ -34,5 +39,6 @@ remove("token $1!$2") if /^(?:pveum user token remove|pbs user delete-token) (\S
 remove("user $1") if /^(?:pveum user delete|pbs user remove) (\S+)$/;
 remove("role $1") if /^pveum role delete (\S+)$/;
 remove("acl $3 $2 $1") if /^pbs acl update (\S+) (\S+) --auth-id (\S+) --delete true$/;
+remove("acl $3 $2 $1") if /^pveum acl delete (\S+) --roles (\S+) --tokens (\S+)$/;
 remove("$1") if /^pvesh delete (\S+)$/;
 die "unknown command: $_\n";

@@ -1,4 +1,5 @@
 import type { SimulatedToken, User } from '../cluster/state.ts';
+import { validAcl } from '../cluster/user-config.ts';
 import {
   type ApiRoute,
   type ApiRow,
@@ -28,7 +29,7 @@ const maySeeAcl = (call: RouteCall) =>
 
 function listAcl(call: RouteCall): ApiRow[] {
   if (!maySeeAcl(call)) return [];
-  return call.state.acl.map(({ path, role, ugid, propagate }) => ({
+  return validAcl(call.state).map(({ path, role, ugid, propagate }) => ({
     path,
     roleid: role,
     ugid,
@@ -91,6 +92,7 @@ function requireUser(call: RouteCall): User {
 function updateUser(call: RouteCall): null {
   requireQuorumToWrite(call, `update user failed: cfs-lock 'file-user_cfg' error: no quorum!`);
   const user = requireUser(call);
+  call.state.acl = validAcl(call.state);
   if (call.params.enable !== undefined) user.enable = call.params.enable === '1';
   if (call.params.expire !== undefined) user.expire = Number(call.params.expire);
   if (call.params.comment !== undefined) user.comment = call.params.comment;

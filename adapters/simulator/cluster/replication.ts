@@ -11,6 +11,7 @@ import type {
   SimulatedReplicationState,
 } from './state.ts';
 import { nodeLogTime } from './time-zone.ts';
+import { userConfigWarnings } from './user-config.ts';
 import { kindLabel, type World } from './world.ts';
 
 /** The replication scheduler of every node. Jobs run without task, as in Proxmox. */
@@ -221,6 +222,7 @@ export class ReplicationScheduler {
     const log = (line: string) => state.log.push(`${nodeLogTime(world)} ${job.id}: ${line}`);
     log('start replication job');
     log(`guest => ${kindLabel(guest)} ${guest.vmid}, running => ${Number(guest.running)}`);
+    for (const warning of userConfigWarnings(world.state)) log(`(remote_prepare_local_job) ${warning}`);
     return log;
   }
 

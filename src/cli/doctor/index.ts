@@ -41,6 +41,7 @@ import { externalCephChecks } from './external-ceph.ts';
 import { guestAgentFindings } from './guest-agents.ts';
 import { installationChecks } from './installation.ts';
 import { kubernetesChecks } from './kubernetes.ts';
+import { leftoverRightsFindings } from './leftover-rights.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { networkChecks } from './network.ts';
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
@@ -183,6 +184,7 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
       ...(await clusterFindings(name, entry, config, connection.reader())),
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
       ...otherTokenFindings(`${name}: other tokens`, 'pve', entry.token, await connection.observe(USER_LISTS.pve)),
+      ...(await leftoverRightsFindings(`${name}: old rights`, connection.reader())),
     ]),
 });
 

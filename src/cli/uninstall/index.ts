@@ -1,5 +1,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { NOTIFICATION_MATCHER, NOTIFICATION_TARGET } from '../../../adapters/proxmox/setup-text.ts';
 import { connectBackupServers, connectClusters } from '../../app.ts';
 import { writtenValuesIn } from '../../config/outline.ts';
 import { readConfig } from '../../config/read.ts';
@@ -172,6 +173,24 @@ function reportUnfinished(open: readonly string[], how: string): number {
 /** These secrets have ended above, or end with the app of their chat. */
 const SETTLED_SECRET = /^(clusters\.[^.]+\.(token|shell\.key|watch\.hookSecret)|pbs\..*|(slack|discord)\..*)$/;
 
+function listLeftOnServers({ clusters, pbs, deadMan }: Config): string[] {
+  const remove = 'proxmox-backup-manager notification';
+  const removeWebhook = `${remove} matcher delete ${NOTIFICATION_MATCHER}; ${remove} endpoint webhook delete ${NOTIFICATION_TARGET}`;
+  const webhooks = Object.entries(pbs)
+    .filter(([, { hookSecret }]) => hookSecret !== undefined)
+    .map(([name]) => `Delete the webhook on the Backup Server ${name}, as root: ${removeWebhook}`);
+  const users = [...Object.values(clusters), ...Object.values(pbs)].map(({ token }) => token.replace(/!.*/s, ''));
+  const ownUsers = new Set(users.filter((user) => !/^bascule@(pve|pbs)$/.test(user)));
+  return [
+    ...webhooks,
+    ...[...ownUsers].map((user) => `Delete the user ${user} and its rights, unless something else needs it.`),
+    ...(deadMan ? ['Delete the heartbeat check at its service, or it reports the bot as down.'] : []),
+    'Guests keep their tags, notes, backup jobs and replication jobs. Jobs that you switched to the notification system stay so.',
+    'Snapshots, backups, kept disks and copies on copy hosts stay. Schedules of the bot no longer make or delete any.',
+    'A drained node stays in maintenance, and Ceph keeps a noout that the bot has set. End those in Proxmox.',
+  ];
+}
+
 function listWhatIsLeft(
   file: string,
   config: Config,
@@ -187,9 +206,11 @@ function listWhatIsLeft(
   if (others.length > 0) lines.push(`Revoke these secrets where they were issued: ${others.join(', ')}`);
   for (const { shell } of Object.values(config.clusters))
     if (shell?.jump && shell.key === undefined) lines.push(`Delete the key of the SSH agent on ${shell.jump.host}.`);
+  lines.push(...listLeftOnServers(config));
   if (Object.values(config.clusters).some(({ shell }) => shell))
     lines.push(
       'Older snapshots, backups, replicas and kept disks still hold the accounts and keys of SSH grants. Remove them in any guest that starts from one.',
+      'Guests keep the home folders of SSH grants, and accounts that outlived a grant. Nodes keep the package sudo.',
     );
   const leftovers = findLeftovers(file, config).flatMap(({ unused, shared }) => [...unused, ...shared]);
   const named = new Set([...secretFilesNamedIn(file), ...(service?.environmentFiles ?? []), ...leftovers]);

@@ -22,6 +22,9 @@ const NO_CAUSE = anyOf(
   /(?:file changed as we read it|file removed before we read it|socket ignored)$|^file has vanished|^Backup job finished/,
 );
 
+/** Each program that reads `user.cfg` warns of the entries that it skips, such as the rights of a deleted token. */
+const USER_CONFIG_WARNING = /(?:: )?user config - (?:ignore|invalid) .*/;
+
 /** These lines report progress, unless they also read like an error. */
 const PROGRESS = anyOf(
   /^(?:task started by HA|generating cloud-init|swtpm_setup: (?:Not overwriting|Starting)|trying |OK$|\d+%|\d\d:\d\d:\d\d )/,
@@ -70,7 +73,7 @@ interface Message {
 export function firstErrorLines(status: string, log: readonly string[] = []): string[] {
   const ending = status
     .split('\n')
-    .map((line) => line.trim())
+    .map((line) => line.replace(USER_CONFIG_WARNING, '').trim())
     .filter((line, index) => line !== '' && (index === 0 || !NO_CAUSE.test(line)));
   const isTelling = ending.some((line) => !onlySaysItFailed(line));
   const messages = readMessages(log).filter(({ lines }) => !lines.every((line) => status.includes(line)));
@@ -97,7 +100,7 @@ function readMessages(log: readonly string[]): Message[] {
     const printed = line.slice(prefix.length);
     const text = printed.replace(LXC_PREFIX, '').trim();
     if (CLEANUP_BEGINS.test(text) && messages.length > 0) break;
-    if (text === '') continue;
+    if (text === '' || USER_CONFIG_WARNING.test(text)) continue;
     const kind = classifyLine(text, level !== undefined || LXC_PREFIX.test(printed));
     if (open && kind && kind !== 'echo' && continues(open, printed)) {
       open.lines.push(text);

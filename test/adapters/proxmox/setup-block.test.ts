@@ -33,6 +33,7 @@ function paste(
     inRole = ['VM.Audit'],
     acl = [] as object[],
     nodes = ['pve'],
+    options = {},
   } = {},
 ) {
   const json = (value: unknown) => `echo '${JSON.stringify(value)}'`;
@@ -50,7 +51,7 @@ function paste(
   const privileges = json(Object.fromEntries(inRole.map((privilege) => [privilege, 1])));
   program(
     'pvesh',
-    `case "$2" in /nodes) ${json(nodes.map((name) => ({ id: `node/${name}`, node: name, type: 'node' })))} ;; /access/roles/${roles}) ${privileges} ;; *) echo 'no such role' >&2; exit 2 ;; esac`,
+    `case "$2" in /cluster/options) ${json(options)} ;; /nodes) ${json(nodes.map((name) => ({ id: `node/${name}`, node: name, type: 'node' })))} ;; /access/roles/${roles}) ${privileges} ;; *) echo 'no such role' >&2; exit 2 ;; esac`,
   );
   const { stdout, stderr } = spawnSync('bash', ['--norc', '-i'], {
     input: `set -H\n${block}\nexit\n`,
@@ -59,6 +60,18 @@ function paste(
   });
   return { stdout, stderr, calls: readFileSync(join(node, 'calls'), 'utf8').split('\n') };
 }
+
+test.each([
+  [{ 'max-lifetime': '7776000', 'require-expiry': 1 }, 90],
+  [{ 'require-expiry': 1 }, 365],
+  [{ 'require-expiry': 0, 'require-privilege-separation': 1 }, undefined],
+])('under the token policy %j, the token lasts %s days', (policy, days) => {
+  const { calls, stderr } = paste(pveSetupScript([]), { pve: '9.3.1', options: { 'token-policy': policy } });
+  const [, end] = /token add .* --expire (\d+) /.exec(calls.join('\n')) ?? [];
+  const now = Number(spawnSync('date', ['+%s']).stdout);
+  expect(end && Math.round((Number(end) - now) / 86_400)).toBe(days);
+  expect(/^The new token expires on /m.test(stderr)).toBe(days !== undefined);
+});
 
 test('it makes a token with nothing but the roles that look', () => {
   const { stdout, calls } = paste(pveSetupScript([]));

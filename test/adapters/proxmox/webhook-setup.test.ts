@@ -16,9 +16,11 @@ const setup = { cluster: 'off', url: 'https://bot.example', hasSecret: true, rea
 const inManual = /### From a Backup Server.*?```sh\n(.*?)\n```/s.exec(read('../../../docs/alerts.md'))![1]!;
 
 /** Returns the arguments of each call of Proxmox's programs. The secret is typed after the whole text. */
-function paste(text: string): string[][] {
+function paste(text: string, existing: readonly string[] = []): string[][] {
+  const list = JSON.stringify(existing.map((name) => ({ name })));
   const standIns = ['pvesh', 'pveum', 'perl', 'proxmox-backup-manager'].map(
-    (name) => `${name}() { printf '%s\\t' "$@"; echo; }`,
+    (name) =>
+      `${name}() { case "$*" in *'--output-format json') echo '${list}' ;; *) printf '%s\\t' "$@"; echo ;; esac; }`,
   );
   const printed = execFileSync('bash', { input: [...standIns, text, SECRET, ''].join('\n'), encoding: 'utf8' });
   return printed.split('\n').map((line) => line.split('\t'));
@@ -68,6 +70,14 @@ describe.each([
     const [target, matcher] = [callWith('--url'), callWith('--target')];
     expect(valuesOf(matcher, '--target')).toEqual([nameOf(target)]);
     expect(nameOf(matcher)).not.toBe(nameOf(target));
+  });
+
+  test('pasted again, sets the new secret and creates nothing twice', () => {
+    const calls = paste(text, ['bascule', 'all-to-bascule']);
+    const target = calls.find((call) => call.includes('--url'))!;
+    expect(target.join(' ')).toMatch(/^(set \S+\/webhook\/|notification endpoint webhook update )bascule --method/);
+    expect(pairsOf(target, '--secret')).toEqual([['bot', SECRET]]);
+    expect(calls.filter((call) => call.includes('--target'))).toEqual([]);
   });
 
   test('makes a target whose webhooks the bot accepts and understands', async () => {

@@ -1,11 +1,13 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { removeTokenLine, successorTokenScript } from '../../../adapters/proxmox/replace-token.ts';
+import { userConfigWarnings } from '../../../adapters/simulator/cluster/user-config.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { BOT_KEYS_FOLDER } from '../../../adapters/ssh/node-paths.ts';
@@ -19,9 +21,12 @@ import { createPrompter } from '../../../src/cli/init/prompter.ts';
 import { revokeOldSecretsStep } from '../../../src/cli/init/replace/old-secrets.ts';
 import { replaceSecretStep, tokenFileSteps } from '../../../src/cli/init/replace/steps.ts';
 import type { InitRun, RootScriptOffer, RootScripts } from '../../../src/cli/init/types.ts';
+import type { OptionValues } from '../../../src/cli/option-values.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { runUninstall } from '../../../src/cli/uninstall/index.ts';
 import { listSecretFilesOfInit } from '../../../src/cli/uninstall/this-machine.ts';
 import { readConfig } from '../../../src/config/read.ts';
+import { DAY } from '../../../src/core/basics/time-units.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { hasReadingTokenName, isSameTokenSeries } from '../../../src/core/pve/token-series.ts';
 import { startBackupServer } from '../../support/fakes/backup-server.ts';
@@ -130,6 +135,25 @@ describe('a Proxmox token', () => {
     expect(read('bascule.env')).toBe(`THE_SECRET=${simulator.token(`${OLD}-gen2`)}\n`);
   });
 
+  test('leaves no rights that Proxmox would warn of', async () => {
+    await init({ replace: 'pve-token' }, { asRoot });
+    expect(ids()).toEqual([`${OLD}-gen2`]);
+    expect(userConfigWarnings(simulator.world.state)).toEqual([]);
+  });
+
+  test.each([
+    [{ 'max-lifetime': 30 * DAY }, 400, 30],
+    [{ 'max-lifetime': 30 * DAY }, -1, 30],
+    [{ 'require-expiry': 1 }, -1, 365],
+    [undefined, 3, 365],
+  ])('under the policy %j, with %i days left, gets %i days', (policy, left, days) => {
+    const now = Number(execFileSync('date', ['+%s']));
+    const { tokens } = simulator.world.state;
+    tokens.get(OLD)!.expire = now + left * DAY;
+    runWithPveum(successorTokenScript('pve', OLD), simulator, folder, policy);
+    expect((tokens.get(`${OLD}-gen2`)!.expire - now) / DAY).toBeCloseTo(days, 1);
+  });
+
   test('stays valid after a failed restart, unless the admin insists', async () => {
     expect(await init({ replace: 'pve-token' }, { asRoot, afterFailedRestart: 'Enter' })).toContain('NOT finished');
     expect(ids()).toEqual([OLD, `${OLD}-gen2`]);
@@ -205,6 +229,28 @@ test('a token of a Backup Server keeps its rights', () => {
     'user generate-token bot@pbs look-gen2',
     'acl update /datastore/a DatastoreAudit --auth-id bot@pbs!look-gen2 --propagate 0',
   ]);
+});
+
+test('a token of a Backup Server loses its own rights before it is deleted', () => {
+  const acl = ['look', 'look-gen2'].map((name) => ({ ugid: `bot@pbs!${name}`, path: '/', roleid: 'Audit' }));
+  const script = removeTokenLine('pbs', 'bot@pbs!look');
+  const { calls } = runWithProgram(script, folder, 'proxmox-backup-manager', { 'acl list': JSON.stringify(acl) });
+  expect(calls.slice(1)).toEqual([
+    'acl update / Audit --auth-id bot@pbs!look --delete true',
+    'user delete-token bot@pbs look',
+  ]);
+});
+
+test('uninstall names the webhook of a Backup Server, and a user that the site has made', async () => {
+  const vault = { cluster: 'off', url: 'https://pbs.invalid:8007', token: 'bot@pbs!look:x', hookSecret: SECRET };
+  setUp({ pbs: { vault }, hooks: { port: 0 } }, 'a-secret-of-hooks-0123');
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  await runUninstall({ config: at('bascule.yaml'), script: true } as OptionValues);
+  const [, left] = write.mock.calls.join('').split('Left for you');
+  write.mockRestore();
+  expect(left).toMatch(/webhook on the Backup Server vault.*matcher delete all-to-bascule.*webhook delete bascule/);
+  expect(left?.match(/Delete the user \S+/g)).toEqual(['Delete the user bot@pbs']);
+  expect(left).toContain('Snapshots, backups, kept disks');
 });
 
 test.each(['a@pve!x;id', "a'@pve!x", '-a@pve!x', 'a@pve!x)'])('the id %s gets into no script', (id) => {

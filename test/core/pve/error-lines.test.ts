@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { firstErrorLines } from '../../../src/core/pve/error-lines.ts';
 
@@ -72,4 +73,13 @@ test('secrets are masked in the status and in the log', () => {
   const lines = firstErrorLines('cannot reach https://bob:hunter2secret@nas/', ['error: PASSWORD=hunter2secret']);
   expect(lines).toHaveLength(2);
   expect(lines.join()).not.toContain('hunter2');
+});
+
+test('the warnings about rights of a deleted token are never a cause', () => {
+  const recorded = new URL('../../recordings/pve/failover/replication-log-after-token-removal.json', import.meta.url);
+  const log = [...readFileSync(recorded, 'utf8').matchAll(/"t": "(.*)"/g)].map(([, line]) => line!);
+  expect(firstErrorLines('', log)).toEqual(['cannot receive incremental stream: out of space']);
+  const warning = "user config - ignore invalid acl token 'bascule@pve!operate'";
+  expect(firstErrorLines(`${warning}\nno quorum`, [`ERROR: ${warning}`, `[pve2] ${warning}`])).toEqual(['no quorum']);
+  expect(firstErrorLines(`command 'pct start' failed: ${warning}`)).toEqual(["command 'pct start' failed"]);
 });
