@@ -1,7 +1,9 @@
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
+import { identityIn } from '../cluster/identity.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
+import { runsPve93 } from '../cluster/versions.ts';
 import { configuredGuestName, guestDigest, haSidOf, type World } from '../cluster/world.ts';
 import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
@@ -152,6 +154,7 @@ export function guestResourceRow(call: RouteCall, guest: SimulatedGuest): ApiRow
   // Lock and tags come from the configuration, and not from the statistics of its node (PVE 9.2, source).
   const clusterFacts = {
     ...lockAndTags(guest),
+    ...(runsPve93(call.node) && identityIn(guest.config)),
     pool: visiblePoolOf(call, guest),
     hastate: state.ha.manager.services[haSidOf(guest)]?.state,
   };

@@ -1,3 +1,4 @@
+import { noteConfigWrite } from '../cluster/identity.ts';
 import { setGuestSetting } from '../cluster/pending-settings.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -91,6 +92,7 @@ function updateContainerConfig(call: RouteCall): null {
     else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
   }
   for (const key of removals) deleteSetting(call, guest, key);
+  noteConfigWrite(call.world, guest);
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
   return null;
 }

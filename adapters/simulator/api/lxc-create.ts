@@ -1,6 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { systemOfTemplate, warnWithoutNesting } from '../cluster/template-system.ts';
@@ -235,6 +236,7 @@ async function buildContainer(
     const { arch, ostype, systemd } = systemOfTemplate(template);
     guest.systemd = systemd;
     guest.config = { arch, ostype, ...initialConfig(call, keys, disks, volumes) };
+    setIdentity(world, guest);
     guest.lock = undefined;
     await run.pass(0.65, 'complete');
     run.log(`Detected container architecture: ${arch}`);

@@ -1,5 +1,6 @@
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { requireAllChunks } from '../cluster/backups.ts';
+import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
@@ -107,6 +108,7 @@ async function restoreFromArchive(
   run.log(`recovering backed-up configuration from '${archive}'`);
   await run.pass(0.1, 'locked');
   const { backup, config: archived } = openArchive(call, guest, archive);
+  const identity = identityAfterRestore(call, guest, archived);
   requireRestoredBridges(call, archived);
   const isPrivileged = guest.config.rootfs !== undefined && !Number(guest.config.unprivileged);
   if (archived['unprivileged'] !== '1' && !isPrivileged && !hasPrivilege(call, '/', 'Sys.Modify'))
@@ -136,6 +138,7 @@ async function restoreFromArchive(
   run.log('merging backed-up and given configuration..');
   world.reports.beforeChange(guest);
   guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
+  setIdentity(world, guest, identity);
   call.disks.restore(backup, guest);
   guest.lock = undefined;
   await run.pass(0.2, 'complete');

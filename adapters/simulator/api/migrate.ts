@@ -1,3 +1,4 @@
+import { identityObstacle, identityRefusal } from '../cluster/identity.ts';
 import { migrateGuest } from '../cluster/migration.ts';
 import { hostDevicesOf, unmappedDevicesOn } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -57,6 +58,7 @@ function startMigration(call: RouteCall, kind: SimulatedGuest['kind']): string {
       throw badParameters({ [key]: 'Only root may use this option.' });
   const guest = requireGuestOnNode(call, kind);
   checkRunning(call, guest, target);
+  if (identityObstacle(call.world, guest, target)) throw serverError(identityRefusal(target));
   const service = call.state.ha.manager.services[haSidOf(guest)];
 
   if (call.world.isHaManaged(guest, call.state))
@@ -103,7 +105,9 @@ function migrationPreconditions(call: RouteCall, kind: SimulatedGuest['kind']): 
   const otherNodes = [...call.world.nodes.keys()].filter((name) => name !== call.node.name);
   const row: ApiRow = { running: Number(guest.running) };
   if (kind === 'lxc') {
-    Object.assign(row, { 'allowed-nodes': otherNodes, 'not-allowed-nodes': {} });
+    const tooOld = otherNodes.filter((name) => identityObstacle(call.world, guest, name));
+    row['allowed-nodes'] = otherNodes.filter((name) => !tooOld.includes(name));
+    row['not-allowed-nodes'] = Object.fromEntries(tooOld.map((name) => [name, identityReason(call, guest, name)]));
   } else {
     Object.assign(row, vmPreconditions(call, guest, otherNodes));
     if (call.world.pve === '8.4') return row;
@@ -113,7 +117,12 @@ function migrationPreconditions(call: RouteCall, kind: SimulatedGuest['kind']): 
   return row;
 }
 
-/** The storages and mapped devices of the VM that a node lacks. */
+function identityReason({ world }: RouteCall, guest: SimulatedGuest, target: string): ApiRow {
+  const obstacle = identityObstacle(world, guest, target);
+  return obstacle ? { 'guest-identity-unsupported': obstacle } : {};
+}
+
+/** What the VM needs and a node lacks. */
 function obstaclesOn(call: RouteCall, guest: SimulatedGuest, target: string): ApiRow {
   const storageIds = new Set(Object.values(guest.config).map((value) => String(value).split(':')[0] ?? ''));
   const missingStorages = [...storageIds].filter((id) => {
@@ -121,7 +130,7 @@ function obstaclesOn(call: RouteCall, guest: SimulatedGuest, target: string): Ap
     return nodes !== undefined && !nodes.includes(target);
   });
   const missingDevices = unmappedDevicesOn(call.world, guest, target);
-  const obstacles: ApiRow = {};
+  const obstacles = identityReason(call, guest, target);
   if (missingStorages.length > 0) obstacles.unavailable_storages = missingStorages;
   if (missingDevices.length > 0) obstacles['unavailable-resources'] = missingDevices;
   return obstacles;

@@ -1,3 +1,4 @@
+import { noteConfigWrite } from '../cluster/identity.ts';
 import { setGuestSetting } from '../cluster/pending-settings.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { hasMemoryHotplug, mebibytesIn, memoryAfterHotplug } from '../cluster/vm-memory.ts';
@@ -85,6 +86,7 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
     if (/^unused\d+$/.test(key)) deleteUnusedVmDisk(call, guest, key);
     else setGuestSetting(guest, key, null);
   }
+  noteConfigWrite(call.world, guest);
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
   if (hotplugsMemory) hotplugMemory(guest, mebibytesIn(call.params.memory));
 }

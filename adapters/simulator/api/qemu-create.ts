@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { identityRefusal, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { runsPve93 } from '../cluster/versions.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -124,6 +126,7 @@ async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: s
     throw new Error(`${errorPrefix} ${(error as Error).message}`);
   }
   Object.assign(vm.config, { smbios1: `uuid=${randomUUID()}`, vmgenid: randomUUID() });
+  setIdentity(world, vm);
   vm.lock = undefined;
   state.pools.get(call.params.pool ?? '')?.vms.push(vm.vmid);
 }
@@ -181,6 +184,7 @@ function startClone(call: RouteCall): string {
   requireQuorumToWrite(call);
   if (original.lock !== undefined) throw serverError(`VM is locked (${original.lock})`);
   if (original.template && !isParamOn(call, 'full')) throw serverError('the simulator makes only full clones');
+  if (runsPve93(call.node) && !runsPve93(call.world.node(target))) throw serverError(identityRefusal(target));
   const isElsewhere = target !== call.node.name;
   if (storage !== undefined && !requireImageStorage(call, storage).shared && isElsewhere)
     throw serverError(`can't clone to non-shared storage '${storage}'`);

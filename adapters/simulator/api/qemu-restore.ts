@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { requireAllChunks } from '../cluster/backups.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -119,6 +120,7 @@ async function restoreFromArchive(
     if (guest.config.protection === 1) throw new Error(`unable to restore VM ${guest.vmid} - protection mode enabled`);
     if (guest.running) throw new Error(`unable to restore VM ${guest.vmid} - vm is running`);
     const { backup, config: archived } = openArchive(call, guest, archive);
+    const identity = identityAfterRestore(call, guest, archived);
     requireRestoredBridges(call, archived);
     requireDeviceRights(call, { ...guest, config: archived });
     const archivedDisks = Object.entries(archived).filter(
@@ -147,6 +149,7 @@ async function restoreFromArchive(
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
+    setIdentity(world, guest, identity);
     for (const [index, volid] of unusedVolids.entries()) guest.config[`unused${index}`] = volid;
     await run.pass(0.2, 'complete');
   } catch (error) {

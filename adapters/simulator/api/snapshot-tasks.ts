@@ -1,4 +1,5 @@
 import { nowInSeconds } from '../cluster/clock.ts';
+import { identityIn, noteConfigWrite, setIdentity } from '../cluster/identity.ts';
 import { replicatableVolumes, replicationStateOn } from '../cluster/replication.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -76,6 +77,7 @@ export async function createSnapshot(
   if (guest.parent !== undefined) snapshot.parent = guest.parent;
   if (isParamOn(call, 'vmstate') && guest.running) snapshot.vmstate = true;
   guest.lock = 'snapshot';
+  noteConfigWrite(call.world, guest);
   guest.snapshots.push(snapshot);
   try {
     if (guest.kind === 'qemu')
@@ -189,7 +191,9 @@ export async function rollBackToSnapshot(
   const kept = Object.entries(guest.config).filter(([key]) => key === 'description' || /^unused\d+$/.test(key));
   const { description: _description, ...before } = wanted.config;
   call.world.reports.beforeChange(guest);
+  const identity = identityIn(guest.config);
   guest.config = { ...before, ...Object.fromEntries(kept) };
+  setIdentity(call.world, guest, identity);
   delete guest.pending;
   guest.parent = name;
   guest.lock = undefined;

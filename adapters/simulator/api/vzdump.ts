@@ -1,5 +1,6 @@
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { backupsToPrune, retentionFromProxmox } from '../../../src/core/pve/retention.ts';
+import { noteConfigWrite } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { nodeLogTime } from '../cluster/time-zone.ts';
@@ -169,6 +170,7 @@ async function backUpGuest(
     run.log(`INFO: status = ${guest.running ? 'running' : 'stopped'}`);
     if (guest.lock !== undefined) throw new Error(`${guestKindLabel(kind)} is locked (${guest.lock})`);
     guest.lock = 'backup';
+    noteConfigWrite(call.world, guest);
     locked = true;
     row.name = configuredGuestName(guest);
     const archive = await writeArchive(call, guest, storage, run, startedAt);

@@ -4,6 +4,7 @@ import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts'
 import { randomMacAddress, storedNetworkLine } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
 import { nowInSeconds } from './clock.ts';
+import { noteConfigWrite } from './identity.ts';
 import type {
   ClusterState,
   NodeState,
@@ -23,7 +24,7 @@ import type {
   UserSpec,
   WorldSpec,
 } from './types.ts';
-import { apiVersionOf } from './versions.ts';
+import { apiVersionOf, runsPve93 } from './versions.ts';
 import { World } from './world.ts';
 
 const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
@@ -49,7 +50,7 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
   seedHa(state, nodes, clock);
   for (const each of spec.guests ?? []) if (each.pool !== undefined) state.pools.get(each.pool)?.vms.push(each.vmid);
   const qdevice = spec.qdevice && { ...spec.qdevice, connected: true };
-  return new World({
+  const world = new World({
     pve: apiVersionOf(pve),
     clock,
     cluster: spec.cluster,
@@ -60,6 +61,8 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
     zone: spec.zone ?? 'UTC',
     qdevice,
   });
+  for (const guest of guests) if (runsPve93(world.node(guest.node))) noteConfigWrite(world, guest);
+  return world;
 }
 
 /** Jobs have run before the world begins: the target holds a copy and the source remembers when. */

@@ -7,6 +7,7 @@ import type { EffectLog } from './faults.ts';
 import { SimulatedHaBalancer } from './ha-balancer.ts';
 import { betterHaNode, preferredHaNodes } from './ha-placement.ts';
 import { SimulatedWatchdogs } from './ha-watchdogs.ts';
+import { identityObstacle, identityRefusal } from './identity.ts';
 import { applyMaintenanceOrders } from './maintenance.ts';
 import { migrateGuest } from './migration.ts';
 import { startOnbootGuests } from './shutdown.ts';
@@ -314,7 +315,9 @@ export class SimulatedHaManager {
       if (guest.running) end();
       else copy();
     };
-    if (isContainer && guest.running)
+    const refuse: TaskWork = () => Promise.reject(new Error(identityRefusal(target)));
+    if (identityObstacle(this.#world, guest, target)) task(simulatedTaskType(guest, 'migrate'), refuse, end);
+    else if (isContainer && guest.running)
       task('vzshutdown', (run) => stopGuest(context, guest, run, 'shutdown'), copyIfOff);
     else copy();
   }

@@ -1,5 +1,6 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
 import { nowInSeconds } from './clock.ts';
+import { noteConfigWrite } from './identity.ts';
 import { applyPendingSettings } from './pending-settings.ts';
 import { replicatableVolumes, replicationStateOn } from './replication.ts';
 import { sendVolumes } from './replication-run.ts';
@@ -169,6 +170,7 @@ export async function migrateGuest(
     throw new Error('migration aborted');
   }
   guest.node = target;
+  noteConfigWrite(world, guest);
   guest.lock = undefined;
   const { effects, by } = context;
   effects.add({ kind: 'migrate', id: String(guest.vmid), node: target, by, at: world.clock.now(), upid: run.upid });

@@ -59,6 +59,8 @@ function finish({ world, node }: AgentState, installation: SimulatedInstallation
     return;
   }
   installation.touched = true;
+  if (installation.upgrade.install.some(({ name, to }) => name === 'pve-manager' && to.startsWith('9.3')))
+    world.node(node).pve = '9.3';
   installation.keptConfigs = packages.editedConfigs.splice(0);
   packages.kernels.push(...kernelsIn(installation.upgrade));
   for (const upgrade of [packages.offered, packages.lists?.upgrade]) {

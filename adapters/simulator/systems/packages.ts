@@ -1,5 +1,6 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { NeedrestartAnswer, PackageUpdate, RepositoryState } from '../../../src/core/node-program/node-updates.ts';
+import { runsPve93 } from '../cluster/versions.ts';
 import type { World } from '../cluster/world.ts';
 
 /** The packages of each node. Tests and the demo's switches change the object that `packagesOf` returns. */
@@ -76,6 +77,8 @@ function firstOffer(world: World, node: string): SimulatedUpgrade {
       { name: `proxmox-kernel-${next.split('.', 2).join('.')}`, from: kernel, to: next, security: false },
       { name: `proxmox-kernel-${next}-pve-signed`, from: null, to: next, security: false },
     );
+  if (!runsPve93(world.node(node)) && [...world.nodes.values()].some(runsPve93))
+    install.push({ name: 'pve-manager', from: '9.2.11', to: '9.3.1', security: false });
   return { install, remove: [] };
 }
 
