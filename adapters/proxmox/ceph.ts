@@ -3,7 +3,8 @@ import type { CephPoolsAnswer, CephStatusAnswer } from '../../src/core/pve/answe
 import type { CephDaemonCounts, CephSummary } from '../../src/core/systems/ceph.ts';
 
 /** A placement group that is clean and active has all its copies, also while it is scrubbed. */
-const isWhole = (state: string): boolean => /(?:^|\+)active(?:\+|$)/.test(state) && /(?:^|\+)clean(?:\+|$)/.test(state);
+const isWhole = (state: string): boolean =>
+  /\bactive\b/.test(state) && /\bclean\b/.test(state) && !state.includes('unknown');
 
 /** `crushMap` is the map as text. Where it names no rule for a pool, that pool counts as not spread. */
 export function cephFrom(

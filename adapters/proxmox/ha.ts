@@ -5,11 +5,15 @@ import type { HaStatusAnswer } from '../../src/core/pve/answers/for-commands.ts'
 import { stateInHaStatus } from '../../src/core/pve/answers/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 
+function daemonFrom({ node = '', status, ...row }: z.output<typeof HaStatusAnswer>[number]): HaDaemon {
+  const daemon = { node, state: stateInHaStatus(status) ?? 'unknown' };
+  if (row['maintenance-request-queued']) return { ...daemon, maintenance: 'queued' };
+  return row['maintenance-requested'] ? { ...daemon, maintenance: 'requested' } : daemon;
+}
+
 export function haManagerFrom(rows: z.output<typeof HaStatusAnswer>): HaManager {
   const partsOfType = (wanted: string): readonly HaDaemon[] =>
-    rows
-      .filter(({ type, node }) => type === wanted && node !== undefined)
-      .map(({ node = '', status }) => ({ node, state: stateInHaStatus(status) ?? 'unknown' }));
+    rows.filter(({ type, node }) => type === wanted && node !== undefined).map(daemonFrom);
   const [master] = partsOfType('master');
   const fencing = rows.find(({ type }) => type === 'fencing');
   return {

@@ -201,8 +201,9 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
   async haServices(): Promise<readonly HaService[]> {
     const rows = await this.get(apiReads.haStatus(), schema.HaStatusAnswer);
     const services: HaService[] = [];
-    for (const { type, sid, node = '', crm_state, state, request_state } of rows) {
-      if (type !== 'service' || sid === undefined) continue;
+    for (const { sid, node = '', crm_state, state, request_state } of rows) {
+      // Whatever its type, a row that names a guest must not let that guest pass for one without HA.
+      if (sid === undefined) continue;
       services.push({ sid, node, crmState: crm_state, state, requested: request_state });
     }
     return services.sort((a, b) => naturalOrder(a.sid, b.sid));

@@ -336,7 +336,7 @@ function backupNote(backup: Backup): string {
   const notes: string[] = [];
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
-  if (damage) notes.push(`damaged: ${damage}`);
+  if (damage) notes.push(`${backup.verified === 'unknown' ? 'may be ' : ''}damaged: ${damage}`);
   else if (backup.isUnproven) notes.push('may be damaged: not checked since chunks were lost');
   else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');

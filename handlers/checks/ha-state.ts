@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha/ha.ts';
+import { describeUnknownHaState, haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha/ha.ts';
 import type { PlanRisk } from '../../src/core/plans/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
@@ -20,6 +20,8 @@ export const haStateCheck = defineCheck({
       const service = guest && haServiceFor(guest, services);
       if (!guest || !service) return [];
       const what = refusalTitleFor(guest, context);
+      const why = describeUnknownHaState(service);
+      if (why) fail('conflict', { what, why, next: 'check the guest in Proxmox, Datacenter → HA, and act there' });
       if (haIsMoving(service))
         fail('conflict', {
           what,

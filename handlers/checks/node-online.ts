@@ -14,6 +14,11 @@ export const nodeOnlineCheck = defineCheck({
     const guards = await Promise.all(
       guests.map((guest) => requireGuestReachable(guest, context, refusalTitleFor(guest, context))),
     );
+    for (const guest of guests) {
+      const word = context.configured(guest.vmid)?.unknownStatus;
+      const why = `Bascule does not know the guest’s state "${word}"`;
+      if (word) fail('conflict', { what: refusalTitleFor(guest, context), why, next: 'check the guest in Proxmox' });
+    }
     const named = new Set(changes.flatMap((change) => ('node' in change ? change.node : [])));
     const offline = (await context.everything.nodes()).find(({ name, online }) => !online && named.has(name));
     if (offline)

@@ -2,8 +2,9 @@ import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-t
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
-import { isSingleNode } from '../../src/core/cluster/membership.ts';
+import { describeUnknownGuests, isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
+import { describeUnknownHaState } from '../../src/core/ha/ha.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal, listFirstNames } from '../../src/core/text/format.ts';
 import { clusterOption } from '../options/index.ts';
@@ -53,6 +54,7 @@ export const clusterStatus = defineCommand({
     );
     const waiting = jobsOfNewGuests.map(({ id }) => `${id} is new, and waits for its first run`);
     const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
+    troubles.push(...nodes.flatMap(describeUnknownGuests));
     const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
     const unknown = unreported.length > 0 ? `, ${unreported.length} NOT REPORTING` : '';
     if (unknown)
@@ -150,9 +152,11 @@ function haText(services: readonly HaService[], unreachable: ReadonlySet<string>
 /** In these states HA needs a person, or some patience. */
 function haTroubleLines(services: readonly HaService[]): readonly string[] {
   const bad = new Set(['error', 'fence', 'recovery']);
-  return services
-    .filter((service) => bad.has(service.crmState ?? '') || service.state === 'error')
-    .map((service) => `HA ${service.sid} on ${service.node}: ${service.crmState ?? service.state ?? 'error'}`);
+  return services.flatMap((service) => {
+    const isBad = bad.has(service.crmState ?? '') || service.state === 'error';
+    const trouble = isBad ? (service.crmState ?? service.state) : describeUnknownHaState(service);
+    return trouble ? `HA ${service.sid} on ${service.node}: ${trouble}` : [];
+  });
 }
 
 function failureLines(states: readonly ReplicationState[]): readonly string[] {

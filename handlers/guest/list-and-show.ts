@@ -15,7 +15,7 @@ import type { LastSeenCluster } from '../../src/core/cluster/last-seen.ts';
 import type { HistoryPeriod } from '../../src/core/cluster/load-history.ts';
 import type { CardWithOffers, ReadContext } from '../../src/core/commands/command.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { haSid } from '../../src/core/ha/ha.ts';
+import { describeUnknownHaState, haServiceFor, haSid } from '../../src/core/ha/ha.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
@@ -177,7 +177,7 @@ export async function showGuest(
 
   const card: CardWithOffers = {
     title: `${guestLabel(current)}: ${status} on ${guest.node}`,
-    tone: toneOf(current, status),
+    tone: describeUnknownHaState(haServiceFor(guest, answerOf(services) ?? [])) ? 'warning' : toneOf(current, status),
     nodes: offline.has(guest.node) ? [guest.node] : undefined,
     facts,
     offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
@@ -190,6 +190,7 @@ export async function showGuest(
 
 function toneOf(guest: Guest, status: string): Card['tone'] {
   if (status.startsWith('unknown') || guest.lock || guest.hasCrashed) return 'warning';
+  if (describeUnknownHaState({ state: guest.hastate })) return 'warning';
   return status === 'running' ? 'good' : 'plain';
 }
 

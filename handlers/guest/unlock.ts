@@ -6,7 +6,7 @@ import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import type { GuestType, Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
+import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -44,13 +44,15 @@ export async function planUnlock(guest: LockedGuest, context: PlanContext): Prom
   const cluster = context.reader.name;
   const what = notUnlocked(guest);
   const halfDone = HALF_DONE[lock];
+  const byHand = `if no task still uses it, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
+  if (halfDone === undefined && lock !== 'mounted' && lock !== HIBERNATED_LOCK)
+    fail('conflict', { what, why: `Bascule does not know what this lock (${lock}) protects`, next: byHand });
   if (halfDone === undefined)
     return fail('conflict', {
       what,
       why: `The lock (${lock}) does not belong to a task`,
       next: howToUnlock(guest, lock),
     });
-  const byHand = `if no task still uses it, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
   await assertNoTaskHoldsLock(guest, byHand, context);
   const call = nodeCall({ cluster, node }, 'guest.unlock', { vmid, type, lock });
   await rehearseOnNode(call, what, byHand, context);

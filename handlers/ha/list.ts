@@ -5,7 +5,7 @@ import type { CardText, Fact } from '../../src/core/chat/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
-import { ARM_HA, haSid, isHaDisarmed } from '../../src/core/ha/ha.ts';
+import { ARM_HA, type HaDaemon, haSid, isHaDaemonWorking, isHaDisarmed } from '../../src/core/ha/ha.ts';
 import { type HaFailover, haFailoverOf, haPlacementOf, vmidOfService } from '../../src/core/ha/ha-moves.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -110,12 +110,13 @@ function clusterProblems({ master, nodes, arming }: HaManager, quorate: boolean)
     lines.push(`The HA master ${master.node} does not answer. Another node takes over within 2 min.`);
   const unreachable = nodes.filter(({ state }) => state.startsWith('old timestamp')).map(({ node }) => node);
   if (unreachable.length > 0) lines.push(`HA on ${unreachable.join(' and ')} does not answer.`);
-  return lines;
+  const others = nodes.filter((daemon) => !isHaDaemonWorking(daemon) && !unreachable.includes(daemon.node));
+  return [...lines, ...others.map(({ node, state }) => `HA on ${node} is in the state "${state}".`)];
 }
 
 function managerFacts({ master, nodes }: HaManager): readonly Fact[] {
   if (master === undefined) return [{ label: 'HA', value: 'has not begun yet' }];
-  const states = Map.groupBy(nodes, ({ state }) => nodeStateLabel(state));
+  const states = Map.groupBy(nodes, nodeStateLabel);
   return [
     { label: 'HA master', value: master.node },
     ...[...states].map(([label, group]) => ({ label, value: group.map(({ node }) => node).join(', ') })),
@@ -123,11 +124,13 @@ function managerFacts({ master, nodes }: HaManager): readonly Fact[] {
 }
 
 /** HA is `idle` on a node that has no guest under HA. */
-function nodeStateLabel(state: string): string {
+function nodeStateLabel({ state, maintenance }: HaDaemon): string {
   if (state.startsWith('old timestamp')) return 'No answer';
+  if (maintenance === 'queued') return 'Maintenance order waiting';
+  if (state.startsWith('maintenance')) return 'In maintenance';
+  if (maintenance === 'requested') return 'Entering maintenance';
   if (state === 'idle' || state === 'wait_for_agent_lock') return 'Ready';
   if (state === 'active') return 'Has guests';
-  if (state.startsWith('maintenance')) return 'In maintenance';
   return state;
 }
 
@@ -158,7 +161,7 @@ async function readRows(services: readonly HaService[], { reader }: ReadContext)
   const factsWithFiles = await addStoredFiles(facts, readable, reader);
   const rowOf = (service: HaService): Row => {
     const guest = guests.get(service.sid)?.[0];
-    if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
+    if (!guest) return { rank: 0, cells: [service.sid, describeMissingGuest(service), '', service.node, ''] };
     const placement = haPlacementOf(facts.ha, guest.vmid);
     const home = placement ?? ANY_NODE;
     const detail = details.get(guest);
@@ -176,6 +179,9 @@ async function readRows(services: readonly HaService[], { reader }: ReadContext)
   const rows = await inSlices(services, (slice) => slice.map(rowOf), 10);
   return rows.toSorted((a, b) => a.rank - b.rank || naturalOrder(a.cells[0], b.cells[0]));
 }
+
+const describeMissingGuest = ({ sid }: HaService): string =>
+  /^(ct|vm):/.test(sid) ? 'its guest is gone' : 'unknown: neither a container nor a VM';
 
 interface Cell {
   readonly rank: number;

@@ -1,4 +1,5 @@
 import type { Guest, Node } from '../../src/core/cluster/cluster.ts';
+import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { countOf, formatAge, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { lastSeenNodeList } from '../cluster/last-seen/cards.ts';
@@ -29,8 +30,10 @@ export const nodeList = defineCommand({
     const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
     if (unreachable.length === 0 && unreported.length > 0)
       return { title: `${total} up, NOT REPORTING: ${unreported.join(', ')}`, tone: 'warning', table, footer };
+    const lines = nodes.flatMap(describeUnknownGuests);
+    const allUp = { title: `${total}, all up: cluster ${reader.name}`, table, footer };
     if (unreachable.length === 0)
-      return { title: `${total}, all up: cluster ${reader.name}`, tone: 'good', table, footer };
+      return lines.length > 0 ? { ...allUp, tone: 'warning', lines } : { ...allUp, tone: 'good' };
     return {
       title: `${unreachable.length} of ${total} UNREACHABLE: ${unreachable.join(', ')}`,
       tone: 'warning',

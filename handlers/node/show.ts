@@ -1,6 +1,7 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
 import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
+import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
@@ -37,7 +38,8 @@ export const nodeShow = defineCommand({
     if (found.isUnreported) title += ', but its pvestatd is NOT REPORTING';
     return {
       title,
-      tone: found.isUnreported ? 'warning' : 'good',
+      tone: found.isUnreported || found.unknownGuestTypes ? 'warning' : 'good',
+      lines: found.unknownGuestTypes && describeUnknownGuests(found),
       facts: [
         { label: 'CPU', value: cpuText(found) },
         { label: 'Memory', value: formatUsedOfTotal(found.memoryUsed, found.memoryTotal) },

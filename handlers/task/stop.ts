@@ -91,6 +91,8 @@ function risksOf({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly Plan
   const risks: PlanRisk[] = [];
   if (taskRewritesDisks(type))
     risks.push({ code: 'half-written', says: 'The guest’s disks may be unusable afterwards, or be deleted.' });
+  if (describeTaskType(type) === type)
+    risks.push({ code: 'half-written', says: 'Bascule does not know this kind of task, or what it leaves half done.' });
   if (id === '')
     risks.push({ code: 'ends-whole-backup', says: 'This stops the backup of all remaining guests on its node.' });
   const halfDone = HALF_DONE[lock];

@@ -1,5 +1,6 @@
 import { nextStep } from '../../../src/core/alerts/advice.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import { describeUnknownGuests } from '../../../src/core/cluster/membership.ts';
 import type { LapseContext, ResultLapse } from '../../../src/core/commands/command.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { describeRemainingGuests, remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
@@ -30,11 +31,15 @@ export async function whyNodeMustStayOn(node: string, context: LapseContext): Pr
     attempt(() => everything.ceph()),
   ]);
   // For some seconds after its node has booted, the state of a guest is not known.
-  const withKnownState = (answerOf(fromNode) ?? listed).filter(({ status }) => status !== 'unknown');
+  const withKnownState = (answerOf(fromNode) ?? listed).filter(
+    (guest) => guest.status !== 'unknown' || guest.unknownStatus,
+  );
   const remaining = remainingGuests(withKnownState, services);
   const needs: { code: string; why: string }[] = [
     ...reasonsNodeIsNeeded(node, { nodes, membership, ceph: answerOf(ceph) }),
   ];
+  for (const why of nodes.filter(({ name }) => name === node).flatMap(describeUnknownGuests))
+    needs.push({ code: 'unknown-guests', why });
   if ('failed' in ceph) needs.push({ code: 'ceph', why: 'The state of Ceph cannot be read' });
   if (remaining.length + needs.length === 0) return undefined;
   const explanations = [...describeRemainingGuests(node, remaining, named), ...needs.map(({ why }) => why)];

@@ -13,7 +13,7 @@ export interface Backup {
   /** No retention rule deletes a protected backup. */
   readonly protected: boolean;
   /** The result of the last verification on PBS. It is undefined if there was none, or the storage is not PBS. */
-  readonly verified?: 'ok' | 'failed';
+  readonly verified?: 'ok' | 'failed' | 'unknown';
   /** When that verification began, in epoch seconds by the server's clock. */
   readonly verifiedAt?: number | undefined;
   /** Its datastore has lost chunks, and it has not passed a verification since. It may need them, however new it is. */

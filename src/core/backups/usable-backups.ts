@@ -10,6 +10,7 @@ import type { Backup, LostChunks } from './backups.ts';
 /** Says why a backup may not restore. The result is undefined if nothing speaks against it. */
 export function describeBackupDamage({ verified, lacksChunks }: Backup): string | undefined {
   if (verified === 'failed') return 'its verification failed';
+  if (verified === 'unknown') return 'its verification has a result that Bascule does not know';
   return lacksChunks ? 'the Backup Server has lost some of its data' : undefined;
 }
 

@@ -63,6 +63,8 @@ export interface Node {
   readonly online: boolean;
   /** It is a member, but its pvestatd reports nothing about it, its guests and its storages. */
   readonly isUnreported?: true;
+  /** It has guests of these types, which are neither containers nor VMs and so are in no list of guests. */
+  readonly unknownGuestTypes?: readonly string[] | undefined;
   /** The load, as a fraction from 0 to 1. */
   readonly cpu?: number;
   readonly cores?: number;
@@ -74,6 +76,10 @@ export interface Node {
   /** The node's state in HA, if the cluster has HA: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
   readonly hastate?: string;
 }
+
+/** Returns a sentence without a full stop, or nothing if Bascule knows all guests of the node. */
+export const describeUnknownGuests = ({ name, unknownGuestTypes: types }: Node): readonly string[] =>
+  types ? [`${name} has guests of a type that Bascule does not know (${types.join(', ')})`] : [];
 
 export interface NodeDetail extends Node {
   readonly cpuModel?: string;

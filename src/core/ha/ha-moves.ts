@@ -1,6 +1,7 @@
 import { cachePerObject } from '../basics/cache-per-object.ts';
 import type { ClusterReader, Node } from '../cluster/cluster.ts';
 import {
+  describeUnknownHaState,
   type HaArming,
   type HaMoveReason,
   type HaPlacement,
@@ -130,7 +131,7 @@ export function haChoicesFor(view: HaView, vmid: number, from: string, home?: No
 export function haDoubtAbout(view: HaView, vmid: number): string | undefined {
   if (view.arming === 'unknown') return UNKNOWN_ARMING;
   const placement = haPlacementOf(view, vmid);
-  return placement ? placement.unknown : RULES_NOT_READ;
+  return describeUnknownHaState(managedService(view, vmid)) ?? (placement ? placement.unknown : RULES_NOT_READ);
 }
 
 export const UNKNOWN_ARMING = 'Bascule does not understand whether HA is armed';
@@ -148,7 +149,7 @@ export function haFailoverOf(view: HaView, vmid: number): HaFailover {
   // HA finishes a failover that it has begun before it disarms.
   const hasBegun = service.crmState === 'fence' || service.crmState === 'recovery';
   if (isHaDisarmed(view) && !hasBegun) return { will: 'not-start', because: 'disarmed' };
-  if (!isMeantToRun(service)) return { will: 'not-start', because: 'not-wanted' };
+  if (!isMeantToRun(service) && !describeUnknownHaState(service)) return { will: 'not-start', because: 'not-wanted' };
   if (isStuck(service)) return { will: 'not-start', because: 'stuck' };
   const why = haDoubtAbout(view, vmid);
   if (why) return { will: 'unknown', why };

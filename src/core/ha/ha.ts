@@ -76,7 +76,13 @@ export const ARM_HA = 'ha-manager crm-command arm-ha';
 export interface HaDaemon {
   readonly node: string;
   readonly state: string;
+  /** From 9.3 on, Proxmox says that the node's maintenance was asked for, or that HA has yet to read such an order. */
+  readonly maintenance?: 'requested' | 'queued' | undefined;
 }
+
+/** In these states the daemon of a node works as it should. Any other is a trouble, or is not known. */
+export const isHaDaemonWorking = ({ state }: HaDaemon): boolean =>
+  /^(active|idle|wait_for_agent_lock|maintenance( mode)?|disarm mode|detected time drift!)$/.test(state);
 
 export interface HaService {
   /** The service id: `ct:103`, `vm:200`. */
@@ -101,6 +107,19 @@ const bySid = cachePerObject((services: readonly HaService[]) => Map.groupBy(ser
 
 const hasState = (service: HaService | undefined, states: readonly string[]): boolean =>
   states.some((state) => service?.crmState === state || service?.state === state);
+
+/** These are the states of the CRM, those that Proxmox displays, and those that can be requested (pve-ha-manager 5.2). */
+const SERVICE_STATES = new Set([
+  ...['started', 'stopped', 'request_start', 'request_start_balance', 'request_stop', 'migrate', 'relocate'],
+  ...['fence', 'recovery', 'freeze', 'error', 'queued', 'starting', 'stopping', 'deleting', 'not found'],
+  ...['clearing error flag', 'ignore', 'ignored', 'enabled', 'disabled'],
+]);
+
+/** Returns a sentence without a full stop if HA uses a word for this guest whose meaning is not known. */
+export function describeUnknownHaState({ crmState, state, requested }: Partial<HaService> = {}): string | undefined {
+  const word = [crmState, state, requested].find((one) => one !== undefined && !SERVICE_STATES.has(one));
+  return word && `Bascule does not know the HA state "${word}"`;
+}
 
 export const haGaveUp = (service: HaService | undefined): boolean => hasState(service, ['error']);
 

@@ -1,10 +1,9 @@
 import type { ClusterReader } from '../cluster/cluster.ts';
-import { haIsMoving, isHaDisarmed } from '../ha/ha.ts';
+import { describeUnknownHaState, haIsMoving, isHaDaemonWorking, isHaDisarmed } from '../ha/ha.ts';
 import { describeCephError } from '../systems/ceph.ts';
 
 /** The states of HA's services in which a node is being fenced, or its guests wait for it. */
 const UNSETTLED_SERVICE = /^(fence|recovery|freeze)$/;
-const UNSETTLED_DAEMON = /^(old timestamp|lost_agent_lock|restart mode|shutdown mode|unable to read)/;
 
 /**
  * Lists why no node may be updated now. An update restarts HA's local manager, which needs the master to freeze its
@@ -32,10 +31,11 @@ async function reasonsOfHa(nodes: readonly string[], reader: ClusterReader): Pro
   const { master, nodes: daemons, arming } = await reader.haManager();
   // Without a watchdog no node is reset.
   if (isHaDisarmed({ arming })) return [];
-  const reasons: string[] = [];
+  const reasons = [...new Set(services.flatMap((service) => describeUnknownHaState(service) ?? []))];
   if (master?.state !== 'active') reasons.push('HA has no working master, so its watchdog could reset the node');
   for (const { node, state } of daemons) {
-    if (nodes.includes(node) && UNSETTLED_DAEMON.test(state)) reasons.push(`HA on ${node} is in the state "${state}"`);
+    if (nodes.includes(node) && !isHaDaemonWorking({ node, state }))
+      reasons.push(`HA on ${node} is in the state "${state}"`);
   }
   const isBusy = services.some((service) => haIsMoving(service) || UNSETTLED_SERVICE.test(service.crmState ?? ''));
   if (isBusy) reasons.push('HA is still moving, freezing or recovering guests');

@@ -9,7 +9,7 @@ export const HIBERNATED_LOCK = 'suspended';
  * `unlock` lifts these locks. This is what the work behind each leaves when it is cut short (pve-container 6.1,
  * qemu-server 9.2, source).
  */
-export const HALF_DONE: Readonly<Record<string, string>> = {
+export const HALF_DONE: Readonly<Record<string, string>> = Object.assign(Object.create(null), {
   backup: 'That backup is incomplete. A snapshot named vzdump may be left, and the guest may still be frozen.',
   clone: 'The clone is incomplete: disks may be missing or half copied. Do not start it.',
   create: 'The creation or restore of the guest is incomplete: disks may be missing or half written. Do not start it.',
@@ -21,7 +21,7 @@ export const HALF_DONE: Readonly<Record<string, string>> = {
   snapshot: 'The new snapshot may be on only some disks, and the guest may still be frozen. Do not roll back to it.',
   'snapshot-delete': 'The snapshot may be gone from some disks and still be listed. Do not roll back to it.',
   suspending: 'The memory was not saved completely. The VM may be paused, and a state file may be left.',
-};
+});
 
 /** A console is a task of its guest too, and may stay open for days. */
 const CONSOLE_TASKS = ['vncproxy', 'spiceproxy', 'termproxy'];

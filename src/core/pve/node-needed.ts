@@ -46,6 +46,7 @@ export function reasonsCephNeedsNode(node: string, ceph: CephSummary): readonly 
   const { agreeing, disksOn, monitors, pools, whole } = ceph;
   const reasons: ReasonNodeIsNeeded[] = [];
   if (!whole) reasons.push({ code: 'ceph', why: 'Ceph is currently missing copies of some data' });
+  else if (ceph.health === 'UNKNOWN') reasons.push({ code: 'ceph', why: 'The health of Ceph is unknown' });
   if (disksOn.includes(node)) {
     for (const pool of pools) {
       const why = whyPoolNeedsNode(node, pool);

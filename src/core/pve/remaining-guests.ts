@@ -1,11 +1,11 @@
 import { HOUR, MINUTE } from '../basics/time-units.ts';
 import type { Guest, HaService } from '../cluster/cluster.ts';
-import { haIsMoving, haIsStarting, haServiceFor } from '../ha/ha.ts';
+import { describeUnknownHaState, haIsMoving, haIsStarting, haServiceFor } from '../ha/ha.ts';
 
 /** A guest that would suffer if its node went off now. */
 export interface RemainingGuest {
   readonly guest: Guest;
-  readonly because: 'ha-moves' | 'locked' | 'runs' | 'ha-starts';
+  readonly because: 'ha-moves' | 'locked' | 'runs' | 'ha-starts' | 'ha-unknown';
 }
 
 /**
@@ -24,6 +24,7 @@ function reasonOf({ lock, status }: Guest, service: HaService | undefined): Rema
   // A hibernated VM keeps its lock for as long as it sleeps.
   if (lock !== undefined && lock !== 'suspended') return 'locked';
   if (status !== 'stopped') return 'runs';
+  if (describeUnknownHaState(service)) return 'ha-unknown';
   return haIsStarting(service) ? 'ha-starts' : undefined;
 }
 
@@ -54,6 +55,7 @@ export function describeRemainingGuests(
       locked: `Proxmox is working on ${names} there (${locks})`,
       runs: `${names} ${verb} on ${node}`,
       'ha-starts': `HA is about to start ${names} on ${node}`,
+      'ha-unknown': `Bascule does not know what HA is doing with ${names} on ${node}`,
     };
     return sentences[reason];
   });

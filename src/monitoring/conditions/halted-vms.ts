@@ -2,7 +2,7 @@ import { worded } from '../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import { type DetectorWorld, endsAs, NO_LONGER_SEEN } from '../../core/alerts/news.ts';
 import type { Advice } from '../../core/chat/card.ts';
-import { guestStatusFrom, hasCrashed } from '../../core/pve/guest-status.ts';
+import { hasCrashed } from '../../core/pve/guest-status.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
@@ -58,7 +58,7 @@ export const haltedVmsDetector = defineCondition<object, Told>({
 });
 
 function haltedVm({ vmid, type, name, node, lock, status: state }: GuestRow): Trouble<Told> | [] {
-  const explanation = HALTED_STATES[state];
+  const explanation = isHaltedState(state) && HALTED_STATES[state];
   if (!explanation) return [];
   const { title, meaning, next } = explanation;
   const [verb, fix] = hasCrashed(state) ? ['Stop', 'vm stop'] : ['Resume', 'vm start'];
@@ -85,7 +85,7 @@ function endOfHalt({ vmid }: Told, { guests }: DetectorWorld): TroubleEnd | unde
   if (!vm) return { ...NO_LONGER_SEEN, ...noTimes, guest: { vmid }, ...worded(`${vmid}, which was removed`) };
   const { type, name, node, status } = vm;
   // After a reset it is `prelaunch`, and still stands.
-  if (guestStatusFrom(status, undefined) === 'paused') return undefined;
+  if (status !== 'running' && status !== 'stopped') return undefined;
   const runs = status === 'running';
   const title = runs
     ? cardText`${guestPart(vm)} runs again on ${node}`

@@ -1,7 +1,8 @@
 import type { DetectorWorld, Observation } from '../../core/alerts/news.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
+import { GuestResource } from '../../core/pve/answers/resources.ts';
 import type { Stepwise } from '../../core/waiting/give-way.ts';
-import { pathWithoutQuery } from './read-answers.ts';
+import { pathWithoutQuery, readableRows } from './read-answers.ts';
 import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 import { isGuestOutOfSight, isStorageOutOfSight } from './rights/sight.ts';
@@ -40,7 +41,7 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
-  updateGuests(world, guests);
+  updateGuests(world, guests, data);
   world.listedAt = at;
   yield;
   updateNodeRam(world, data);
@@ -59,7 +60,9 @@ function updateNodeRam(world: WorldMemory, data: unknown): void {
   if (ramByNode.size > 0) world.memory = Object.fromEntries(ramByNode);
 }
 
-function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
+const RowWithVmid = GuestResource.pick({ vmid: true });
+
+function updateGuests(world: WorldMemory, listed: readonly GuestRow[], rows: readonly unknown[]): void {
   const { guests, destroyedAt = {}, listedAt = 0 } = world;
   world.destroyedAt = destroyedAt;
   const listedVmids = new Set<number>();
@@ -70,8 +73,14 @@ function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
     if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, previous);
   }
   const missed: Record<number, number> = {};
-  for (const { vmid } of Object.values(guests)) {
-    if (listedVmids.has(vmid)) continue;
+  const unread = Object.values(guests).filter(({ vmid }) => !listedVmids.has(vmid));
+  const mentioned = new Set(unread.length > 0 ? readableRows(RowWithVmid, rows).map(({ vmid }) => vmid) : []);
+  for (const { vmid, ...guest } of unread) {
+    // A guest whose row is there but cannot be read is not gone.
+    if (mentioned.has(vmid)) {
+      guests[vmid] = { ...guest, vmid, status: 'unknown', lastStatus: guest.lastStatus ?? guest.status };
+      continue;
+    }
     if (world.missed[vmid] && !isGuestOutOfSight(world, vmid)) destroyedAt[vmid] = listedAt;
     if (world.missed[vmid]) delete guests[vmid];
     else missed[vmid] = 1;

@@ -16,7 +16,18 @@ const health = z.object({
 const osdCounts = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
 /** Nautilus nests the map once more. */
 const nestedOsdCounts = z.object({ osdmap: osdCounts }).transform(({ osdmap }) => osdmap);
-const placementGroups = z.array(z.object({ state_name: text, count: num }));
+const GROUP_WORDS = new Set([
+  ...['active', 'inactive', 'clean', 'creating', 'activating', 'peering', 'peered', 'down', 'stale', 'incomplete'],
+  ...['degraded', 'undersized', 'remapped', 'inconsistent', 'scrubbing', 'deep', 'repair', 'failed_repair', 'premerge'],
+  ...['recovering', 'recovery_wait', 'recovery_toofull', 'recovery_unfound', 'forced_recovery', 'laggy', 'wait'],
+  ...['backfilling', 'backfill_wait', 'backfill_toofull', 'backfill_unfound', 'forced_backfill'],
+  ...['snaptrim', 'snaptrim_wait', 'snaptrim_error'],
+]);
+/** A new word may take back `active+clean`, as `stale` does. So it becomes Ceph's own `unknown`. */
+const groupState = text.transform((state) =>
+  state.replace(/[^+]+/g, (word) => (GROUP_WORDS.has(word) ? word : 'unknown')),
+);
+const placementGroups = z.array(z.object({ state_name: groupState, count: num }));
 const daemons = maybe(z.array(z.object({ name })));
 
 /** `/cluster/ceph/status` is what `ceph -s` prints as JSON. */

@@ -11,6 +11,8 @@ export const HaStatusRow = z.object({
   quorate: maybe(flag),
   'armed-state': maybe(name),
   resource_mode: maybe(name),
+  'maintenance-requested': maybe(flag),
+  'maintenance-request-queued': maybe(flag),
   sid: maybe(name),
   state: maybe(name),
   crm_state: maybe(name),

@@ -75,7 +75,7 @@ export function backupsFrom(storage: string, rows: readonly StorageContentRow[])
       size: row.size ?? 0,
       protected: row.protected,
       notes: row.notes || undefined,
-      verified: state === 'ok' || state === 'failed' ? state : undefined,
+      verified: state === undefined || state === 'ok' || state === 'failed' ? state : 'unknown',
       verifiedAt: readUpid(row.verification?.upid)?.start,
     };
   });

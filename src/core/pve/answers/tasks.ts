@@ -16,8 +16,8 @@ export const TaskRow = z.object({
 });
 export type TaskRow = z.output<typeof TaskRow>;
 
-/** In `/nodes/N/tasks/UPID/status`, `status` is `running` or `stopped`. */
-export const TaskStatus = z.object({ status: name, exitstatus: maybe(text) });
+/** In `/nodes/N/tasks/UPID/status`, any other `status` leaves open whether the task has ended. */
+export const TaskStatus = z.object({ status: z.enum(['running', 'stopped']), exitstatus: maybe(text) });
 
 /** The log of a task or of a replication job gives the number of each line as `n`, and its text as `t`. */
 export const TaskLogRow = z.object({ n: maybe(num), t: maybe(text) });

@@ -2,6 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
+import { unknownStatusIn } from '../../../core/pve/guest-status.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
 import { vzdumpLockCause } from '../../detectors/backups/diagnosis.ts';
@@ -60,7 +61,8 @@ export function downtimeTrouble(
   const { vmid, name, node, status } = listed;
   const guest = { vmid, type: down.type, name };
   const ranAt = ran[vmid];
-  const state = status === 'stopped' ? 'down' : 'paused';
+  let state = status === 'stopped' ? 'down' : 'paused';
+  if (unknownStatusIn(status)) state = 'in an unknown state';
   // A frozen container was listed as running all the time.
   let bound = ranAt === undefined || status === 'running' ? ' or earlier' : '';
   // Nobody has looked in between.

@@ -65,7 +65,8 @@ const SnapshotRow = z.object({
 /** Returns the backups of a list that failed their last verification, each with the task that found that. */
 export function failedBackupsIn(namespace: string, data: readonly unknown[]) {
   return readableRows(SnapshotRow, data).flatMap((row) => {
-    if (row.verification?.state !== 'failed') return [];
+    // A result that is not known must not end the alert of a damaged backup.
+    if (!row.verification || row.verification.state === 'ok') return [];
     const name = nameOfRow(namespace, row);
     return parsePbsSnapshotName(name) ? { name, upid: row.verification.upid } : [];
   });

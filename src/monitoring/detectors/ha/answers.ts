@@ -94,14 +94,14 @@ export const readClusterStatus = oncePerAnswer(parseClusterStatus);
 
 function* parseCurrent(data: unknown): Stepwise<HaCurrentAnswer> {
   const allRows = yield* readableRowsInSteps(HaStatusRow, data);
-  const { quorum, master, fencing, lrm = [], service = [] } = Object.groupBy(allRows, (row) => row.type ?? '');
+  const { quorum, master, fencing, lrm = [] } = Object.groupBy(allRows, (row) => row.type ?? '');
   return {
     quorate: quorum?.[0]?.quorate,
     master: readMaster(master?.[0]),
     armed: fencing?.[0]?.['armed-state'],
     disarmMode: fencing?.[0]?.resource_mode,
     lrms: lrm.flatMap((row) => readLrm(row) ?? []),
-    services: service.flatMap((row) => readService(row) ?? []),
+    services: allRows.flatMap((row) => readService(row) ?? []),
   };
 }
 

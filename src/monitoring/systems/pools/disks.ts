@@ -84,7 +84,8 @@ function diskOf({ name: path, msg, read, write, cksum }: Vdev, state: string, ro
 export const poolDiskName = ({ path, was }: PoolDisk): string => diskNameFromPath(was ?? path);
 
 export const isDiskOffline = ({ state }: PoolDisk): boolean => state === 'OFFLINE';
-export const hasDiskFailed = ({ state }: PoolDisk): boolean => /^(FAULTED|DEGRADED|REMOVED|UNAVAIL)$/.test(state);
+/** A state that is not known counts like FAULTED, DEGRADED, REMOVED and UNAVAIL. The last two here are a spare's. */
+export const hasDiskFailed = ({ state }: PoolDisk): boolean => !/^(ONLINE|OFFLINE|AVAIL|INUSE)$/.test(state);
 export const isDiskOut = (disk: PoolDisk): boolean => hasDiskFailed(disk) || isDiskOffline(disk);
 
 /** The pool stays ONLINE when such a disk fails. */
