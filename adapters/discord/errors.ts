@@ -35,6 +35,12 @@ export function isTransient(error: unknown): boolean {
   return error instanceof HTTPError || isNetworkError(error) || isTokenForgotten(error);
 }
 
+/** Discord, or a proxy, rejects something in the request, and names no cause that we know. */
+export const isUnexplainedRefusal = (error: unknown): boolean =>
+  error instanceof DiscordAPIError &&
+  ![401, 404, 429].includes(error.status) &&
+  !discordRefusal(discordErrorCode(error));
+
 /** Errors of the connection carry a code, and time-outs a name; what has neither is a mistake of ours. */
 function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;

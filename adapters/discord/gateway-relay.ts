@@ -11,7 +11,6 @@ import { webSocketConnection } from '../../src/core/network/connectors.ts';
 export interface GatewayRelay {
   /** Returns the address on loopback that leads to this one of Discord. Its own addresses stay as they are. */
   addressFor(gateway: string): string;
-  isClosed(): boolean;
   close(): void;
 }
 
@@ -25,7 +24,6 @@ const UNSENDABLE_CODES = [1005, 1006];
 export async function openGatewayRelay(onError: (error: Error) => void): Promise<GatewayRelay> {
   const gatewayByPath = new Map<string, string>();
   let failures = 0;
-  let isClosed = false;
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
   const origin = `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -72,9 +70,7 @@ export async function openGatewayRelay(onError: (error: Error) => void): Promise
       gatewayByPath.set(path, gateway);
       return `${origin}${path}`;
     },
-    isClosed: () => isClosed,
     close() {
-      isClosed = true;
       server.close();
       for (const local of server.clients) local.terminate();
     },

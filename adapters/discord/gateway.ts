@@ -15,13 +15,13 @@ import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { describeConnectionError, explainConnectionError } from '../../src/core/network/explain.ts';
-import { hasProxyVariable } from '../../src/core/network/proxy-settings.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import { failedFromDiscordError, networkCode } from './errors.ts';
 import type { createIdentifyThrottler } from './identify-throttler.ts';
 import { inviteUrl } from './invitation.ts';
 import type { DiscordLog } from './log.ts';
 import { restOptions } from './rest.ts';
+import { buildShards } from './shards.ts';
 
 /** The gateway is the WebSocket over which Discord sends commands and clicks. */
 
@@ -33,6 +33,11 @@ const NO_ANSWER = failure('unavailable', {
   what: NOT_CONNECTED,
   why: 'Discord did not answer within 30 s',
   next: 'status: https://discordstatus.com',
+});
+
+const unusableAnswer = (detail: string): Failure => ({
+  ...NO_ANSWER,
+  why: `Discord, or a proxy on the way, gave an unexpected answer (${detail})`,
 });
 
 const STILL_DISCONNECTED = failure('unavailable', {
@@ -52,11 +57,11 @@ const WITHOUT_CACHES = Options.cacheWithLimits({
   UserManager: 0,
 });
 
-export async function createGatewayClient(
+export function createGatewayClient(
   apiUrl: string,
   identifyThrottler: ReturnType<typeof createIdentifyThrottler>,
-): Promise<Client> {
-  const proxied = hasProxyVariable() ? await import('./proxied-shards.ts') : undefined;
+  ended: AbortSignal,
+): Client {
   return new Client({
     // Interactions need no intent. This one reports that the bot was removed from its server.
     intents: [GatewayIntentBits.Guilds],
@@ -67,7 +72,7 @@ export async function createGatewayClient(
     allowedMentions: { parse: [] },
     makeCache: WITHOUT_CACHES,
     rest: restOptions(apiUrl),
-    ws: { buildIdentifyThrottler: () => identifyThrottler, buildStrategy: proxied?.buildProxiedShards },
+    ws: { buildIdentifyThrottler: () => identifyThrottler, buildStrategy: (manager) => buildShards(manager, ended) },
   });
 }
 
@@ -86,6 +91,11 @@ export async function connectGateway(client: Client, botToken: string, guildId: 
       if (why) resolve(why);
     }),
   );
+  // discord.js takes every 401 for a wrong token, even the login page of a proxy.
+  let isFromDiscord = false;
+  client.rest.on('response', (_, { headers }) => {
+    isFromDiscord = headers.get('content-type')?.includes('json') === true;
+  });
   try {
     const loggedIn = client.login(botToken).then(() => ready);
     const outcome = (await within(READY_WITHIN_MS, Promise.race([loggedIn, refused, blocked]), clock)) ?? NO_ANSWER;
@@ -93,8 +103,12 @@ export async function connectGateway(client: Client, botToken: string, guildId: 
     if (!outcome.guilds.cache.has(guildId))
       throw new Failed(notAMember(outcome.application.id, guildId, NOT_CONNECTED));
   } catch (error) {
-    if (isBadToken(error)) throw new Failed(badToken(NOT_CONNECTED));
-    throw failedFromDiscordError(error, NOT_CONNECTED);
+    if (isBadToken(error)) throw new Failed(isFromDiscord ? badToken(NOT_CONNECTED) : unusableAnswer('HTTP 401'));
+    const failed = failedFromDiscordError(error, NOT_CONNECTED);
+    if (failed.failure.kind !== 'internal') throw failed;
+    // Only the status is quoted, since the message of an error may hold an address.
+    const status = /Unexpected server response: (\d+)/.exec(String(error))?.[1];
+    throw new Failed(unusableAnswer(status ? `HTTP ${status}` : networkCode(error)));
   }
 }
 
@@ -159,6 +173,7 @@ function isBadToken(error: unknown): boolean {
 const badToken = (what: string): Failure =>
   failure('refused', {
     what,
+    reason: 'credentials',
     why: 'Discord does not know this bot token',
     next: 'make a new one: Developer Portal, Bot, Reset Token. Then enter it: bascule init --replace discord.botToken',
   });

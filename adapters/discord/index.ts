@@ -70,9 +70,11 @@ export function createDiscord(options: DiscordOptions): Chat {
   const recentInteractions = new RecentIds();
   const identifyThrottler = createIdentifyThrottler(clock);
   let client: Client | undefined;
+  let clientEnd = new AbortController();
   let connectionFailure: (() => Failure | undefined) | undefined;
   let findSecondCopy: ReturnType<typeof watchForSecondCopy> | undefined;
-  let removed: Failure | undefined;
+  /** Why the last start failed, or that the bot was removed from its server since. */
+  let refusal: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
   function interactionListener(receiver: ChatListener): (interaction: Interaction) => void {
@@ -99,6 +101,7 @@ export function createDiscord(options: DiscordOptions): Chat {
   async function stop(): Promise<void> {
     const drained = Promise.all(underWay).then(() => editQueue.flush());
     await within(DRAIN_MS, drained, clock);
+    clientEnd.abort();
     await client?.destroy();
     api.close();
   }
@@ -106,24 +109,27 @@ export function createDiscord(options: DiscordOptions): Chat {
   return {
     platform: 'discord',
     async start(receiver) {
-      const gateway = await createGatewayClient(apiUrl, identifyThrottler);
-      removed = undefined;
+      clientEnd = new AbortController();
+      const gateway = createGatewayClient(apiUrl, identifyThrottler, clientEnd.signal);
       // Our own disconnect would be logged as a cut connection.
       const connectionLog: DiscordLog = (event) => {
         if (!stopping) log(event);
       };
       connectionFailure = watchConnection(gateway, connectionLog, clock);
       watchMembership(gateway, guildId, log, (why) => {
-        removed = why;
+        refusal = why;
       });
       findSecondCopy = watchForSecondCopy(gateway.rest, clock);
       logRateLimits(gateway.rest, log);
       gateway.on(Events.InteractionCreate, interactionListener(receiver));
       client = gateway;
       await connectGateway(gateway, botToken, guildId, clock).catch(async (error: unknown) => {
+        refusal = failedFromDiscordError(error, 'Discord was not connected').failure;
+        clientEnd.abort();
         await gateway.destroy();
         throw error;
       });
+      refusal = undefined;
       void logUnusableChannels();
     },
     async registerMenu(menu, signal) {
@@ -148,7 +154,7 @@ export function createDiscord(options: DiscordOptions): Chat {
     history: createDiscordHistory(api),
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
     ...createRoleLookup(api, guildId, clock),
-    connectionFailure: () => connectionFailure?.() ?? removed,
+    connectionFailure: () => refusal ?? connectionFailure?.(),
     examine(ids) {
       const rest = newRest(apiUrl, botToken);
       return examineDiscordPosting(rest, guildId, ids).finally(() => closeRest(rest));

@@ -2,7 +2,7 @@ import type { APIMessage } from 'discord.js';
 import { type Card, withoutPlanFile, withPictureAsText } from '../../src/core/chat/card.ts';
 import type { ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts';
 import type { DiscordApi } from './api.ts';
-import { discordErrorCode, isTransient } from './errors.ts';
+import { discordErrorCode, isTransient, isUnexplainedRefusal } from './errors.ts';
 import { footerMarkOf, nonceOf } from './message-ids.ts';
 import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './refusals.ts';
 import {
@@ -32,12 +32,14 @@ const WHY_NO_FILES: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /** Discord refuses the whole message for the sake of a file. The card then shows the description of its picture. */
-async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>): Promise<T> {
+export async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>): Promise<T> {
   try {
     return await show(card);
   } catch (error) {
     const { files = [], wholePlan } = card;
-    const why = WHY_NO_FILES.get(discordErrorCode(error));
+    const isUnexplained = isUnexplainedRefusal(error);
+    if (card.picture && isUnexplained) return await retryWithoutFiles(withPictureAsText(card), show);
+    const why = WHY_NO_FILES.get(discordErrorCode(error)) ?? (isUnexplained ? 'Discord refused it' : undefined);
     const wanted = wholePlan?.file ? [...files, wholePlan.file] : files;
     if ((!card.picture && wanted.length === 0) || why === undefined) throw error;
     const missing = wanted.map(({ name }) => `${name} is missing: ${why}.`);

@@ -5,7 +5,7 @@ import type { DiscordApi, InteractionHandle } from './api.ts';
 import { type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
 import { discordErrorCode, failedFromDiscordError, isInteractionExpired } from './errors.ts';
 import { footerMarkOf } from './message-ids.ts';
-import { discordChannelId, editAsBot, toPosted } from './messages.ts';
+import { discordChannelId, editAsBot, retryWithoutFiles, toPosted } from './messages.ts';
 import type { CardPoster } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { renderEmbedMessage } from './render.ts';
@@ -54,6 +54,9 @@ export function createCommandReply({
   let answerCount = 0;
   let previousAnswer: Promise<unknown> = Promise.resolve();
 
+  const editOriginal = (card: Card, mark?: string) =>
+    retryWithoutFiles(card, (shown) => api.editAnswer(interaction, '@original', renderEmbedMessage(shown, mark)));
+
   async function removeThinking(): Promise<void> {
     try {
       await api.deleteOriginal(interaction);
@@ -68,14 +71,14 @@ export function createCommandReply({
       return;
     }
     if (deferral.private) {
-      await api.editAnswer(interaction, '@original', renderEmbedMessage(card));
+      await editOriginal(card);
       // A passing note stands in for "thinking…", and gives way to the answer as that would.
       isThinking = card.isPassing === true;
       return;
     }
     // The first follow-up would fill the public "thinking…" message, for all to read. So a placeholder fills it first,
     // and the answer stays private even if that message cannot be removed afterwards.
-    await api.editAnswer(interaction, '@original', renderEmbedMessage(ANSWERED_PRIVATELY));
+    await editOriginal(ANSWERED_PRIVATELY);
     isThinking = false;
     await followUps.send(card);
     await removeThinking();
@@ -93,7 +96,7 @@ export function createCommandReply({
   async function fillThinking(card: Card, key: string): Promise<PostedMessage> {
     let id: string;
     try {
-      ({ id } = await api.editAnswer(interaction, '@original', renderEmbedMessage(card, footerMarkOf(key))));
+      ({ id } = await editOriginal(card, footerMarkOf(key)));
     } catch (error) {
       if (!isInteractionExpired(error)) throw error;
       const thinkingId = deferral.message ?? (await findThinkingMessage(api, discordChannelId(place), interaction));
@@ -118,8 +121,10 @@ export function createCommandReply({
 
   async function postByToken(card: Card, key: string): Promise<PostedMessage> {
     // The first follow-up would fill the private "thinking…" message.
-    if (isThinking) await api.editAnswer(interaction, '@original', renderEmbedMessage(ANSWERED_PUBLICLY));
-    const message = await api.followUp(interaction, renderEmbedMessage(card, footerMarkOf(key)), 'everyone');
+    if (isThinking) await editOriginal(ANSWERED_PUBLICLY);
+    const message = await retryWithoutFiles(card, (shown) =>
+      api.followUp(interaction, renderEmbedMessage(shown, footerMarkOf(key)), 'everyone'),
+    );
     tokens.remember(message.id, { interaction, name: message.id, isBlind });
     return toPosted(place, message);
   }
@@ -144,7 +149,7 @@ function privateFollowUps(interaction: InteractionHandle, api: DiscordApi) {
   let noteId: string | undefined;
   return {
     async send(card: Card): Promise<void> {
-      const { id } = await api.followUp(interaction, renderEmbedMessage(card));
+      const { id } = await retryWithoutFiles(card, (shown) => api.followUp(interaction, renderEmbedMessage(shown)));
       if (card.isPassing) noteId = id;
     },
     async inPlaceOfNote<T>(answer: () => Promise<T>): Promise<T> {

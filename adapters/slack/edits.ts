@@ -3,10 +3,11 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { PostedMessage } from '../../src/core/chat/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { within } from '../../src/core/waiting/within.ts';
-import { retryAfterMs, type SlackApi } from './api.ts';
+import { retryAfterMs, type SlackApi, slackErrorCode } from './api.ts';
 import type { SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
+import type { SlackMessageBody } from './render.ts';
 import { sendCard } from './sending.ts';
 
 /** An edit that got no answer is tried this often. */
@@ -61,15 +62,9 @@ export function createMessageEditor(
 
   /** Sends one content until Slack has it, refuses it, or there is a newer one. */
   async function send({ card, waiters }: PendingEdit, edits: MessageEdits, posted: PostedMessage): Promise<void> {
-    const target = { channel: posted.channel, ts: posted.message };
     for (let tries = 1; ; tries++) {
       try {
-        await sendCard(
-          card,
-          (message) => api.call('chat.update', { ...target, ...message, ...NO_MARKUP }),
-          log,
-          pictures,
-        );
+        await sendCard(card, (message) => replaceMessage(api, posted, message), log, pictures);
         for (const waiter of waiters) waiter.resolve();
         return;
       } catch (error) {
@@ -116,6 +111,16 @@ export function createMessageEditor(
       await within(withinMs, Promise.all(underWay));
     },
   };
+}
+
+/** Slack may refuse to replace rich text by blocks that have none. A blank line of it satisfies that rule. */
+function replaceMessage(api: SlackApi, { channel, message: ts }: PostedMessage, body: SlackMessageBody) {
+  const args = { channel, ts, ...body, ...NO_MARKUP };
+  return api.call('chat.update', args).catch((error: unknown) => {
+    if (slackErrorCode(error) !== 'block_mismatch') throw error;
+    const blank = { type: 'rich_text_section', elements: [{ type: 'text', text: '\u00a0' }] };
+    return api.call('chat.update', { ...args, blocks: [...body.blocks, { type: 'rich_text', elements: [blank] }] });
+  });
 }
 
 /** Undefined means that the edit is not tried again. */

@@ -1,9 +1,9 @@
 import { App } from '@slack/bolt';
 import type { Chat, PostedMessage } from '../../src/core/chat/chat.ts';
 import type { DrawPicture } from '../../src/core/chat/picture.ts';
-import { type Failed, fail } from '../../src/core/failure.ts';
+import { Failed, type Failure, fail, failure } from '../../src/core/failure.ts';
 import { ackFirst } from './ack-first.ts';
-import { type SlackApi, slackApi } from './api.ts';
+import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
 import { examineSlackPosting } from './doctor.ts';
 import { createMessageEditor } from './edits.ts';
 import { type AttachFiles, createFileAttacher } from './files.ts';
@@ -15,6 +15,7 @@ import { boltLogger, redactedReason, type SlackLog } from './log.ts';
 import { MovedChannels } from './moved-channels.ts';
 import { SlackPictures } from './pictures.ts';
 import { createSlackPoster } from './posting.ts';
+import { slackRefusal } from './refusals.ts';
 import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
 import { createUserNameLookup, isDeactivated } from './user-names.ts';
@@ -82,11 +83,15 @@ export function createSlack(options: SlackOptions): SlackChat {
     void pictures.show(posted, card, edits.update);
     await attachFiles(posted, card);
   };
-  const { post } = createSlackPoster(api, log, attach, pictures);
+  const { post } = createSlackPoster(api, log, attach, edits.update, pictures);
   const groups = groupLookup(api, now);
   const nameOf = createUserNameLookup(api, log);
   let botIdentity: Identity | undefined;
-  let isRunning = false;
+  let startFailure: Failure | undefined;
+  const failToStart = (error: unknown): never => {
+    startFailure = explainFailedStart(error);
+    throw new Failed(startFailure, { cause: error });
+  };
 
   return {
     platform: 'slack',
@@ -120,7 +125,7 @@ export function createSlack(options: SlackOptions): SlackChat {
         nameOf,
       });
       await receiver.start().catch(failToStart);
-      isRunning = true;
+      startFailure = undefined;
       log({ level: 'info', says: 'Slack is connected', mode: http ? 'http' : 'socket', as: identity.user });
     },
     post,
@@ -136,12 +141,11 @@ export function createSlack(options: SlackOptions): SlackChat {
     hasLeft: (userId) => isDeactivated(api, userId),
     ...groups,
     nameOf,
-    connectionFailure: () => socket.lost(),
+    connectionFailure: () => startFailure ?? socket.lost(),
     examine: (ids) => examineSlackPosting(api, ids),
     findSecondCopy: () => socket.findSecondCopy(),
     async stop() {
-      if (isRunning) await receiver.stop();
-      isRunning = false;
+      await receiver.stop();
       await edits.idle(editEveryMs + 3000);
       api.stop();
       appApi?.stop();
@@ -182,11 +186,12 @@ async function openSocketAddress(appApi: SlackApi | undefined): Promise<string> 
   return url;
 }
 
-const failToStart = (error: unknown): never => {
+function explainFailedStart(error: unknown): Failure {
   const {
     kind = 'unavailable',
     why = redactedReason(error),
     next = 'check the log of the bot',
   } = (error as Partial<Failed>).failure ?? {};
-  return fail(kind, { what: 'Slack was not started', why, next }, error);
-};
+  const reason = slackRefusal(slackErrorCode(error))?.isAboutToken && 'credentials';
+  return failure(kind, { what: 'Slack was not started', why, next, reason });
+}

@@ -106,8 +106,10 @@ function listenToButtons(app: App, { receiver, api, replies, log }: ListenerPart
 function locateButton(
   body: { readonly user: { readonly id: string }; readonly channel?: { readonly id: string } } & object,
 ) {
-  const { container } = body as { readonly container?: { readonly thread_ts?: unknown } };
-  const thread = typeof container?.thread_ts === 'string' ? container.thread_ts : undefined;
+  const { container } = body as { readonly container?: Readonly<Record<string, unknown>> };
+  const { thread_ts, message_ts } = container ?? {};
+  // The first message of a thread stands in the channel.
+  const thread = typeof thread_ts === 'string' && thread_ts !== message_ts ? thread_ts : undefined;
   return { channel: body.channel?.id ?? body.user.id, thread };
 }
 

@@ -1,12 +1,12 @@
 import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
 import type { Card } from '../../src/core/chat/card.ts';
-import type { ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts';
 import { Failed, fail, isLastingRefusal } from '../../src/core/failure.ts';
 import { KeyedQueue } from '../../src/core/waiting/keyed-queue.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
 import type { AttachFiles } from './files.ts';
 import { slackPlace } from './inputs.ts';
-import type { SlackLog } from './log.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { takesNoReplies } from './refusals.ts';
 import { sendCard } from './sending.ts';
@@ -35,7 +35,13 @@ const MAX_KEYS = 2_000;
 const isPersonId = (id: string): boolean => /^[UW]/.test(id);
 
 /** Posts once per key, one post at a time per channel, so that a 429 holds up only its own channel. */
-export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFiles, pictures?: SlackPictures) {
+export function createSlackPoster(
+  api: SlackApi,
+  log: SlackLog,
+  attach: AttachFiles,
+  edit: Chat['update'],
+  pictures?: SlackPictures,
+) {
   const channelQueues = new KeyedQueue();
   /** For each thread whose first message was deleted, this has the message that its replies go below since. */
   const threadSuccessors = new Map<string, string>();
@@ -99,13 +105,21 @@ export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFi
 
   return {
     async post(place: ChatPlace, card: Card, key: string, perhaps: boolean): Promise<PostedMessage> {
+      let isEarlierTry = false;
       const posted = await channelQueues.run(place.channel, async () => {
         let message = postedByKey.get(key);
         const wasRefused = refusedKeys.delete(key);
         if (perhaps && !wasRefused) message ??= await findByKey(api, await conversationOf(place), key);
+        isEarlierTry = perhaps && message !== undefined;
         message ??= await send(place, card, key);
         return remember(key, message);
       });
+      // The card may have changed since that try. A message that can never be edited is still posted.
+      if (isEarlierTry)
+        await edit(posted, card).catch((error: unknown) => {
+          if (!(error instanceof Failed && isLastingRefusal(error.failure))) throw error;
+          log({ level: 'warn', says: 'a message still shows an earlier card', reason: redactedReason(error) });
+        });
       // Nobody else's message waits for an upload.
       await attach(posted, card);
       return posted;

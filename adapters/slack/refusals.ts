@@ -13,6 +13,8 @@ export interface SlackRefusal {
   readonly isPlaceClosed?: true;
   /** Slack does not take the form of the message: its text alone may pass. */
   readonly isAboutBlocks?: true;
+  /** No try with this token will ever work. */
+  readonly isAboutToken?: true;
   /** Slack may have done it all the same. */
   readonly mayHaveWorked?: true;
 }
@@ -22,6 +24,7 @@ const UNKNOWN_OUTCOME: SlackRefusal = { kind: 'unavailable', next: 'try again la
 const closedPlace = (why: string, next: string): SlackRefusal => ({ kind: 'refused', why, next, isPlaceClosed: true });
 const BAD_BLOCKS: SlackRefusal = { kind: 'refused', next: 'report this with the log', isAboutBlocks: true };
 const badSetup = (next: string): SlackRefusal => ({ kind: 'refused', next });
+const badToken = (next: string): SlackRefusal => ({ ...badSetup(next), isAboutToken: true });
 
 const ASK_MANAGER = 'ask a manager of that channel to let the app post, or use another channel';
 const INVITE = 'invite the app into that channel';
@@ -31,6 +34,7 @@ export const REFUSALS: Readonly<Record<string, SlackRefusal>> = {
   internal_error: UNKNOWN_OUTCOME,
   request_timeout: UNKNOWN_OUTCOME,
   service_unavailable: UNKNOWN_OUTCOME,
+  update_failed: UNKNOWN_OUTCOME,
   ratelimited: temporary('too many requests'),
   rate_limited: temporary('too many messages'),
   message_limit_exceeded: temporary('the workspace posts too many messages'),
@@ -62,20 +66,21 @@ export const REFUSALS: Readonly<Record<string, SlackRefusal>> = {
   no_permission: closedPlace('the workspace does not let the app post there', ASK_MANAGER),
   user_not_in_channel: closedPlace('the person is not in that channel', 'ask in a channel you are in'),
 
+  block_mismatch: BAD_BLOCKS,
   invalid_blocks: BAD_BLOCKS,
   invalid_blocks_format: BAD_BLOCKS,
   msg_blocks_too_long: BAD_BLOCKS,
   msg_too_long: BAD_BLOCKS,
 
-  invalid_auth: badSetup('enter a new token: bascule init --replace slack'),
-  not_authed: badSetup('enter a new token: bascule init --replace slack'),
-  not_allowed_token_type: badSetup('botToken begins with xoxb-, appToken with xapp-: put each in its place'),
-  account_inactive: badSetup(
+  invalid_auth: badToken('enter a new token: bascule init --replace slack'),
+  not_authed: badToken('enter a new token: bascule init --replace slack'),
+  not_allowed_token_type: badToken('botToken begins with xoxb-, appToken with xapp-: put each in its place'),
+  account_inactive: badToken(
     'the app was removed: install it again and enter the bot token: bascule init --replace slack.botToken',
   ),
-  token_revoked: badSetup('install the app again and enter the bot token: bascule init --replace slack.botToken'),
-  token_expired: badSetup('install the app again and enter the bot token: bascule init --replace slack.botToken'),
-  missing_scope: badSetup('update the app with the manifest of `bascule setup slack` and install it again'),
+  token_revoked: badToken('install the app again and enter the bot token: bascule init --replace slack.botToken'),
+  token_expired: badToken('install the app again and enter the bot token: bascule init --replace slack.botToken'),
+  missing_scope: badToken('update the app with the manifest of `bascule setup slack` and install it again'),
   plan_upgrade_required: badSetup('user groups need a paid Slack plan: list people under roles in the config instead'),
   no_such_subteam: badSetup('check the user group id in the config'),
 };

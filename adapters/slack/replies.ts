@@ -52,10 +52,14 @@ export function createReplies({ api, post, log, appName, pictures }: ReplyParts)
       });
     // Only the app's own token may show a file that it has shared with nobody.
     if (await pictures.sendWithPicture(card, send)) return;
-    if (origin.responseUrl && (await respond(origin.responseUrl, card, 'ephemeral', log))) return;
+    const byResponseUrl = async () => origin.responseUrl && (await respond(origin.responseUrl, card, 'ephemeral', log));
+    // What goes to a response_url appears in the channel, so in a thread that is only the second choice.
+    if (!place.thread && (await byResponseUrl())) return;
     try {
       await sendCard(card, send, log);
     } catch (error) {
+      const isUnsent = error instanceof Failed && error.failure.sent !== 'unknown';
+      if (place.thread && isUnsent && (await byResponseUrl())) return;
       if (isDirectMessage || !slackRefusal(slackErrorCode(error))?.isPlaceClosed) throw error;
       await privately(toDirectMessages(origin), card);
     }
@@ -94,9 +98,12 @@ export function createReplies({ api, post, log, appName, pictures }: ReplyParts)
     key: string,
     code: string,
   ): Promise<PostedMessage | undefined> => {
-    const needsInvitation = UNINVITED.has(code);
+    const isOutsider = UNINVITED.has(code);
+    // No app can be invited into the direct messages of two people.
+    const needsInvitation = isOutsider && !origin.place.channel.startsWith('D');
     let hint = `I cannot post here: ${slackRefusal(code)?.why ?? code}`;
     if (needsInvitation) hint = `I am not in this channel: type /invite @${appName()}`;
+    else if (isOutsider) hint = 'I cannot post in direct messages between people';
     const isFinal = !offersAction(card) && card.tone !== 'busy' && !card.progress;
     let moved: PostedMessage | undefined;
     if (!isFinal && !needsInvitation) moved = await postInDirectMessages(origin, card, key);
@@ -105,7 +112,7 @@ export function createReplies({ api, post, log, appName, pictures }: ReplyParts)
     const pointer: Card = { title, tone, lines: ['It goes on in your direct messages with me.'], footer: hint };
     const withHint: Card = { ...withoutPlanFile(card), footer: [footer, hint].filter(Boolean).join('. ') };
     const shown = moved ? pointer : withHint;
-    const type = isFinal && needsInvitation ? 'in_channel' : 'ephemeral';
+    const type = isFinal && isOutsider ? 'in_channel' : 'ephemeral';
     if (origin.responseUrl && (await respond(origin.responseUrl, shown, type, log))) return moved;
     if (!moved) await privately(toDirectMessages(origin), shown);
     return moved;

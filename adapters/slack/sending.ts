@@ -1,4 +1,5 @@
 import type { Card } from '../../src/core/chat/card.ts';
+import { Failed, isLastingRefusal } from '../../src/core/failure.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { slackErrorCode } from './api.ts';
@@ -37,7 +38,7 @@ export async function sendCard<T>(
     try {
       return { answer: await send(renderCard(card, file)) };
     } catch (error) {
-      if (!slackRefusal(slackErrorCode(error))?.isAboutBlocks) throw error;
+      if (!(error instanceof Failed && isLastingRefusal(error.failure))) throw error;
       pictures?.markRefused(card.picture);
     }
   const mentionsHere = card.mentions?.includes('here');

@@ -1,12 +1,18 @@
-import { toMs } from '../core/basics/time-units.ts';
+import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatListener, Platform } from '../core/chat/chat.ts';
+import { isChatService } from '../core/chat/platforms.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
+import { within } from '../core/waiting/within.ts';
 
 /** Seconds to wait before each of the first retries, and before every later one. */
 const FIRST_RETRY_DELAYS = [1, 2, 5, 15];
 const LATER_RETRY_DELAY = 30;
+/** A refused try may cost one of the 1,000 sessions a day that Discord allows. */
+const DELAY_AFTER_REFUSAL = 5 * MINUTE;
+/** The start waits no longer for a platform that hangs. */
+const FIRST_TRY_MS = toMs(10);
 
 export interface ConnectingParts {
   readonly chats: readonly Chat[];
@@ -18,54 +24,55 @@ export interface ConnectingParts {
 }
 
 /**
- * Tries to connect each chat once, and resolves the platforms that could not be reached. Those are retried in the
- * background and leave the set when they connect: an outage of one platform must stop neither the other nor monitoring.
- * Throws if a platform refuses the bot, since waiting does not fix that.
+ * Tries to connect each chat, and resolves the platforms that are not connected yet. Those are retried in the background
+ * and leave the set when they connect: whatever one platform answers must stop neither the other nor monitoring.
+ * Throws only if every platform rejects its credentials, since the bot would then never be heard.
  */
 export async function connectChats(parts: ConnectingParts): Promise<ReadonlySet<Platform>> {
-  const unreachable = new Set<Platform>();
-  await Promise.all(
-    parts.chats.map(async (chat) => {
-      try {
-        await chat.start(parts.receiver);
-      } catch (error) {
-        if (!isOutage(error)) throw error;
-        logOutage(chat, error, parts.log);
-        unreachable.add(chat.platform);
-        void retryUntilConnected(chat, parts, () => unreachable.delete(chat.platform));
-      }
-    }),
-  );
-  return unreachable;
+  const unconnected = new Set(parts.chats.map(({ platform }) => platform));
+  const firstTries = parts.chats.map(async (chat) => {
+    const failed = await tryToConnect(chat, parts);
+    const onConnected = () => unconnected.delete(chat.platform);
+    if (failed) void retryUntilConnected(chat, failed, parts, onConnected);
+    else onConnected();
+    return failed;
+  });
+  const failures = (await within(FIRST_TRY_MS, Promise.all(firstTries))) ?? [];
+  if (failures[0] && failures.every(hasWrongCredentials)) throw failures[0];
+  return unconnected;
 }
 
-async function retryUntilConnected(chat: Chat, parts: ConnectingParts, onConnected: () => void): Promise<void> {
-  const { clock, log, signal } = parts;
-  const { platform } = chat;
-  for (let retries = 0; ; retries += 1) {
-    await clock.wait(toMs(FIRST_RETRY_DELAYS[retries] ?? LATER_RETRY_DELAY), signal);
-    if (signal.aborted) return;
-    try {
-      await chat.start(parts.receiver);
-      onConnected();
-      log.info({ platform }, 'the chat platform is connected again');
-      return;
-    } catch (error) {
-      if (!isOutage(error)) {
-        const message = 'a chat platform refuses the bot and is not asked again; fix this and restart the bot';
-        log.error({ platform, error: forLog(error) }, message);
-        return;
-      }
-      logOutage(chat, error, log);
-    }
+async function tryToConnect(chat: Chat, { receiver }: ConnectingParts): Promise<Error | undefined> {
+  try {
+    await chat.start(receiver);
+    return undefined;
+  } catch (error) {
+    // The demo's page is served by this process, so there is nobody to wait for.
+    if (!isChatService(chat.platform)) throw error;
+    return error instanceof Error ? error : new Error(String(error));
   }
 }
 
-const isOutage = (error: unknown): boolean => error instanceof Failed && error.failure.kind === 'unavailable';
-
-const forLog = (error: unknown) => (error instanceof Failed ? error.failure : String(error));
-
-function logOutage({ platform }: Chat, error: unknown, log: Log): void {
-  const message = 'a chat platform cannot be reached; the bot tries again and posts its messages later';
-  log.warn({ platform, error: forLog(error) }, message);
+async function retryUntilConnected(chat: Chat, first: Error, parts: ConnectingParts, onConnected: () => void) {
+  const { clock, log, signal } = parts;
+  const { platform } = chat;
+  let failed: Error | undefined = first;
+  for (let retries = 0; failed; retries += 1) {
+    if (signal.aborted) return;
+    const facts = { platform, error: failed instanceof Failed ? failed.failure : String(failed) };
+    if (hasWrongCredentials(failed))
+      return log.error(facts, 'a chat platform refuses the bot and is not asked again; fix this and restart the bot');
+    log.warn(facts, 'a chat platform cannot be reached; the bot tries again and posts its messages later');
+    const isRefusal = failed instanceof Failed && failed.failure.kind !== 'unavailable';
+    await clock.wait(
+      toMs(FIRST_RETRY_DELAYS[retries] ?? (isRefusal ? DELAY_AFTER_REFUSAL : LATER_RETRY_DELAY)),
+      signal,
+    );
+    if (!signal.aborted) failed = await tryToConnect(chat, parts);
+  }
+  onConnected();
+  log.info({ platform }, 'the chat platform is connected again');
 }
+
+const hasWrongCredentials = (error: unknown): boolean =>
+  error instanceof Failed && error.failure.reason === 'credentials';

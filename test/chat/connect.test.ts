@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
+import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectChats } from '../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../src/core/chat/chat.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
+import { scriptedDesk } from '../contract/scripted-receiver.ts';
 import { hurried, openWorld } from '../support/fakes/bot-world.ts';
+import { failureOf } from '../support/fakes/failures.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
 /** A start in the middle of an outage: nobody knows when a supervisor brings the bot back. */
@@ -28,18 +31,22 @@ test('a platform that is away at the start is tried again; meanwhile the watch l
   }
 });
 
-test('a platform that refuses us ends the start, with its reason; no waiting mends that', async () => {
-  const refused = new Failed(failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '' }));
+test('wrong credentials of the only platform end the start, with their cause', async () => {
+  const refused = new Failed(
+    failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '', reason: 'credentials' }),
+  );
   const chat = { platform: 'slack', start: () => Promise.reject(refused) } as unknown as Chat;
   const { signal } = new AbortController();
   const parts = { chats: [chat], receiver: {} as ChatListener, clock: hurried, log: makeLog('silent'), signal };
   await expect(connectChats(parts)).rejects.toThrow('token_revoked');
 });
 
-test('a platform that comes back and then refuses us is not asked for ever', async () => {
+test('a platform that comes back and then rejects its credentials is not asked for ever', async () => {
   const away = new Failed(failure('unavailable', { what: 'not started', why: 'Slack does not answer', next: '' }));
-  const refused = new Failed(failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '' }));
-  const answers = [away, away, refused];
+  const refused = new Failed(
+    failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '', reason: 'credentials' }),
+  );
+  const answers = [new TypeError('anything'), away, refused];
   let asked = 0;
   const start = async () => {
     throw answers[asked++] ?? new Error('it was asked again');
@@ -73,6 +80,74 @@ test('a platform that ends the connection for good ends readiness, and the bot s
     );
   } finally {
     await world.close();
+    await discord.stop();
+  }
+});
+
+test('a gateway that answers its handshake with an HTTP error stops nothing, and gets one session later', async () => {
+  const discord = await startDiscord();
+  discord.gateway.brokenHandshake = 'HTTP/1.1 520 Unknown\r\ncontent-length: 6\r\n\r\n<html>';
+  const world = await openWorld({ discord, watch: true, simulator: { speed: 0 } });
+  try {
+    expect((await world.bot.status()).join()).toMatch(/discord is disconnected: .*HTTP 520/);
+    await world.polls();
+    await world.alice.reads(MONITORING_STARTED, 'cluster off');
+    discord.gateway.brokenHandshake = 'no HTTP at all';
+    const before = discord.gateway.handshakes;
+    await expect.poll(() => discord.gateway.handshakes).toBeGreaterThan(before + 1);
+    discord.gateway.brokenHandshake = undefined;
+    await expect.poll(() => world.bot.connected).toBe(true);
+    const handshakes = discord.gateway.handshakes;
+    // The shard of a failed try would be back after half a second.
+    await new Promise((resolve) => setTimeout(resolve, 700));
+    expect([discord.gateway.handshakes, discord.gateway.sessions.length]).toEqual([handshakes, 1]);
+  } finally {
+    await world.close();
+    await discord.stop();
+  }
+});
+
+test('whatever the only platform answers, it is tried until it connects', async () => {
+  const world = await openWorld({ simulator: { speed: 0 } });
+  try {
+    await world.restart(() => {
+      const page = { kind: 'http', status: 200, stored: false } as const;
+      world.slack.failNext('auth.test', { kind: 'error', error: 'never_heard_of' }, page, { ...page, status: 401 });
+      world.slack.sockets.brokenHandshake = 'HTTP/1.1 502 Bad Gateway\r\n\r\n';
+    });
+    await expect.poll(async () => (await world.bot.status()).join()).toContain('the connection broke');
+    world.slack.sockets.brokenHandshake = undefined;
+    await expect.poll(() => world.bot.connected).toBe(true);
+  } finally {
+    await world.close();
+  }
+});
+
+test('wrong credentials of one platform are named, and the other platform works', async () => {
+  const discord = await startDiscord();
+  const world = await openWorld({ discord: { ...discord, token: 'MTIz.wrong.wrong' }, simulator: { speed: 0 } });
+  try {
+    await world.alice.says('whoami');
+    await world.alice.reads('alice');
+    expect((await world.bot.status()).join()).toContain('Discord does not know this bot token');
+    expect(discord.calls('get-gateway').length).toBeLessThan(2);
+  } finally {
+    await world.close();
+    await discord.stop();
+  }
+});
+
+test.each([200, 401, 403])('the page of a proxy with status %i is not taken for a wrong token', async (status) => {
+  const discord = await startDiscord();
+  const { token: botToken, guildId, apiUrl } = discord;
+  const chat = createDiscord({ botToken, guildId, apiUrl, log: () => undefined });
+  try {
+    discord.failNext('get-gateway', { kind: 'http', status, stored: false });
+    const { reason, why } = await failureOf(chat.start(scriptedDesk()));
+    expect(reason).toBeUndefined();
+    expect(why).not.toMatch(/token|error in Bascule/);
+  } finally {
+    await chat.stop();
     await discord.stop();
   }
 });

@@ -114,6 +114,61 @@ describe('what Slack refuses', () => {
     expect(slack.messages('C000OPS').filter(({ threadTs }) => threadTs === undefined)).toHaveLength(1);
   });
 
+  test('a private answer to a button in a thread appears in that thread, or else in the channel', async () => {
+    const { chat, place, slack } = driver;
+    const head = await chat.post(place, card('head'), 'head', false);
+    const actions = [{ label: 'Details', ref: 'more' }];
+    await chat.post({ ...place, thread: head.message }, { ...card('reply'), actions }, 'reply', false);
+    desk.clickAnswers.set('more', card('the details'));
+    const answers = () => slack.messages('C000OPS', { as: 'U000ALICE' }).filter(({ ephemeralTo }) => ephemeralTo);
+    await driver.clicks('alice', 'Details');
+    await driver.until(() => answers().length === 1);
+    slack.failNext('chat.postEphemeral', { kind: 'error', error: 'not_in_channel' });
+    await driver.clicks('alice', 'Details');
+    await driver.until(() => answers().length === 2);
+    expect(answers().map(({ threadTs }) => threadTs)).toEqual([head.message, undefined]);
+  });
+
+  test('in the direct messages of two people, nobody is told to invite the app', async () => {
+    const { slack } = driver;
+    slack.world.rules.set('D000PAIR', { refuses: 'channel_not_found' });
+    slack.user('U000ALICE').says('/pve ct list', { channel: 'D000PAIR' });
+    const text = slack.visibleText(await slack.shows('D000PAIR', 'echo ct list'));
+    expect(text).toContain('I cannot post in direct messages between people');
+    expect(text).not.toContain('/invite');
+  });
+
+  test('an edit arrives whole after block_mismatch and update_failed', async () => {
+    const { chat, place, slack } = driver;
+    slack.world.keepsRichText = true;
+    const posted = await chat.post(place, { ...card('0'), lines: ['rich text'] }, 'run', false);
+    slack.failNext('chat.update', { kind: 'error', error: 'update_failed' });
+    await chat.update(posted, card('Done'));
+    expect(driver.seen('bob').join().trim()).toBe('Done');
+    expect(slack.calls('chat.update')).toHaveLength(3);
+  });
+
+  test('a picture that is refused for an unknown reason leaves its words, in a post and in an edit', async () => {
+    const { chat, place, slack } = driver;
+    const refusal = { kind: 'error', error: 'never_heard_of' } as const;
+    const first = await chat.post(place, cards.calendar, 'first', false);
+    await driver.until(() => driver.images('bob').length === 1);
+    slack.failNext('chat.update', refusal);
+    await chat.update(first, { ...cards.calendar, title: 'Edited' });
+    expect(driver.seen('bob').join()).toContain('Edited');
+    await driver.until(() => driver.images('bob').length === 1);
+    slack.failNext('chat.postMessage', refusal);
+    await chat.post(place, cards.calendar, 'second', false);
+    expect(driver.seen('bob').at(-1)).toContain(cards.calendar.picture.alt);
+  });
+
+  test('a post that is found after a lost answer shows the newest card', async () => {
+    driver.loseNextAnswer();
+    await failureOf(driver.chat.post(driver.place, card('Running'), 'run', false));
+    await driver.chat.post(driver.place, card('Done'), 'run', true);
+    expect(driver.seen('bob')).toEqual(['Done']);
+  });
+
   test.each([
     ['message_not_found', 'not-found'],
     ['cant_update_message', 'conflict'],

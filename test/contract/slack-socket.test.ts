@@ -254,7 +254,11 @@ describe('starting', () => {
     const chat = createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, ...wrong });
     const error = await chat.start(scriptedDesk()).catch((one: unknown) => one);
     expect(error).toBeInstanceOf(Failed);
-    expect((error as Failed).failure).toMatchObject({ kind: 'refused', what: 'Slack was not started' });
+    expect((error as Failed).failure).toMatchObject({
+      kind: 'refused',
+      reason: 'credentials',
+      what: 'Slack was not started',
+    });
     expect((error as Failed).failure.why).toMatch(/invalid_auth|not_allowed_token_type/);
     expect((error as Failed).message).not.toContain('xoxb');
     await chat.stop();

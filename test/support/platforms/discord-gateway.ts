@@ -28,6 +28,10 @@ export interface DiscordGateway {
   /** Closes the connections with a code such as 4000. */
   close(code: number): void;
   drop(): void;
+  /** While set, each handshake gets these bytes instead of a WebSocket, as from Cloudflare or a proxy. */
+  brokenHandshake?: string;
+  /** How many were asked for so far. */
+  handshakes: number;
   stop(): Promise<void>;
 }
 
@@ -42,6 +46,7 @@ export function discordGateway(world: DiscordWorld, loopback: Loopback): Discord
     live: () => gateway.sessions.filter(({ socket }) => socket?.readyState === 1),
     heartbeatMs: 41_250,
     privileged: 0,
+    handshakes: 0,
     reconnect: () => toAll({ op: 7, d: null }),
     invalidate(resumable = false) {
       toAll({ op: 9, d: resumable });
@@ -161,6 +166,9 @@ export function discordGateway(world: DiscordWorld, loopback: Loopback): Discord
   };
 
   loopback.server.on('upgrade', (request, socket, head) => {
+    gateway.handshakes += 1;
+    if (gateway.brokenHandshake !== undefined)
+      return void socket.on('error', () => socket.destroy()).end(gateway.brokenHandshake);
     const url = new URL(request.url ?? '/', 'http://loopback');
     server.handleUpgrade(request, socket, head, (client) => {
       if (url.searchParams.get('v') === '10' && url.searchParams.get('encoding') === 'json') accept(client);

@@ -58,6 +58,7 @@ export function createMessage(
   };
   const problems = check(schema, body, after);
   if (problems.length > 0) return invalidBody(problems);
+  if (hasRefusedPicture(world, after)) return refuse(400, 50035, 'Invalid Form Body');
   if (isEmpty(after) && call.files.length === 0) return refuse(400, 50006, 'Cannot send an empty message');
   watch(world, schema, body, schema);
   const message: DiscordMessage = {
@@ -82,6 +83,9 @@ export function createMessage(
   return message;
 }
 
+const hasRefusedPicture = (world: DiscordWorld, { embeds }: { embeds: Json[] }) =>
+  world.refusesPictures === true && embeds.some(({ image }) => image !== undefined);
+
 const isEmpty = (one: { content: string; embeds: Json[]; components: Json[] }) =>
   one.content === '' && one.embeds.length === 0 && one.components.length === 0;
 
@@ -104,6 +108,7 @@ export function editMessage(
   };
   const problems = check(schema, body, after);
   if (problems.length > 0) return invalidBody(problems);
+  if (hasRefusedPicture(world, after)) return refuse(400, 50035, 'Invalid Form Body');
   if (isEmpty(after) && call.files.length === 0 && message.attachments.length === 0)
     return refuse(400, 50006, 'Cannot send an empty message');
   watch(world, schema, body, schema);

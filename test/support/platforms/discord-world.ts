@@ -79,6 +79,8 @@ export interface Interaction {
 }
 
 export interface DiscordWorld extends Changes {
+  /** Refuses each message with an image as an invalid form (50035), as Spacebar does. */
+  refusesPictures?: boolean;
   clock: PlatformClock;
   faults: Faults;
   token: string;

@@ -152,7 +152,9 @@ export function slackPerson(world: SlackWorld, delivery: () => Delivery, id: str
     id,
     says(text, { channel = 'C000OPS', threadTs } = {}) {
       const direct = channel.startsWith('D');
-      if (direct && channel !== `D${id}`) throw new Error(`${channel} is no direct message of ${id}`);
+      // A slash command also works in the direct messages of two people.
+      if (direct && channel !== `D${id}` && !text.startsWith('/'))
+        throw new Error(`${channel} is no direct message of ${id}`);
       if (text.startsWith('/')) {
         if (threadTs) throw new Error('Slack does not run slash commands inside threads');
         return slash(text, channel);

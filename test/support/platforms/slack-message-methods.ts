@@ -104,6 +104,8 @@ const update: Method = (args, world) => {
   if (ruled) return ruled;
   const { refusal, text, blocks, metadata } = parse(args, world);
   if (refusal) return refusal;
+  const hasRichText = (all: readonly Json[]) => all.some(({ type }) => type === 'rich_text');
+  if (world.keepsRichText && hasRichText(message.blocks) && !hasRichText(blocks)) return refused('block_mismatch');
   // The manual says characters, but bytes were measured (openclaw/openclaw#115027).
   if (Buffer.byteLength(text) > 4000) return refused('msg_too_long');
   // Blocks and metadata that are not sent stay as they were; `blocks: []` takes them off

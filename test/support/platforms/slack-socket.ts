@@ -23,6 +23,8 @@ export interface SlackSockets extends Transport {
   opened: number;
   /** Whether an ack counts on another connection than the one that carried the envelope. */
   acceptAckAnywhere: boolean;
+  /** While set, each handshake gets these bytes instead of a WebSocket. */
+  brokenHandshake?: string;
   /** What apps.connections.open answers. */
   open(): Json;
   /** Sends `disconnect` on one connection (the oldest) or on all, and closes after `graceMs` of real time. */
@@ -137,6 +139,8 @@ export function slackSockets(world: SlackWorld, loopback: () => Loopback, delive
   pings.unref();
 
   loopback().server.on('upgrade', (request, socket, head) => {
+    if (sockets.brokenHandshake !== undefined)
+      return socket.on('error', () => socket.destroy()).end(sockets.brokenHandshake);
     const url = new URL(request.url ?? '/', 'http://loopback');
     // A ticket opens one connection once.
     if (url.pathname !== '/link/' || !tickets.delete(url.searchParams.get('ticket') ?? ''))

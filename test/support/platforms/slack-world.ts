@@ -103,6 +103,8 @@ export interface SlackWorld extends Changes {
   listed: Map<string, { readonly name: string; readonly isPrivate?: boolean }>;
   /** What a channel refuses: every message with this word, or only those that call `@here`. */
   rules: Map<string, { readonly refuses?: string; readonly noHere?: boolean; readonly movedTo?: string }>;
+  /** Whether chat.update answers `block_mismatch` as its reference says. When Slack does so is not known. */
+  keepsRichText?: boolean;
   /** Bot scopes; `*` until an app manifest is installed. */
   scopes: Set<string>;
   /** Slash commands of the installed manifest and whether Slack escapes mentions in them; undefined means any. */
