@@ -1,6 +1,7 @@
 import { isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
+import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
@@ -15,9 +16,8 @@ export const nodeOnlineCheck = defineCheck({
       guests.map((guest) => requireGuestReachable(guest, context, refusalTitleFor(guest, context))),
     );
     for (const guest of guests) {
-      const word = context.configured(guest.vmid)?.unknownStatus;
-      const why = `Bascule does not know the guest’s state "${word}"`;
-      if (word) fail('conflict', { what: refusalTitleFor(guest, context), why, next: 'check the guest in Proxmox' });
+      const current = context.configured(guest.vmid);
+      if (current?.unknownStatus) assertStatusKnown(current, refusalTitleFor(guest, context));
     }
     const named = new Set(changes.flatMap((change) => ('node' in change ? change.node : [])));
     const offline = (await context.everything.nodes()).find(({ name, online }) => !online && named.has(name));

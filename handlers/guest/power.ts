@@ -15,7 +15,7 @@ import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/gue
 import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
+import { assertStatusKnown, guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatDurationInWords } from '../../src/core/text/format.ts';
@@ -242,9 +242,7 @@ async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise
 }
 
 function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | undefined, what: string): void {
-  if (guest.status === 'unknown') {
-    fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
-  }
+  assertStatusKnown(guest, what);
   const running = guest.status !== 'stopped';
   if (VERBS[verb].needs === 'stopped' && running) {
     fail('conflict', {

@@ -8,6 +8,7 @@ import { deleteSnapshotStep, ROLL_BACK, rollbackStep } from '../../src/core/oper
 import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
@@ -236,9 +237,7 @@ function nameNewest(names: readonly string[]): string {
 type Afterwards = 'started' | 'stopped' | 'memory';
 
 function stateAfterRollback(found: Guest, to: Snapshot, start: boolean | undefined, what: string): Afterwards {
-  if (found.status === 'unknown') {
-    fail('unavailable', { what, why: `${found.node} does not report whether it runs`, next: 'try again in a minute' });
-  }
+  assertStatusKnown(found, what);
   if (to.memory) {
     if (start !== false) return 'memory';
     fail('bad-input', {

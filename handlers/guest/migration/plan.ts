@@ -6,6 +6,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { assertStatusKnown } from '../../../src/core/pve/guest-status.ts';
 import { findLongRun, replicationQueueOf } from '../../../src/core/pve/replication-health.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
@@ -58,9 +59,7 @@ export async function planMigration(
     wanted.target === undefined ? scoreBackupHarm([found], context) : undefined,
   ]);
   const facts = { ...surroundings, backupHarm: harm?.get(found.vmid) };
-  if (guest.status === 'unknown') {
-    fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
-  }
+  assertStatusKnown(guest, what);
   assertNotReplicating(guest, facts, toSeconds(context.clock.now()), what);
   const destination = await chooseBesideOthers(wanted.target, guest, facts, context, what);
   const target = destination.node;

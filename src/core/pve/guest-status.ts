@@ -1,4 +1,5 @@
 import type { Guest } from '../cluster/cluster.ts';
+import { fail } from '../failure.ts';
 import type { ResourceRow } from './answers/for-commands.ts';
 import type { GuestResource } from './answers/resources.ts';
 
@@ -25,6 +26,13 @@ export const hasCrashed = (qmp: string | undefined): boolean => qmp === 'interna
 export function guestStatusWord(guest: Guest): string {
   if (guest.unknownStatus) return `unknown (Proxmox says "${guest.unknownStatus}")`;
   return guest.hasCrashed ? 'crashed' : guest.status;
+}
+
+export function assertStatusKnown({ node, status, unknownStatus }: Guest, what: string): void {
+  const why = `Bascule does not know the guest’s state "${unknownStatus ?? status}"`;
+  if (unknownStatus) fail('conflict', { what, why, next: 'check the guest in Proxmox' });
+  if (status === 'unknown')
+    fail('unavailable', { what, why: `${node} does not report whether it runs`, next: 'try again in a minute' });
 }
 
 export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';

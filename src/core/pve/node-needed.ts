@@ -28,6 +28,7 @@ export function reasonsNodeIsNeeded(
   for (const { name } of offline) reasons.push({ code: `offline:${name}`, why: `${name} is unreachable` });
   for (const { name } of inMaintenance) reasons.push({ code: `maintenance:${name}`, why: `${name} is in maintenance` });
   if (others.length > 0) reasons.push(...reasonsQuorumNeedsNode(node, membership));
+  if (ceph?.health === 'UNKNOWN') reasons.push({ code: 'ceph-health', why: 'The health of Ceph is unknown' });
   if (ceph) reasons.push(...reasonsCephNeedsNode(node, ceph));
   return reasons;
 }
@@ -46,7 +47,6 @@ export function reasonsCephNeedsNode(node: string, ceph: CephSummary): readonly 
   const { agreeing, disksOn, monitors, pools, whole } = ceph;
   const reasons: ReasonNodeIsNeeded[] = [];
   if (!whole) reasons.push({ code: 'ceph', why: 'Ceph is currently missing copies of some data' });
-  else if (ceph.health === 'UNKNOWN') reasons.push({ code: 'ceph', why: 'The health of Ceph is unknown' });
   if (disksOn.includes(node)) {
     for (const pool of pools) {
       const why = whyPoolNeedsNode(node, pool);
