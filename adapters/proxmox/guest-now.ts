@@ -32,6 +32,7 @@ export async function readGuestNow(cluster: ProbedCluster, expected: GuestLocati
     vmid,
     name: status.name ?? '',
     identity: guestIdentityOf(setup),
+    pveIdentity: setup.pveIdentity,
     description: setup.description,
     status: guestStatusFrom(status.status, status.qmpstatus),
     lock: status.lock,

@@ -7,10 +7,14 @@ import type {
 } from '../../src/core/pve/answers/for-commands.ts';
 import type { GuestResource } from '../../src/core/pve/answers/resources.ts';
 import { type GuestConfig, parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
-import { guestStatusFrom, hasCrashed, isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { pveIdentityFrom } from '../../src/core/pve/guest-identity.ts';
+import { guestStatusFrom, hasCrashed, isGuestResource, unknownStatusIn } from '../../src/core/pve/guest-status.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
+  const unknownGuests = rows.filter((row) => row.type === 'other').flatMap((row) => row.unknownGuest ?? []);
+  const typesByNode = new Map<string | undefined, string[]>();
+  for (const { node, type } of unknownGuests) typesByNode.set(node, [...new Set(typesByNode.get(node)).add(type)]);
   return rows
     .filter((row) => row.type === 'node')
     .map((row) => ({
@@ -18,6 +22,7 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
       // `unknown` says that its statistics are missing (pvestatd hangs), `offline` that the cluster does not see it (PVE 9.2, source).
       online: row.status !== 'offline',
       isUnreported: row.status === 'unknown' || undefined,
+      unknownGuestTypes: typesByNode.get(row.node),
       cpu: row.cpu,
       cores: row.maxcpu,
       memoryUsed: row.mem,
@@ -63,12 +68,14 @@ function guestFrom(row: GuestResource, onlineNodes: ReadonlySet<string>, tags = 
     name: row.name ?? '',
     node: row.node,
     status: onlineNodes.has(row.node) ? guestStatusFrom(row.status, undefined) : 'unknown',
+    unknownStatus: unknownStatusIn(row.status),
     hasCrashed: hasCrashed(row.status) || undefined,
     tags,
     pool: row.pool,
     lock: row.lock,
     hastate: row.hastate,
     template: false,
+    pveIdentity: pveIdentityFrom(row),
     cores: row.maxcpu,
     memoryUsed: row.mem,
     memoryTotal: row.maxmem,
@@ -106,6 +113,7 @@ export function guestDetailFrom(
     node: guest.node,
     name: status.name ?? config['hostname'] ?? config['name'] ?? row?.name ?? '',
     status: guestStatusFrom(status.status, status.qmpstatus),
+    unknownStatus: unknownStatusIn(status.status, status.qmpstatus),
     hasCrashed: hasCrashed(status.qmpstatus) || undefined,
     tags: parseTags(config['tags'] ?? status.tags),
     pool: row?.pool,
@@ -129,15 +137,13 @@ export function moveObjectionsFrom(answer: z.output<typeof MovePreconditionAnswe
   return {
     notAlive: answer.local_resources,
     alive: mapped.filter(([, device]) => device['live-migration']).map(([key]) => key),
-    nodes: new Map(
-      nodes.map(([node, lacks]) => [
-        node,
-        {
-          storages: lacks.unavailable_storages,
-          devices: lacks['unavailable-resources'],
-          ha: lacks['blocking-ha-resources'].length > 0,
-        },
-      ]),
-    ),
+    nodes: new Map(nodes.map(([node, reasons]) => [node, obstaclesOnNode(reasons)])),
   };
+}
+
+/** Every reason counts, also one that a later release of Proxmox has added. */
+function obstaclesOnNode(reasons: z.output<typeof MovePreconditionAnswer>['not_allowed_nodes'][string]) {
+  const { unavailable_storages, 'unavailable-resources': devices, 'blocking-ha-resources': ha, ...rest } = reasons;
+  const others = Object.keys(rest).filter((key) => (Array.isArray(rest[key]) ? rest[key].length > 0 : rest[key]));
+  return { storages: unavailable_storages, devices, ha: ha.length > 0, others };
 }

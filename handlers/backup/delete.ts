@@ -5,6 +5,7 @@ import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } fr
 import { fail } from '../../src/core/failure.ts';
 import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backups.ts';
 import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import { hasSameUid } from '../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -83,8 +84,9 @@ async function plan(
     readArchivedGuest(found, backup, storageNode.name, what, context),
   ]);
   // Policies are asked about the guest that has the vmid now. They say nothing about the data of an earlier one.
-  const isSameGuest = archived.mac === undefined ? archived.name === found.name : archived.mac === detail.mac;
-  if (!isSameGuest)
+  const seemsSame = archived.mac === undefined ? archived.name === found.name : archived.mac === detail.mac;
+  const isSameGuest = hasSameUid(archived.setup, detail);
+  if (!(isSameGuest ?? seemsSame))
     fail('conflict', {
       what,
       why: `The backup may belong to another guest that had the number ${found.vmid} before${backup.owner ? ', or has it in another cluster' : ''}`,

@@ -4,6 +4,7 @@ import { guestPrivileges } from '../../src/core/operations/privileges.ts';
 import { guestLock, nodeLock, nodeMaintenanceLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanTarget } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { bringsIdentities } from '../guest/placement/identity.ts';
 import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
 import { optional, yesNoOption } from '../options/index.ts';
 import { assertNoNodeRunInDoubt, guestsDownOption } from './maintenance/guests.ts';
@@ -70,7 +71,8 @@ async function plan(
   const stages: UpdateStage[] = [];
   for (const turn of await orderNodesForUpdate(chosen, context)) {
     const updated = new Set([...upToDate, ...stages.map(({ intent }) => intent.node)]);
-    stages.push(await planUpdateStage(turn, { wanted, settled, updated }, context));
+    const upgraded = stages.filter(({ updates }) => bringsIdentities(updates)).map(({ intent }) => intent.node);
+    stages.push(await planUpdateStage(turn, { wanted, settled, updated, upgraded }, context));
   }
 
   let target: PlanTarget = { kind: 'cluster', id: cluster, name: `cluster ${cluster}` };

@@ -11,6 +11,7 @@ import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type AccessFinding, compareAccountsWithGrants } from '../ssh/grants/compare.ts';
 import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
+import { isGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';
@@ -123,10 +124,10 @@ async function compareGuest(
   const { vmid } = guest;
   const before = await readGrantsAndLocks(context);
   if (before.isBusy(vmid)) return 'busy';
-  const { mac } = await reader.guestDetail(guest);
+  const detail = await reader.guestDetail(guest);
   const users = await withoutOwnerKeys(await readGuestAccounts(guest, nodes), guest, reader);
   const grants = (before.grants.get(vmid) ?? []).filter(
-    (grant) => grant.identity === mac && isGrantActive(grant, clock.now()),
+    (grant) => isGrantedGuest(detail, grant) && isGrantActive(grant, clock.now()),
   );
   const findings: AccessFinding[] = [];
   for (const found of compareAccountsWithGrants(vmid, users, grants, clock.now(), history)) {

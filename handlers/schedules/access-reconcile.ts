@@ -26,7 +26,7 @@ import {
   intactGrantsSchema,
   perhapsRevokedLines,
 } from '../ssh/grants/forgotten.ts';
-import { containerOrVm, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
+import { containerOrVm, isGrantedGuest, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { RUNNING_STATES, readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { findMisledGrants } from '../ssh/grants/jump-address.ts';
@@ -153,9 +153,8 @@ async function checkGuest(
   }
   try {
     const detail = grants.length > 0 ? await reader.guestDetail(guest) : undefined;
-    const mac = detail?.mac;
-    const others = grants.filter(({ identity }) => identity !== mac);
-    const own = grants.filter(({ identity }) => identity === mac);
+    const own = grants.filter((grant) => detail && isGrantedGuest(detail, grant));
+    const others = grants.filter((grant) => !own.includes(grant));
     const changed = others.map((grant) =>
       accessFinding(
         'gone',

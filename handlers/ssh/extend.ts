@@ -22,7 +22,7 @@ import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
 import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
-import { containerOrVm } from './grants/granted-guest.ts';
+import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { findMisledGrants, leasedJumpAddressRisk } from './grants/jump-address.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
@@ -97,7 +97,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const [firstGrant] = grants;
   if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to this guest`, wanted);
   for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
-  const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
+  const forEarlierGuest = grants.find((grant) => !isGrantedGuest(detail, grant));
   if (forEarlierGuest) refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted);
   if (grants.some((grant) => queuedForGrant(held, grant)?.kind === 'revoke'))
     refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted);

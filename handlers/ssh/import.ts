@@ -24,7 +24,7 @@ import {
 } from './accounts/match-owners.ts';
 import { hasFullSudo, uncheckedSudoFacts } from './accounts/sudo.ts';
 import { shortKeyType } from './github/key-changes.ts';
-import { grantTypeField, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
+import { grantIdentityField, grantTypeField, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { NEW_GRANT_ID } from './grants/steps.ts';
 
@@ -235,6 +235,7 @@ function importSteps(
     vmid: guest.vmid,
     ...grantTypeField(guest),
     identity: mac,
+    ...grantIdentityField(guest),
     guest: guest.name,
     person: who.id,
     login: who.seen.login,

@@ -24,7 +24,7 @@ import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from '
 import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './github/key-changes.ts';
 import { type KeySyncIntent, planQueuedKeyRemoval } from './github/plan-queued-removal.ts';
 import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
-import { containerOrVm, kindAndVmid, mayBeGrantedGuest, onceItIsBack } from './grants/granted-guest.ts';
+import { containerOrVm, isGrantedGuest, kindAndVmid, mayBeGrantedGuest, onceItIsBack } from './grants/granted-guest.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './grants/queue.ts';
 import { syncKeysSteps } from './grants/steps.ts';
 
@@ -165,7 +165,7 @@ async function planEachGrant(
       continue;
     }
     const detail = guest.status === 'unknown' ? undefined : await reader.guestDetail(guest);
-    if (detail && detail.mac !== grant.identity) {
+    if (detail && !isGrantedGuest(detail, grant)) {
       left.push(`${guestLabel(guest)} is another ${containerOrVm(guest)} now: its number was given again`);
       continue;
     }

@@ -15,7 +15,7 @@ import { readAccountsAndHomes } from './accounts/guest-accounts.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
 import { describeStrayHome } from './accounts/stray-homes.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
-import { containerOrVm } from './grants/granted-guest.ts';
+import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { queuedAccessSchema, readQueuedAccess } from './grants/queue.ts';
 
 export const sshWho = defineCommand({
@@ -52,7 +52,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
         grant,
         ownerKeys,
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
-        isForEarlierGuest: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
+        isForEarlierGuest: grant !== undefined && 'value' in detail && !isGrantedGuest(detail.value, grant),
         addresses: addresses?.isWhole ? addresses.ips : undefined,
         queuedKind: grant && (await readQueuedAccess(kept, grant))?.kind,
       };

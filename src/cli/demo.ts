@@ -40,7 +40,7 @@ const { timeZone: zone } = Intl.DateTimeFormat().resolvedOptions();
 
 export interface DemoOptions {
   readonly port?: number;
-  readonly pve?: '8.4' | '9.2';
+  readonly pve?: '8.4' | '9.2' | '9.3';
   readonly taskMs?: number;
   /** How many times faster HA and replication are than on a real cluster. */
   readonly speed?: number;

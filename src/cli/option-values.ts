@@ -59,12 +59,12 @@ export function readPortOption(text: string | undefined, name: string): number |
   });
 }
 
-export function readPveOption(text: string | undefined): '8.4' | '9.2' {
+export function readPveOption(text: string | undefined): '8.4' | '9.2' | '9.3' {
   if (text === undefined || text === '9.2') return '9.2';
-  if (text === '8.4') return '8.4';
+  if (text === '8.4' || text === '9.3') return text;
   return fail('bad-input', {
     what: 'Nothing was done',
     why: `--pve ${text} is not a supported version of Proxmox VE`,
-    next: 'use --pve 8.4 or --pve 9.2',
+    next: 'use --pve 8.4, 9.2 or 9.3',
   });
 }

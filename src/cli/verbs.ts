@@ -53,7 +53,7 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     says: 'Starts a simulated cluster with a web chat. You need no accounts.',
     options: {
       port: { value: 'NUMBER', says: 'Port of the web chat. Default: any free port.' },
-      pve: { value: '8.4|9.2', says: 'Version of the simulated Proxmox VE. Default: 9.2.' },
+      pve: { value: '8.4|9.2|9.3', says: 'Version of the simulated Proxmox VE. Default: 9.2.' },
     },
     examples: ['bascule demo', 'bascule demo --port 8080 --pve 8.4'],
     run: async (_, options) => (await import('./demo.ts')).runDemo(options),
@@ -100,7 +100,7 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
       report: { value: 'FILE', says: 'Where the report is saved. Default: bascule-selftest-ID.txt in this folder.' },
       'dry-run': { says: 'Only shows what it would do. The bot need not run.' },
       demo: { says: 'Tries it on the simulated cluster of the demo. You need no config.' },
-      pve: { value: '8.4|9.2', says: 'With --demo: version of the simulated Proxmox VE. Default: 9.2.' },
+      pve: { value: '8.4|9.2|9.3', says: 'With --demo: version of the simulated Proxmox VE. Default: 9.2.' },
     },
     examples: [
       'bascule selftest --dry-run',
@@ -160,7 +160,7 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
     options: {
       config,
       cluster,
-      pve: { value: '8.4|9.2', says: 'Your version of Proxmox VE. Default: 9.2.' },
+      pve: { value: '8.4|9.2|9.3', says: 'Your version of Proxmox VE. Default: 9.2.' },
       for: {
         value: 'COMMAND',
         many: true,

@@ -1,5 +1,6 @@
 import { Failed } from '../core/failure.ts';
 import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plans/plan.ts';
+import { hasAnotherGuest } from './guest-changes.ts';
 
 /** These functions compare a plan that was made again with the one that people approved. */
 
@@ -11,6 +12,7 @@ export function risksNotApproved(plan: Plan, approved: Plan): readonly PlanRisk[
 /** The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval. */
 export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   risksNotApproved(plan, approved).length === 0 &&
+  !hasAnotherGuest(approved, plan) &&
   planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
 
 /** A slow answer must not void an approval. Before one, only a refusal for something missing is worth a longer wait. */

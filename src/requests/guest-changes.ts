@@ -1,5 +1,6 @@
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Plan } from '../core/plans/plan.ts';
+import { hasSameIdentity } from '../core/pve/guest-identity.ts';
 
 /** Describes how the guests differ between two plans. `label` must not name a guest that the requester may not see. */
 export function describeGuestChanges(
@@ -20,6 +21,14 @@ export function describeGuestChanges(
   return [...new Set(lines)];
 }
 
+/** Whether Proxmox's identities show that a number of the plan has passed to another guest. */
+export function hasAnotherGuest(before: Plan, now: Plan): boolean {
+  const earlier = existingByKey(before.guests ?? []);
+  return [...existingByKey(now.guests ?? [])].some(
+    ([key, guest]) => hasSameIdentity(earlier.get(key), guest) === false,
+  );
+}
+
 /** A guest that the run makes is left out: it has no past, and the card says which number it gets. */
 function existingByKey(guests: readonly ChangedGuest[]): ReadonlyMap<string, ChangedGuest> {
   const existing = guests.filter(({ isNew }) => !isNew);
@@ -27,6 +36,8 @@ function existingByKey(guests: readonly ChangedGuest[]): ReadonlyMap<string, Cha
 }
 
 function differences(old: ChangedGuest, now: ChangedGuest): readonly string[] {
+  if (hasSameIdentity(old, now) === false)
+    return ['is not the guest that was approved: it was made anew under this number'];
   // Protection is unknown when the guest's configuration cannot be read. Its identity is then unknown too.
   if (old.protected !== 'unknown' && now.protected === 'unknown') return ['has settings that cannot be read now'];
   if (old.protected === 'unknown' && now.protected !== 'unknown') return ['has settings that can be read again'];

@@ -9,6 +9,7 @@ import { guestLock } from '../core/plans/lock-names.ts';
 import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
+import { hasSameIdentity } from '../core/pve/guest-identity.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import { mapWithLimit } from '../core/waiting/slices.ts';
 import { changedSettings, settingsChangeOf } from './pending-settings.ts';
@@ -197,6 +198,10 @@ export class SameGuestCheck {
       const marker = fillPlaceholders(RUN_MARKER, { run: id });
       return hasMarker(found.description, marker) ? undefined : isAnother;
     }
+    const isSame = hasSameIdentity(found, guest);
+    if (isSame === false) return isAnother;
+    // The probe of a destroy goes by the MAC address, and would take a guest with another one for gone.
+    if (isSame && !this.#changes.flat().some(({ kind }) => kind === 'destroy')) return undefined;
     const earlierChanges = this.#changes.slice(0, stepsSent).flat();
     const ownChanges = earlierChanges.filter(({ vmid }) => vmid === guest.vmid);
     // After these, the name and the network card come from a backup or a snapshot.

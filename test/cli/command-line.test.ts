@@ -220,6 +220,6 @@ describe('the command line', () => {
     for (const wrong of ['abc', '65536', '-1', '', '1e3'])
       expect(failureNow(() => readPortOption(wrong, '--port')).kind).toBe('bad-input');
     expect([readPveOption('8.4'), readPveOption('9.2'), readPveOption(undefined)]).toEqual(['8.4', '9.2', '9.2']);
-    expect(failureNow(() => readPveOption('7')).next).toBe('use --pve 8.4 or --pve 9.2');
+    expect(failureNow(() => readPveOption('7')).next).toBe('use --pve 8.4, 9.2 or 9.3');
   });
 });

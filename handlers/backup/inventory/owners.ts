@@ -2,6 +2,7 @@ import type { OtherOwner } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 
@@ -25,7 +26,8 @@ export async function confirmOwner(backup: Backup, node: string, reader: Cluster
   const read = await attempt(() => Promise.all([reader.backupGuest(node, backup.volid), reader.guestDetail(guest)]));
   if ('failed' in read) return backup;
   const [archived, current] = read.value;
-  return archived.mac !== undefined && archived.mac === current.mac ? { ...backup, owner: undefined } : backup;
+  const isOwn = hasSameUid(archived.setup, current) ?? (archived.mac !== undefined && archived.mac === current.mac);
+  return isOwn ? { ...backup, owner: undefined } : backup;
 }
 
 /** Each costs a call, and Proxmox opens the archive for it. */

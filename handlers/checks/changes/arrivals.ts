@@ -4,7 +4,12 @@ import type { GuestSetup } from '../../../src/core/cluster/cluster.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { checkCanBeRecoveredOn } from '../../failover/lost-guest.ts';
 import type { MigrationFacts } from '../../guest/migration/facts.ts';
-import { assumeNodeEmptied, assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import {
+  assumeNodeEmptied,
+  assumeNodeReturned,
+  assumeNodesUpgraded,
+  readMigrationFacts,
+} from '../../guest/migration/read-facts.ts';
 import { judgeMigrationTarget } from '../../guest/migration/targets.ts';
 import { checkCanBeCreatedOn, type GuestToCreate, withoutHookScript } from '../../guest/placement/new-guest.ts';
 import {
@@ -45,9 +50,9 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
   if (!isByHa) return { against, risks };
   // HA follows the rules that hold by then. What only makes its move fail leaves the guest running where it is.
   const remaining = against.filter(({ code }) => !code.startsWith('ha-'));
-  const failingMove = remaining.filter((obstacle) => !LEAVES_GUEST_DOWN.has(obstacleKind(obstacle)));
+  const failingMove = remaining.filter((obstacle) => !BLOCKS_HA_MOVE.has(obstacleKind(obstacle)));
   return mergeVerdicts([
-    { against: remaining.filter((obstacle) => LEAVES_GUEST_DOWN.has(obstacleKind(obstacle))), risks },
+    { against: remaining.filter((obstacle) => BLOCKS_HA_MOVE.has(obstacleKind(obstacle))), risks },
     ...failingMove.map(({ why }) =>
       riskVerdict('move-may-fail', `HA may fail to move the guest to ${node.name}: ${why}.`),
     ),
@@ -56,14 +61,17 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
 
 /** With these obstacles Proxmox moves the guest all the same, and it is down afterwards. */
 const LEAVES_GUEST_DOWN = new Set(['bridge', 'vlan', 'snippet', 'cores', 'processor']);
+/** Proxmox is sure to refuse for the first of these, and nobody knows what follows from the second. */
+const BLOCKS_HA_MOVE = new Set(['identity', 'refused', ...LEAVES_GUEST_DOWN]);
 
 /** A guest that leaves a node does so before that returns, also where one plan does both. */
 function afterMaintenance(
   factsNow: MigrationFacts,
   target: string | undefined,
-  { changes }: CheckContext,
+  { changes, earlierStages = [] }: CheckContext,
 ): MigrationFacts {
-  let facts = factsNow;
+  // The planner has looked at the packages of those nodes, and the run checks again.
+  let facts = assumeNodesUpgraded(factsNow, earlierStages);
   for (const change of changes) {
     switch (change.kind) {
       case 'node-emptied':

@@ -31,6 +31,8 @@ export interface MigrationFacts extends NodeEquipment {
   readonly listedSizes: ReadonlyMap<string, number>;
   /** What Proxmox itself has against a move, or undefined when it did not answer. */
   readonly objections: MigrationObstacles | undefined;
+  /** The nodes that would drop the identity that the guest has, or gets by being stopped for the move. */
+  readonly tooOld?: readonly string[];
   /** It is read only where a node is to be chosen. */
   readonly backupHarm?: BackupHarm;
 }

@@ -3,15 +3,14 @@ import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts'
 import { setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
-
 import { readHaView } from '../../../src/core/ha/ha-moves.ts';
-
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { readListedSizes } from '../placement/disk-copies.ts';
 import { readNodeEquipment } from '../placement/equipment.ts';
 import { addStoredFiles } from '../placement/files.ts';
+import { nodesTooOldFor, TOO_OLD_REASON } from '../placement/identity.ts';
 import { addNodeInterfaces } from '../placement/vlans.ts';
 import type { MigrationFacts } from './facts.ts';
 import { needsSameProcessor } from './live.ts';
@@ -27,11 +26,14 @@ export async function readMigrationFacts(guest: Guest, context: Context): Promis
     reader.snapshotVolumes(guest),
     attempt(() => reader.migrationObstacles(guest)),
   ]);
+  const reported = [...(answerOf(objections)?.nodes ?? [])];
+  const reportedTooOld = reported.filter(([, { others }]) => others?.includes(TOO_OLD_REASON));
   return {
     ...facts,
     states: answerOf(states),
     inSnapshots,
     objections: answerOf(objections),
+    tooOld: [...facts.tooOld, ...reportedTooOld.map(([node]) => node)],
   };
 }
 
@@ -40,12 +42,15 @@ async function readFactsForSettings(listed: Guest, context: Context) {
   const [guest, cluster] = await Promise.all([reader.guestDetail(listed), readClusterFacts(context)]);
   const up = cluster.nodes.filter(({ online }) => online).map(({ name }) => name);
   const setups = [guest, setupAtNextStart(guest)];
-  const [equipped, processors, listedSizes] = await Promise.all([
+  // Applying pending settings writes the configuration, which gives a guest its identity.
+  const needsIdentity = guest.pveIdentity ?? (guest.type === 'lxc' && guest.status !== 'stopped' && guest.next);
+  const [equipped, processors, listedSizes, tooOld] = await Promise.all([
     addStoredFiles(cluster, setups, reader).then((read) => addNodeInterfaces(read, setups, reader)),
     readProcessorModels(needsSameProcessor(guest) ? up : [], reader),
     readListedSizes(guest, reader),
+    nodesTooOldFor(guest.node, needsIdentity ? up : [], reader),
   ]);
-  return { ...equipped, processors, listedSizes };
+  return { ...equipped, processors, listedSizes, tooOld };
 }
 
 /** These facts are read once for a plan, since a drain needs them for each of its guests. */
@@ -85,6 +90,12 @@ export function assumeNodeReturned(facts: MigrationFacts, node: string): Migrati
     objections: objections && { ...objections, nodes: new Map(objected) },
   };
 }
+
+/** Returns the facts as they will be once these nodes keep the identities of guests. */
+export const assumeNodesUpgraded = (facts: MigrationFacts, nodes: readonly string[]): MigrationFacts => ({
+  ...facts,
+  tooOld: facts.tooOld?.filter((node) => !nodes.includes(node)),
+});
 
 /** Returns the facts as HA will see them once that node is in maintenance. */
 export function assumeNodeEmptied(facts: MigrationFacts, node: string): MigrationFacts {

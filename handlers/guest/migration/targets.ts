@@ -4,6 +4,7 @@ import { naturalOrder } from '../../../src/core/text/order.ts';
 import { arrivingRestarted, arrivingUnchanged, mappedDeviceLookup } from '../placement/arrival.ts';
 import { checkCanRunOn } from '../placement/can-run.ts';
 import { freeMemoryOf } from '../placement/hardware.ts';
+import { TOO_OLD_REASON, tooOldObstacle } from '../placement/identity.ts';
 import {
   mergeVerdicts,
   NO_OBJECTION,
@@ -102,9 +103,13 @@ function checkStartThere(guest: GuestDetail, node: Node, facts: MigrationFacts):
 }
 
 /** Proxmox also knows the storages that only a snapshot or a saved state of the VM lies on. */
-function reportedObstacles(node: string, { objections }: MigrationFacts): readonly PlacementVerdict[] {
-  const { storages = [], devices = [] } = objections?.nodes.get(node) ?? {};
+function reportedObstacles(node: string, { objections, tooOld }: MigrationFacts): readonly PlacementVerdict[] {
+  const { storages = [], devices = [], others = [] } = objections?.nodes.get(node) ?? {};
+  const unknown = others.filter((reason) => reason !== TOO_OLD_REASON).join(', ');
+  const whyRefused = `Proxmox refuses ${node} for a reason that Bascule does not know: ${unknown.slice(0, 200)}`;
   return [
+    tooOld?.includes(node) ? { against: [tooOldObstacle(node)], risks: [] } : NO_OBJECTION,
+    unknown ? obstacleVerdict('refused', whyRefused, 'see what the Migrate dialog in Proxmox says') : NO_OBJECTION,
     ...storages.map((id) => obstacleVerdict(`storage:${id}`, `${node} has no storage ${id}, which it needs`)),
     ...devices.map((key) => obstacleVerdict(`device:${key}`, `${node} lacks the mapped device that its ${key} needs`)),
   ];

@@ -3,6 +3,7 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 
 /** This file reads what a backup holds, and says whether it may be restored for somebody who may see the guest. */
 
@@ -52,7 +53,8 @@ export function assertBackupIsOfGuest(
   { at, owner }: Backup,
   what: string,
 ): void {
-  if (archived.name === guest.name || (archived.mac !== undefined && archived.mac === detail?.mac)) return;
+  const seemsSame = archived.name === guest.name || (archived.mac !== undefined && archived.mac === detail?.mac);
+  if (hasSameUid(archived.setup, detail ?? guest) ?? seemsSame) return;
   const day = new Date(toMs(at)).toISOString().slice(0, 10);
   // Its name is left out, since the asker may not be allowed to see the guests of that cluster.
   if (owner)

@@ -23,12 +23,14 @@ export interface CopySettings {
   readonly description: string;
 }
 
-/** `unique=1` would give a container the old addresses back, so each network card is sent. */
+/** Each network card is sent, since `unique=1` leaves a container its old addresses. */
 export function copyParameters(archived: ArchivedGuest, copy: CopySettings): ApiCall['params'] {
   const { type, name, storage, pool, description } = copy;
   const params: Record<string, string | number> = { storage };
   if (type === 'lxc') {
     params['hostname'] = name;
+    // Otherwise the copy takes the identity of an original that is gone.
+    if (archived.setup.pveIdentity) params['unique'] = 1;
   } else {
     params['name'] = name;
     params['unique'] = 1;

@@ -4,6 +4,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { copyCardsStep } from '../../../src/core/operations/guest/config.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
@@ -138,6 +139,7 @@ export function restoreCopySteps(
   { asker, zone }: PlanContext,
 ): readonly PlannedStep[] {
   const { address, archived, backup, copy, detach, network, pool, room } = chosen;
+  const description = copyDescription(guest, formatIsoDateTimeWithZone(toMs(backup.at), zone), asker.id);
   const params = copyParameters(archived, {
     type: guest.type,
     name: copy.name,
@@ -146,9 +148,18 @@ export function restoreCopySteps(
     address,
     brief: chosen.brief,
     pool,
-    description: copyDescription(guest, formatIsoDateTimeWithZone(toMs(backup.at), zone), asker.id),
+    description,
   });
-  const steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
+  const cards = Object.entries(params).filter(([key]) => /^net\d+$/.test(key));
+  let steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
+  // With `unique`, Proxmox ignores the network cards that are sent for a container.
+  if (guest.type === 'lxc' && params['unique'] && cards.length > 0) {
+    const warning = `${description}\nDo not start it yet: it still has the addresses of its original.`;
+    steps = [
+      restoreStep(copy, backup.volid, { ...params, description: warning }),
+      copyCardsStep(copy, Object.fromEntries(cards), description),
+    ];
+  }
   if (detach && 'step' in detach) steps.push(detach.step);
   return steps;
 }

@@ -9,6 +9,7 @@ import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { guestLock, nodeBackupLock } from '../../../src/core/plans/lock-names.ts';
 import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { diskContentType } from '../../../src/core/pve/volumes.ts';
@@ -25,6 +26,7 @@ import {
 import { bareIp } from '../address.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
+import { nodeKeepsIdentities } from '../placement/identity.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
@@ -90,6 +92,13 @@ async function planOverGuest(
   const safety = await planSafetyBackup(detail, source.backup, context, what);
   const identity = detail.mac ?? '';
   const { archived, backup } = source;
+  const gainsIdentity = safety.storage && archived.setup.pveIdentity && !detail.pveIdentity;
+  if (gainsIdentity && (await nodeKeepsIdentities(guest.node, context.everything)) !== false)
+    fail('conflict', {
+      what,
+      why: 'The backup has an identity and the guest has none. The backup that is made first would give it a new one, and Proxmox would then refuse the restore',
+      next: 'restore a copy: leave replace: out. Or back the guest up, and restore it in Proxmox',
+    });
   const newer = displayRawLines(rawLinesAddedSince(detail, archived.setup));
   // Without disks here nothing is backed up first, and the copies may be all there is.
   const copies = safety.storage
@@ -130,13 +139,13 @@ async function planForDestroyedGuest(
 ): Promise<PlanBody<InPlaceIntent>> {
   const { asker, clock, everything, reader, zone } = context;
   const { vmid, type } = guest;
-  const isFree = awaitLater(everything.vmidFree(vmid));
+  const refusal = awaitLater(everything.vmidRefusal(vmid));
   const node = wanted.node ?? (await findNodeWithBackup(guest, await reader.nodes(), what, context));
   const source = await chooseSource(guest, node, undefined, wanted, context, what);
   const { archived, backup } = source;
   const name = archived.name ?? guest.name;
-  if (!(await isFree))
-    fail('conflict', { what, why: `The number ${vmid} is taken`, next: 'leave replace: out to restore it as a copy' });
+  const why = await refusal;
+  if (why) fail('conflict', { what, why, next: 'leave replace: out to restore it as a copy' });
   assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
   await assertHostnameFree(name.toLowerCase(), context, what);
   const copy = { node: source.node, type, vmid, name };
@@ -207,7 +216,9 @@ async function chooseSource(
   const archived = await readArchivedGuest(guest, backup, node.name, what, context);
   const detail = await pendingDetail;
   const hasNoDisks = detail !== undefined && detail.volumes.length === 0;
-  if (!hasNoDisks) assertBackupIsOfGuest(guest, detail, archived, backup, what);
+  // A failed restore leaves a guest without name and disks, and with the uid of its backup as a pending setting.
+  const isRefused = hasSameUid(archived.setup, detail) === false && !hasSameUid(archived.setup, detail?.next);
+  if (!hasNoDisks || isRefused) assertBackupIsOfGuest(guest, detail, archived, backup, what);
   if (taken) assertAddressesFree(guest, archived, await taken, what);
   const storages = await everything.storages(node.name);
   const usual = [...archived.disks, ...(detail?.volumes ?? [])].map(({ storage }) => storage);

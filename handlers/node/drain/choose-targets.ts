@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
-import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import { assumeNodesUpgraded, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
 import { committedMemoryByNode } from './capacity.ts';
 import {
@@ -30,6 +30,7 @@ export async function chooseDrainTargets(
   approvedMoves: readonly { readonly vmid: number; readonly to: string }[],
   context: PlanContext,
   updated?: ReadonlySet<string>,
+  upgraded: readonly string[] = [],
 ): Promise<DrainTargets> {
   const { everything } = context;
   const approvedTargets = new Map(approvedMoves.map(({ vmid, to }) => [vmid, to]));
@@ -37,7 +38,7 @@ export async function chooseDrainTargets(
     const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
     return {
       guest,
-      facts,
+      facts: assumeNodesUpgraded(facts, upgraded),
       managed: services.has(guest.vmid),
       approvedTarget: approvedTargets.get(guest.vmid),
       updated,

@@ -15,6 +15,8 @@ export interface TurnSetting {
   readonly settled: Probe;
   /** These nodes are known to have their updates when the turn begins. */
   readonly updated: ReadonlySet<string>;
+  /** Those of them that keep the identities of guests only by then. */
+  readonly upgraded: readonly string[];
 }
 
 export type NodeUpdateIntent = {

@@ -8,7 +8,7 @@ import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { type StayingGuest, stuckReasons } from '../drain/consequences.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
-import type { NodeUpdateIntent } from './intent.ts';
+import type { NodeUpdateIntent, TurnSetting } from './intent.ts';
 
 interface GuestsAtReboot {
   readonly moves: readonly DrainMove[];
@@ -23,12 +23,12 @@ interface GuestsAtReboot {
 export async function placeGuestsForReboot(
   node: string,
   guests: NodeGuests,
-  { whyNoneMoves, updated }: { readonly whyNoneMoves: string | undefined; readonly updated: ReadonlySet<string> },
+  { whyNoneMoves, updated, upgraded }: TurnSetting & { readonly whyNoneMoves: string | undefined },
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<GuestsAtReboot> {
   if (whyNoneMoves === undefined) {
     const approved = context.previous?.intent.nodes.find((turn) => turn.node === node)?.moves ?? [];
-    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context, updated);
+    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context, updated, upgraded);
   }
   const details = await mapWithLimit(guests.running, (guest) => context.everything.guestDetail(guest));
   const stuck = details.map((guest) => ({ guest, managed: guests.services.has(guest.vmid), why: whyNoneMoves }));

@@ -4,6 +4,7 @@ import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../checks/ne
 import { readNeighbours, readNodeAddresses } from '../../checks/network/neighbours.ts';
 import type { NetworkedGuest } from '../../guest/guest-networks.ts';
 import { hostsBot } from '../../guest/hosts-bot.ts';
+import { bringsIdentities } from '../../guest/placement/identity.ts';
 import type { NodeToUpdate } from './choose-nodes.ts';
 
 /** A gateway serves many guests, so a part of a large cluster mostly shows it. */
@@ -18,7 +19,7 @@ export interface NodeInOrder extends NodeToUpdate {
 
 /**
  * A bad update should show on a node that nobody needs for repairing it. So gateways and the bot's own node come last.
- * The others stay in the order in which they were named.
+ * Nodes that are too old for the guests of the others come first. The rest stays in the order in which it was named.
  */
 export async function orderNodesForUpdate(
   chosen: readonly NodeToUpdate[],
@@ -34,7 +35,8 @@ export async function orderNodesForUpdate(
   });
   const rank = ({ lateBecause }: NodeInOrder) =>
     lateBecause === null ? -1 : REASONS_TO_COME_LATE.indexOf(lateBecause);
-  return withReasons.toSorted((a, b) => rank(a) - rank(b));
+  const isOld = ({ updates }: NodeInOrder) => Number(bringsIdentities(updates));
+  return withReasons.toSorted((a, b) => rank(a) - rank(b) || isOld(b) - isOld(a));
 }
 
 async function whyLate(

@@ -5,6 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
+import { bringsIdentities } from '../../guest/placement/identity.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
 import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
@@ -24,7 +25,7 @@ import { prefetchForDrainMoves, prefetchForNodeChecks } from '../maintenance/pre
 import type { NodeToUpdate } from './choose-nodes.ts';
 import { type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
 import { assertMayGoDownWithNode, placeGuestsForReboot } from './leaving-guests.ts';
-import { planWayBack } from './way-back.ts';
+import { assertGuestsCanReturn, planWayBack } from './way-back.ts';
 
 /** A node is emptied, rebooted and filled again, by the steps of `node drain`, `node reboot` and `node return`. */
 export interface RebootCycle {
@@ -48,11 +49,12 @@ const WAIT_UNTIL_SETTLED = 15 * MINUTE;
 export async function planRebootCycle(
   { node, updates, reboot: rebootWhen }: NodeToUpdate,
   installation: readonly PlannedStep[],
-  { wanted, settled, updated }: TurnSetting,
+  setting: TurnSetting,
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<RebootCycle> {
   const { everything, bot } = context;
   const { name } = node;
+  const { wanted, settled, upgraded } = setting;
   const place = { cluster: everything.name, node: name };
   const what = `No node was updated: ${name} cannot reboot`;
   prefetchForNodeChecks(name, everything);
@@ -65,8 +67,9 @@ export async function planRebootCycle(
   else if (wanted.move === false) whyNoneMoves = 'The command says move:no';
 
   const guests = await readNodeGuests(name, context);
-  const { moves, stuck } = await placeGuestsForReboot(name, guests, { whyNoneMoves, updated }, context);
+  const { moves, stuck } = await placeGuestsForReboot(name, guests, { ...setting, whyNoneMoves }, context);
   assertMayGoDownWithNode(stuck, guests, wanted.down ?? false, { what, bot });
+  if (!bringsIdentities(updates)) await assertGuestsCanReturn(name, moves, upgraded, context, what);
   await checkRebootRights(
     context,
     name,

@@ -1,8 +1,11 @@
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
+import { IDENTITY_VERSION } from '../../../src/core/pve/guest-identity.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
+import { nodeKeepsIdentities } from '../../guest/placement/identity.ts';
 import { type DrainMove, failsBackFrom } from '../drain/placement.ts';
 import { planDrainMoveStep } from '../drain/steps.ts';
 import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
@@ -39,6 +42,25 @@ export async function planWayBack(
     says: `Noting that ${node} has returned`,
   });
   return [...steps, withWaitForHa(forget, node, byHa)];
+}
+
+/** A guest gets an identity by arriving on a newer node, and can then return only to a node that keeps it. */
+export async function assertGuestsCanReturn(
+  node: string,
+  moves: readonly DrainMove[],
+  upgraded: readonly string[],
+  { everything }: PlanContext,
+  what: string,
+): Promise<void> {
+  if (moves.length === 0 || (await nodeKeepsIdentities(node, everything)) !== false) return;
+  for (const target of new Set(moves.map(({ place }) => place.node))) {
+    if (!upgraded.includes(target) && !(await nodeKeepsIdentities(target, everything))) continue;
+    fail('conflict', {
+      what,
+      why: `Its guests could not return from ${target}, since these updates do not bring ${node} to Proxmox VE ${IDENTITY_VERSION} or newer`,
+      next: `check the repositories and held packages of ${node}, or install without a reboot: add reboot:no`,
+    });
+  }
 }
 
 /** HA brings back those that its maintenance took away, and those that prefer their node to the one that they went to. */

@@ -33,7 +33,7 @@ import {
 } from '../accounts/preconditions.ts';
 import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
 import { findGrantee, type GrantOptions, withGithubLink } from './first-access.ts';
-import { grantTypeField, startGuestCommand } from './granted-guest.ts';
+import { grantIdentityField, grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
@@ -118,6 +118,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
     vmid: guest.vmid,
     ...grantTypeField(guest),
     identity,
+    ...grantIdentityField(detail),
     guest: guest.name,
     person: who.id,
     login: seen.login,

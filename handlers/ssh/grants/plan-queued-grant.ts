@@ -12,7 +12,7 @@ import { requireGuestReachable, requireUnlocked } from '../../operations/precond
 import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from '../accounts/preconditions.ts';
 import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
-import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
+import { containerOrVm, isGrantedGuest, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
@@ -65,7 +65,8 @@ export async function planQueuedGrant(
   }
   const nodeGuard = await requireGuestReachable(guest, context, what);
   const detail = await reader.guestDetail(guest);
-  const recheck = await recheckGrant(grant, requireMacAddress(detail, what), context);
+  requireMacAddress(detail, what);
+  const recheck = await recheckGrant(grant, detail, context);
   if ('moot' in recheck) return drop(recheck.moot);
   await assertVmAllowed(context.nodes, guest, what);
   const guards = [nodeGuard, requireUnlocked(guest, what), assertRunsForAccountChange(guest, what)];
@@ -182,10 +183,10 @@ type Recheck =
  */
 async function recheckGrant(
   grant: Grant,
-  identity: string,
+  detail: GuestDetail,
   { findPerson, github, defaults }: PlanContext,
 ): Promise<Recheck> {
-  if (grant.identity !== identity) return { moot: 'another guest has its number now' };
+  if (!isGrantedGuest(detail, grant)) return { moot: 'another guest has its number now' };
   if (grant.sudo && !defaults.ssh.sudo) return { moot: 'the config no longer allows sudo' };
   if (grant.until === undefined && Number.isFinite(defaults.ssh.longest))
     return { moot: 'the config no longer allows access with no end' };

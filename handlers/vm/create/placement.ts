@@ -3,6 +3,7 @@ import type { Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { configuredContent } from '../../../src/core/pve/content-types.ts';
 import type { VmRules } from '../../../src/core/site/vm-rules.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
@@ -13,6 +14,7 @@ import { requireLinkOn } from '../../ct/create/link.ts';
 import type { NetworkRequest } from '../../ct/create/network-request.ts';
 import { chooseReplica } from '../../ct/create/placement.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
+import { nodesTooOldFor, tooOldObstacle } from '../../guest/placement/identity.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import type { TemplateSource, VmSource } from './source.ts';
@@ -121,7 +123,7 @@ function assertImportStorage(storages: readonly Storage[], id: string, node: str
     fail('not-found', { what, why, next: 'an admin corrects house.vm.importStorage in the config' });
   }
   if (storage.content.includes('import')) return;
-  const content = [...storage.content, 'import'].join(',');
+  const content = [...configuredContent(storage.content), 'import'].join(',');
   fail('conflict', {
     what,
     why: `Storage ${id} takes no images to import`,
@@ -138,6 +140,10 @@ async function assertCloneReaches(
   what: string,
 ): Promise<void> {
   if (node === template.node) return;
+  if ((await nodesTooOldFor(template.node, [node], everything)).length > 0) {
+    const { why, next } = tooOldObstacle(node);
+    fail('conflict', { what, why, next });
+  }
   const shared = (await everything.storages(template.node)).filter((each) => each.shared).map(({ id }) => id);
   const used = template.volumes.filter(({ key }) => !key.startsWith('unused')).flatMap((disk) => disk.storage ?? []);
   if ([storage.id, ...used].every((id) => shared.includes(id))) return;

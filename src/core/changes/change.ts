@@ -1,6 +1,7 @@
 import type { ArchiveSource, FilePath } from '../backups/archive-source.ts';
 import type { GuestLabels, GuestType } from '../cluster/guests.ts';
 import type { HaRule } from '../ha/ha.ts';
+import type { PveIdentity } from '../pve/guest-identity.ts';
 import type { ChangeEffects } from './change-effects.ts';
 
 /**
@@ -219,6 +220,8 @@ export interface ChangedGuest {
   readonly protected: boolean | 'unknown';
   /** This is usually the MAC address of net0 (`guestIdentityOf`). A later guest with the same vmid has another. */
   readonly identity?: string;
+  /** It is not part of the fingerprint, since a guest may gain or lose it. `isAsApproved` compares it. */
+  readonly pveIdentity?: PveIdentity;
   /** The requester may not see the guest, so the cards of their request do not name it. */
   readonly isHidden?: true;
   /** The run itself creates the guest. */

@@ -57,6 +57,7 @@ export function describeChangedGuest(
     becomes: labelsAfter({ tags: (detail ?? guest).tags, pool }, changes),
     protected: detail?.protection ?? 'unknown',
     identity: detail && guestIdentityOf(detail),
+    pveIdentity: (detail ?? guest).pveIdentity,
     actions: mergeActions(actions),
   };
 }

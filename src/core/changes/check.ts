@@ -43,6 +43,8 @@ export interface CheckContext extends PlanContext {
   readonly plan: Plan;
   /** All of the plan's changes in this cluster, in the order of the steps. */
   readonly changes: readonly PlanChange[];
+  /** The nodes whose turn is before this one. It is set only at planning, when the cluster does not show their updates. */
+  readonly earlierStages?: readonly string[];
   /** The first part of a refusal: `CT 103 robotoff was not started`. */
   readonly what: string;
   /** Returns a changed guest as it is now, or undefined if the run creates it or it no longer exists. */

@@ -168,7 +168,7 @@ async function runChecksByStage(
   const findings: CheckFindings[] = [];
   const risksByNode = new Map<string, readonly PlanRisk[]>();
   for (const stage of stagesOfPlan(context.plan)) {
-    const ofStage = await runChecks(checks, { ...context, ...stage });
+    const ofStage = await runChecks(checks, { ...context, ...stage, earlierStages: [...risksByNode.keys()] });
     findings.push(...ofStage.map((found) => ({ ...found, risks: [] })));
     risksByNode.set(
       stage.plan.target.id,

@@ -139,7 +139,10 @@ export interface ClusterReader {
    * hidden from the bot's token.
    */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;
+  /** Whether it is sure that no guest has this vmid, not even a hidden one. Proxmox may still refuse to give it. */
   vmidFree(vmid: number): Promise<boolean>;
+  /** Says why a new guest cannot get this vmid, or nothing if it can. */
+  vmidRefusal(vmid: number): Promise<string | undefined>;
   /** Only the readers of a running bot know other clusters, and the view of a person leaves this out. */
   sharedVmids?: (() => Promise<SharedVmids>) | undefined;
   replicationJobs(): Promise<readonly ReplicationJob[]>;
@@ -338,10 +341,10 @@ export interface MigrationObstacles {
   readonly notAlive: readonly string[];
   /** The mapped devices that it can take along while it runs. */
   readonly alive: readonly string[];
-  /** The storages and devices that each node lacks. `ha` is true if a rule of HA keeps the guest off that node. */
+  /** What each node lacks, and any `others` of Proxmox's reasons. `ha` is true if a rule of HA keeps the guest off it. */
   readonly nodes: ReadonlyMap<
     string,
-    { readonly storages: readonly string[]; readonly devices: readonly string[]; readonly ha: boolean }
+    Readonly<Record<'storages' | 'devices', readonly string[]> & { ha: boolean; others?: readonly string[] }>
   >;
 }
 

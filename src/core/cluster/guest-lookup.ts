@@ -4,7 +4,7 @@ import type { Guest } from './guests.ts';
 export type GuestLocation = Pick<Guest, 'node' | 'type' | 'vmid'>;
 
 /** The guest that has a given vmid at this moment, as its node reports it. */
-export interface CurrentGuest extends GuestLocation, Pick<Guest, 'name' | 'status' | 'lock'> {
+export interface CurrentGuest extends GuestLocation, Pick<Guest, 'name' | 'status' | 'lock' | 'pveIdentity'> {
   /** It tells this guest from another with the same vmid, as in the guests of a plan. */
   readonly identity: string | undefined;
   readonly description: string;

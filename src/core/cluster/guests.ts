@@ -1,3 +1,5 @@
+import type { PveIdentity } from '../pve/guest-identity.ts';
+
 /** Containers and VMs, their disks and snapshots, as Proxmox has them. */
 
 export type GuestType = 'lxc' | 'qemu';
@@ -16,7 +18,10 @@ export interface Guest {
   readonly lock?: string;
   /** The raw CRM state, if HA manages the guest. */
   readonly hastate?: string;
+  /** Proxmox's word for its state, if Bascule does not know it. `status` is `unknown` then. */
+  readonly unknownStatus?: string | undefined;
   readonly template: boolean;
+  readonly pveIdentity?: PveIdentity;
   readonly cores?: number;
   /** These four are in bytes. */
   readonly memoryUsed?: number;
@@ -70,6 +75,7 @@ export interface GuestSetup {
   readonly mac?: string;
   /** What a VM's firmware reports as its serial number. */
   readonly uuid?: string;
+  readonly pveIdentity?: PveIdentity;
   readonly networks: readonly NetworkCard[];
   readonly volumes: readonly Volume[];
   /** The volume that holds the memory of a hibernating VM, or of a snapshot. */

@@ -340,7 +340,15 @@ export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risk
     members: plan.members?.map(({ command, version, target, intent }) => ({ command, version, target, intent })),
     at: plan.at?.epochMs,
   };
-  return createHash('sha256').update(canonicalJson(hashed)).digest('hex');
+  return createHash('sha256')
+    .update(withoutPveIdentities(canonicalJson(hashed)))
+    .digest('hex');
+}
+
+/** A guest may gain or lose its identity while a plan waits, and so may the record of a grant in its steps. */
+function withoutPveIdentities(json: string): string {
+  if (!json.includes('"pveIdentity":')) return json;
+  return canonicalJson(JSON.parse(json, (key, value: unknown) => (key === 'pveIdentity' ? undefined : value)));
 }
 
 function approvedPartOfStep(step: PlannedStep) {

@@ -1,5 +1,6 @@
 import type { GuestSetup, NetworkCard, PassthroughDevice, RawLxcLine, Snippet, Volume } from '../cluster/guests.ts';
 import { naturalOrder } from '../text/order.ts';
+import { pveIdentityFrom } from './guest-identity.ts';
 import { parseDiskSize } from './volumes.ts';
 
 /**
@@ -212,6 +213,8 @@ export function parseGuestSetup(config: GuestConfig): GuestSetup {
   if (startup !== undefined) setup.startup = startup;
   const uuid = parsePropertyString(config['smbios1'] ?? '')['uuid'];
   if (uuid) setup.uuid = uuid;
+  const pveIdentity = pveIdentityFrom(parsePropertyString(config['meta'] ?? ''));
+  if (pveIdentity) setup.pveIdentity = pveIdentity;
   const cpuType = cpuTypeOf(config);
   if (cpuType) setup.cpuType = cpuType;
   const agent = parsePropertyString(config['agent'] ?? '');

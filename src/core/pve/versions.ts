@@ -12,5 +12,8 @@ export function whyPveIsTooOld({ major, text }: PveVersion): string | undefined 
 
 export function describeUntriedPve({ major, minor, text }: PveVersion): string | undefined {
   if (TRIED_RELEASES.includes(`${major}.${minor}`)) return undefined;
-  return `Proxmox VE ${text} is untried: Bascule was tried with ${TRIED_RELEASES.join(' and ')}`;
+  const tried = `Bascule was tried with ${TRIED_RELEASES.join(' and ')}`;
+  if (major === 9 && minor === 3)
+    return `Proxmox VE ${text} is untried: ${tried}. It knows 9.3 from its source, and has not been run with it`;
+  return `Proxmox VE ${text} is untried: ${tried}`;
 }

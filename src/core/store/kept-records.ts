@@ -64,6 +64,8 @@ export const grantSchema = z.strictObject({
   type: z.literal('qemu').optional(),
   /** The MAC of the guest's net0, so that the grant does not pass to a later guest with the same vmid. */
   identity: z.string(),
+  /** A later guest may be given the same MAC, but not the same uid. */
+  pveIdentity: z.strictObject({ uid: z.string() }).optional(),
   guest: z.string(),
   person: z.string(),
   login: z.string(),

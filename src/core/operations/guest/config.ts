@@ -79,6 +79,18 @@ export const renameByHand =
     return onItsNode(`rename ${vmid}`, facts, `${GUEST_TOOL[type]} set ${vmid} ${flag} ${wordOr('NAME', hostname)}`);
   };
 
+/** A container that was restored with `unique` has the addresses of its backup. Its notes show that this step is done. */
+export function copyCardsStep(copy: GuestRef, cards: ApiCall['params'], description: string): PlannedStep<ApiCall> {
+  return {
+    name: 'network',
+    says: `Giving ${guestLabel(copy)} its own network settings`,
+    ...setConfigKey(copy, 'description', description, { ...cards, description }),
+    repeat: 'refused',
+    goesWith: 'restore',
+    own: true,
+  };
+}
+
 const SETTING_NAMES = { tags: 'tags', description: 'notes', onboot: 'start at boot', net0: 'address' } as const;
 
 /** Neither the step nor its undo overwrites what somebody else has written in the meantime. */
@@ -126,7 +138,7 @@ const protectionByHand =
   };
 
 export const CONFIGURE_GUEST = {
-  steps: { protectionStep, renameStep, replaceSettingStep },
+  steps: { protectionStep, renameStep, replaceSettingStep, copyCardsStep },
   undo: ['guest-config'],
   privileges: [guestPrivileges('VM.Config.Options')],
   byHand: protectionByHand,

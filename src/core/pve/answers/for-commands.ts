@@ -48,10 +48,17 @@ export const HaServiceStatusesAnswer = HaManagerStatus.transform(
   (answer) => answer.manager_status?.service_status,
 ).pipe(z.record(z.string(), HaServiceStatusEntry).default({}));
 
-/** Commands read nothing of pools and networks here. A guest or a node must never pass as one of those. */
+/**
+ * Commands read nothing of pools and networks here. A guest or a node must never pass as one of those, and a row with a
+ * vmid is a guest whatever its type.
+ */
 const OtherResource = z
-  .object({ type: name.refine((type) => !['lxc', 'qemu', 'node'].includes(type), { abort: true }) })
-  .transform(() => ({ type: 'other' as const }));
+  .object({
+    type: name.refine((type) => !['lxc', 'qemu', 'node'].includes(type), { abort: true }),
+    vmid: maybe(vmid),
+    node: maybe(name),
+  })
+  .transform(({ type, vmid, node }) => ({ type: 'other' as const, unknownGuest: vmid ? { type, node } : undefined }));
 
 function describeBadResource({ input }: { readonly input?: unknown }): string {
   const type = z.object({ type: name }).safeParse(input).data?.type;
@@ -136,11 +143,13 @@ const names = z.array(name).catch([]);
 const objectionsByNode = z
   .record(
     z.string(),
-    z.object({
-      unavailable_storages: names,
-      'unavailable-resources': names,
-      'blocking-ha-resources': z.array(z.unknown()).catch([]),
-    }),
+    z
+      .looseObject({
+        unavailable_storages: z.array(name).default([]),
+        'unavailable-resources': z.array(name).default([]),
+        'blocking-ha-resources': z.array(z.unknown()).default([]),
+      })
+      .catch({ unavailable_storages: [], 'unavailable-resources': [], 'blocking-ha-resources': [], unreadable: 1 }),
   )
   .catch({});
 

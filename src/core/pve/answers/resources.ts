@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { withGenericTypes } from '../content-types.ts';
 import { flag, maybe, name, num, orElse, text } from './fields.ts';
 
 /** `/cluster/resources` mixes rows of guests, nodes, storages and more. Their `type` tells them apart. */
@@ -14,6 +15,8 @@ export const GuestResource = z.object({
   hastate: maybe(name),
   pool: maybe(name),
   tags: maybe(text),
+  uid: maybe(text),
+  rtime: maybe(num),
   uptime: maybe(num),
   cpu: maybe(num),
   maxcpu: maybe(num),
@@ -28,7 +31,7 @@ export type GuestResource = z.output<typeof GuestResource>;
 export const NodeResource = z.object({
   type: z.literal('node'),
   node: name,
-  status: orElse(text, 'unknown'),
+  status: orElse(z.enum(['online', 'offline', 'unknown']), 'unknown'),
   hastate: maybe(name),
   uptime: maybe(num),
   cpu: maybe(num),
@@ -48,7 +51,7 @@ export const StorageResource = z.object({
   status: orElse(text, 'unknown'),
   shared: orElse(flag, false),
   plugintype: maybe(name),
-  content: orElse(text, ''),
+  content: orElse(text.transform(withGenericTypes), ''),
   disk: maybe(num),
   maxdisk: maybe(num),
 });
