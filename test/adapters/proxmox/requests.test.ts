@@ -16,7 +16,12 @@ import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk
 import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
 import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
-import { protectionStep, renameStep, replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
+import {
+  copyCardsStep,
+  protectionStep,
+  renameStep,
+  replaceSettingStep,
+} from '../../../src/core/operations/guest/config.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
@@ -189,6 +194,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   ),
   nodePowerStep: [nodePowerStep('ovh1', 'reboot', {}), nodePowerStep('ovh1', 'shutdown', {})],
   renameStep: [renameStep(ct, 'web'), renameStep(vm, 'web')],
+  copyCardsStep: [copyCardsStep(ct, { net0: 'name=eth0,bridge=vmbr0,link_down=1' }, 'A copy')],
   replaceSettingStep: [ct, vm].flatMap((guest) => [
     replaceSettingStep(guest, 'tags', { before: '', after: 'a;b' }),
     replaceSettingStep(guest, 'description', { before: 'x', after: '' }),
