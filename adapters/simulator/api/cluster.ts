@@ -2,8 +2,9 @@ import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
 import type { NodeState, SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
 import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
-import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
+import { type ApiRoute, type ApiRow, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
 import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
+import { nextId } from './next-id.ts';
 import { nodeRow } from './node-rows.ts';
 import { enumParam, optionalParam, vmidParam } from './param-rules.ts';
 import { allowedTags } from './tags.ts';
@@ -110,18 +111,6 @@ function zoneRow(call: RouteCall, node: string): ApiRow {
     status,
     type: 'network',
   };
-}
-
-/** The answer is text although the schema says integer. */
-function nextId(call: RouteCall): string {
-  const asked = call.params.vmid;
-  if (asked !== undefined) {
-    if (call.state.guests.has(Number(asked))) throw badParameters({ vmid: `VM ${asked} already exists` });
-    return asked;
-  }
-  let id = call.world.nextIdFrom;
-  while (call.state.guests.has(id)) id++;
-  return String(id);
 }
 
 /** Lists the last 25 tasks of each node, running ones and then the newest first. It is empty without Sys.Audit on /. */

@@ -42,9 +42,9 @@ export const asksForNewDisk = (key: string, line = ''): boolean => DISK_KEY.test
 function requireDiskStorage(call: RouteCall, { kind }: SimulatedGuest, id: string): SimulatedStorage {
   requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
   const storage = requireStorageOnNode(call, id);
-  if (kind === 'qemu' && !storage.content.includes('images'))
+  if (kind === 'qemu' && !/images|vm-vol/.test(storage.content.join()))
     throw badParameters({ storage: `storage '${id}' does not support vm images` });
-  if (kind === 'lxc' && !storage.content.includes('rootdir'))
+  if (kind === 'lxc' && !/rootdir|ct-vol/.test(storage.content.join()))
     throw serverError(`storage '${id}' does not allow content type 'rootdir' (Container)`);
   return storage;
 }

@@ -24,6 +24,7 @@ import {
 import { splitList } from './formats.ts';
 import { networkRule, privilegeForSetting } from './lxc-rules.ts';
 import { requireBridgeUse } from './networks.ts';
+import { beforeCreation } from './next-id.ts';
 import { parseProperties } from './param-rules.ts';
 import { startGuestAsCaller } from './power.ts';
 
@@ -125,7 +126,7 @@ export function parseDiskRequest(call: RouteCall, key: string, text: string): Di
   const volumeWithStorage = isSize(volume) ? `${call.params.storage ?? 'local'}:${volume}` : volume;
   const [id = '', size = ''] = volumeWithStorage.split(/:(.*)/);
   const storage = requireStorageOnNode(call, id);
-  if (!storage.content.includes('rootdir'))
+  if (!/rootdir|ct-vol/.test(storage.content.join()))
     throw badParameters({ storage: `storage '${id}' does not support container directories` });
   requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
   if (!isSize(size)) {
@@ -189,7 +190,7 @@ export function startContainerCreation(call: RouteCall): string {
     snapshots: [],
     template: false,
   };
-  call.world.reports.beforeCreation(vmid);
+  beforeCreation(call, vmid);
   call.state.guests.set(vmid, guest);
   const upid = call.tasks.start(taskSpec(call, 'vzcreate', vmid), (run) =>
     buildContainer(call, guest, keys, disks, run),

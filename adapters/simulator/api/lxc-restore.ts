@@ -30,6 +30,7 @@ import {
   storedNetworkLine,
 } from './lxc-create.ts';
 import { containerCreateRules } from './lxc-rules.ts';
+import { beforeCreation } from './next-id.ts';
 import { startGuestAsCaller } from './power.ts';
 import { diskBytesInOptions, openArchive, requireArchiveAccess, requireRestoredBridges } from './restore-archive.ts';
 
@@ -53,7 +54,7 @@ function checkStorage(call: RouteCall): void {
   const id = call.params.storage ?? 'local';
   const storage = call.state.storages.get(id);
   if (!storage) throw serverError(`storage '${id}' does not exist`);
-  if (!storage.content.includes('rootdir'))
+  if (!/rootdir|ct-vol/.test(storage.content.join()))
     throw badParameters({ storage: `storage '${id}' does not support container directories` });
   requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
 }
@@ -79,7 +80,7 @@ function restoreContainer(call: RouteCall): string {
     template: false,
   };
   guest.lock = 'create';
-  if (!old) call.world.reports.beforeCreation(vmid);
+  if (!old) beforeCreation(call, vmid);
   call.state.guests.set(vmid, guest);
   return call.tasks.start(taskSpec(call, 'vzrestore', vmid), async (run) => {
     try {

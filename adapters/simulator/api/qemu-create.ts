@@ -26,6 +26,7 @@ import { propertyValue, volidIn } from './formats.ts';
 import { configuredDiskBytes } from './guest-rows.ts';
 import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
 import { requireBridgeUse } from './networks.ts';
+import { beforeCreation } from './next-id.ts';
 import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
 import { storedVmValue } from './qemu-settings.ts';
 import { diskSizeText } from './resize.ts';
@@ -58,7 +59,7 @@ function requireOnNewVm(call: RouteCall, vmid: number, privilege: string): void 
 function requireImageStorage(call: RouteCall, id: string): SimulatedStorage {
   const storage = requireStorageOnNode(call, id);
   requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
-  if (!storage.content.includes('images'))
+  if (!/images|vm-vol/.test(storage.content.join()))
     throw badParameters({ storage: `storage '${id}' does not support vm images` });
   return storage;
 }
@@ -78,7 +79,7 @@ function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGues
     snapshots: [],
     template: false,
   };
-  call.world.reports.beforeCreation(vmid);
+  beforeCreation(call, vmid);
   call.state.guests.set(vmid, vm);
   return vm;
 }

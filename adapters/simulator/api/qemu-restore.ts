@@ -22,6 +22,7 @@ import {
 } from './call.ts';
 import { volidIn } from './formats.ts';
 import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
+import { beforeCreation } from './next-id.ts';
 import {
   flagParam,
   formatParam,
@@ -101,7 +102,7 @@ function createOrRestoreVm(call: RouteCall): string {
     template: false,
   };
   guest.lock = 'create';
-  if (!existing) call.world.reports.beforeCreation(id);
+  if (!existing) beforeCreation(call, id);
   call.state.guests.set(id, guest);
   return call.tasks.start(taskSpec(call, 'qmrestore', id), (run) => restoreFromArchive(call, guest, archive, run));
 }
@@ -189,7 +190,7 @@ function allocateDisk(
 ): SimulatedVolume {
   const id = call.params.storage ?? oldVolid.split(':')[0] ?? 'local';
   const storage = call.state.storages.get(id);
-  if (!storage?.content.includes('images'))
+  if (!storage?.content.some((kind) => /images|vm-vol/.test(kind)))
     throw new Error(`Content type 'images' is not available on storage '${id}'`);
   const volume: SimulatedVolume = {
     volid: `${id}:vm-${guest.vmid}-disk-${index}`,

@@ -1,3 +1,4 @@
+import { genericContentType } from '../../../src/core/pve/content-types.ts';
 import type { SimulatedStorage } from '../cluster/state.ts';
 import { ApiError, type RouteCall } from './call.ts';
 import { splitList } from './formats.ts';
@@ -17,7 +18,10 @@ export function hangOnStorage(call: RouteCall, routePath: string): Promise<never
 /** `storage=` filters the list of storages only after all were activated (pve-storage 9.1, source). */
 function activates(routePath: string, params: RouteCall['params'], { id, content }: SimulatedStorage): boolean {
   if (routePath === '/nodes/{node}/storage')
-    return params.content === undefined || splitList(params.content).some((type) => content.includes(type));
+    return (
+      params.content === undefined ||
+      splitList(params.content).some((type) => content.map(genericContentType).includes(type))
+    );
   if (routePath === '/nodes/{node}/storage/{storage}/status') return true;
   if (routePath.startsWith('/nodes/{node}/storage/{storage}/')) return params.storage === id;
   return routePath === '/nodes/{node}/vzdump/extractconfig' && params.volume?.startsWith(`${id}:`) === true;

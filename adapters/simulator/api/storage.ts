@@ -1,4 +1,6 @@
+import { genericContentType } from '../../../src/core/pve/content-types.ts';
 import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
+import { runsPve93 } from '../cluster/versions.ts';
 import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
 import {
@@ -39,7 +41,8 @@ function usageRow(call: RouteCall, storage: SimulatedStorage) {
 
 function matchesFilters(storage: SimulatedStorage, { storage: id, content, target }: RouteCall['params']): boolean {
   if (id !== undefined && storage.id !== id) return false;
-  if (content !== undefined && !splitList(content).some((type) => storage.content.includes(type))) return false;
+  const allowed = [...storage.content, ...storage.content.map(genericContentType)];
+  if (content !== undefined && !splitList(content).some((type) => allowed.includes(type))) return false;
   return target === undefined || !storage.nodes || storage.nodes.includes(target);
 }
 
@@ -71,6 +74,8 @@ function mayReadVolume(call: RouteCall, storage: SimulatedStorage, volume: Simul
   return hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Audit');
 }
 
+const VTYPES: Readonly<Record<string, string>> = { images: 'vm-vol', rootdir: 'ct-vol' };
+
 function listContent(call: RouteCall): unknown[] {
   const storage = requestedStorage(call);
   if (storage.offline) throw serverError(`storage '${storage.id}' is not online`);
@@ -79,7 +84,7 @@ function listContent(call: RouteCall): unknown[] {
     .filter((volume) => call.params.content === undefined || volume.content === call.params.content)
     .filter((volume) => call.params.vmid === undefined || volume.vmid === Number(call.params.vmid))
     .filter((volume) => mayReadVolume(call, storage, volume))
-    .map(volumeRow);
+    .map((volume) => ({ ...volumeRow(volume), vtype: runsPve93(call.node) ? VTYPES[volume.content] : undefined }));
 }
 
 function volumeRow(volume: SimulatedVolume): ApiRow {

@@ -264,7 +264,7 @@ function buildGuest(
   const kind = spec.kind ?? 'lxc';
   const storage =
     storages.find((each) => each.id === (spec.storage ?? 'local-zfs')) ??
-    storages.find((each) => each.content.includes(kind === 'lxc' ? 'rootdir' : 'images'));
+    storages.find((each) => (kind === 'lxc' ? /rootdir|ct-vol/ : /images|vm-vol/).test(each.content.join()));
   if (!storage) throw new Error(`no storage for guest ${spec.vmid}`);
   const root = rootVolume(spec, kind, storage);
   volumes.push(root);

@@ -19,6 +19,8 @@ interface Report {
  * round, by vmid. Only changes that are announced here lag, so what a test sets by hand counts as long past.
  */
 export class GuestReports {
+  /** The numbers of guests that were created or destroyed, which 9.3 records for `next-id`. */
+  readonly formerVmids = new Set<number>();
   roundMs = REPORT_ROUND_MS;
   readonly #clock: SimulatorClock;
   readonly #outdated = new Map<number, Report>();
@@ -40,10 +42,12 @@ export class GuestReports {
   }
 
   beforeCreation(vmid: number): void {
+    this.formerVmids.add(vmid);
     this.#showUntilNextRound(vmid, this.#unlessExpired(this.#ofDestroyed.get(vmid))?.guest);
   }
 
   beforeDestruction(guest: SimulatedGuest): void {
+    this.formerVmids.add(guest.vmid);
     this.#ofDestroyed.set(guest.vmid, { guest: this.of(guest), until: this.#clock.now() + STATS_STALE_AFTER_MS });
     this.#outdated.delete(guest.vmid);
   }

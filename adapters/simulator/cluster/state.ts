@@ -253,6 +253,7 @@ export interface ClusterState {
   /** What is set in datacenter.cfg beside what every cluster has. */
   options: {
     max_workers?: number;
+    'next-id'?: { lower?: number; upper?: number; enforce?: 0 | 1; unique?: 0 | 1 };
     crs?: { ha?: string; 'ha-auto-rebalance'?: 0 | 1; 'ha-auto-rebalance-hold-duration'?: number };
     'registered-tags'?: string[];
     'user-tag-access'?: { 'user-allow'?: 'none' | 'list' | 'existing' | 'free'; 'user-allow-list'?: string[] };
