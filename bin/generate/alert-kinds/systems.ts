@@ -67,6 +67,7 @@ export const STORAGE = {
   'san-trouble': [
     ['A volume has no path left, or a thin pool has stopped (SSH).', 'critical', WORKS],
     ['A path, an iSCSI session or a volume is missing for 5 min (SSH).', 'warning', WORKS],
+    ['A webhook of Proxmox VE 9.3 reports lost paths.', ['warning', 'critical'], WORKS],
     ['A volume group is missing a disk (SSH).', 'error', WORKS],
     ['A thin pool’s data or metadata is 80 % full. This is critical at 95 %.', ['warning', 'critical'], 'It has room.'],
     ['A shared volume group is 80 % full (SSH).', 'warning', 'It has room.'],

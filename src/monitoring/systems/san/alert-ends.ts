@@ -44,7 +44,7 @@ function endOf(
   if (matter === 'volumes') return { isHealthy: seesAll(node, about, memory) };
   if (matter !== 'paths' && matter !== 'cut-off') return { isHealthy: false };
   const { volumes = [], targets = [] } = paths.find((candidate) => candidate.node === node) ?? {};
-  const notified = memory.notified?.filter((volume) => volume.node === node && volume.matter === 'restored') ?? [];
+  const notified = memory.notified?.filter((volume) => volume.node === node && volume.state === 'ok') ?? [];
   return pathsEnd(node, about, [...volumes, ...targets, ...notified]);
 }
 

@@ -39,7 +39,8 @@ function assess(memory: SanMemory, context: SystemContext): SystemAssessment | u
   const layout = { paths: sanPathsOf(memory, context), ...lvmLayoutOf(memory, context) };
   const troublesOfPaths = layout.paths.flatMap((paths) => sanPathTroubles(paths, memory));
   const notified = currentNotices(memory, context);
-  troublesOfPaths.push(...notifiedTroubles(notified, troublesOfPaths));
+  for (const trouble of notifiedTroubles(notified, memory, context.at))
+    if (!troublesOfPaths.some(({ key }) => key === trouble.key)) troublesOfPaths.push(trouble);
   const cutOff = new Set(troublesOfPaths.filter(({ nature }) => nature === 'data').flatMap(({ nodes = [] }) => nodes));
   const troubles = [
     ...troublesOfPaths,

@@ -113,11 +113,11 @@ export function record(memory: SanMemory, observation: Observation, { at, world 
 
 /** A notice holds until polling sees all paths of its volume. Its recovery may never come, as after a reboot. */
 export function currentNotices(memory: SanMemory, { at, world }: SystemContext): readonly NotifiedVolume[] {
-  memory.notified &&= memory.notified.filter(({ node, wwid, of, matter, at: toldAt }) => {
+  memory.notified &&= memory.notified.filter(({ node, wwid, of, state, at: toldAt }) => {
     const { facts, at: polledAt = 0 } = memory.multipath[node]?.good ?? {};
     const isPolled = facts?.maps.some(({ uuid, paths }) => !wwid || (uuid === wwid && paths.length >= of));
     if (hasLeftCluster(node, world) || (isPolled && polledAt > toldAt)) return false;
-    return at - toldAt < (matter === 'restored' ? HOUR : SAN_FORGOTTEN_AFTER);
+    return at - toldAt < (state === 'ok' ? HOUR : SAN_FORGOTTEN_AFTER);
   });
   return memory.notified ?? [];
 }

@@ -1,9 +1,9 @@
-import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
 import type { ProxmoxNotification } from '../../detectors/notification-text.ts';
 import { hasLeftCluster } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
-import type { SanTrouble } from './paths.ts';
+import type { SanMemory } from './memory.ts';
+import { type SanTrouble, sanPathTroubles } from './paths.ts';
 
 /** Keeps what Proxmox VE 9.3 notifies of multipath. It covers nodes without SSH, and NVMe. */
 
@@ -12,7 +12,7 @@ export interface NotifiedVolume {
   /** It is empty where a custom template lists no volumes. */
   readonly wwid: string;
   readonly name: string;
-  readonly matter: 'cut-off' | 'paths' | 'restored';
+  readonly state: 'failed' | 'degraded' | 'ok';
   /** How many paths it should have, or 0 if that is not known. */
   readonly of: number;
   readonly at: number;
@@ -37,36 +37,26 @@ export function withNotice(known: readonly NotifiedVolume[], node: string, notic
   for (const [, name = '', wwid = name, state = '', total = 0, expected = 0] of rows) {
     volumes = volumes.filter((one) => one.node !== node || one.wwid !== wwid);
     const volume = { node, wwid, name, of: Math.max(Number(total), Number(expected)), at };
-    if (severity !== 'info') volumes.push({ ...volume, matter: state === 'failed' ? 'cut-off' : 'paths' });
-    else if (/restored|recovered/.test(state) && !/cleared/.test(state))
-      volumes.push({ ...volume, matter: 'restored' });
+    if (severity !== 'info') volumes.push({ ...volume, state: state === 'failed' ? state : 'degraded' });
+    else if (/restored|recovered/.test(state) && !/cleared/.test(state)) volumes.push({ ...volume, state: 'ok' });
   }
   return volumes;
 }
 
 /** These have the keys of the troubles that polling finds, so a fault is one alert whichever sees it first. */
-export function notifiedTroubles(volumes: readonly NotifiedVolume[], polled: readonly SanTrouble[]): SanTrouble[] {
-  const ailing = volumes.filter(({ matter }) => matter !== 'restored');
-  return [...Map.groupBy(ailing, ALERT_KEYS.ofSanNode.of)].flatMap(([key, lost]) => {
-    if (!lost[0] || polled.some((trouble) => trouble.key === key)) return [];
-    const { node, matter } = lost[0];
-    const names = lost.map(({ name }) => name);
-    const isCutOff = matter === 'cut-off';
-    const brief = isCutOff ? 'CUT OFF' : 'paths DOWN';
-    return {
-      key,
-      brief,
-      severity: isCutOff ? 'critical' : 'warning',
-      nature: isCutOff ? 'data' : 'wire',
-      title: `SAN ${brief}: ${node} has ${isCutOff ? 'no path' : 'lost paths'} to ${listFirstNames(names, 3)}`,
-      means: [`Proxmox reports this. Guests on ${node} with disks there stop when no path is left.`],
-      next: { id: isCutOff ? 'check-san' : 'check-cable', says: `check the SAN, its switches and cables of ${node}.` },
-      nodes: [node],
-      parts: isCutOff ? names : ['lost path 1'],
-      about: lost.flatMap(({ wwid, name }) => (wwid ? name : [])),
-      after: 0,
-      subject: isCutOff ? `SAN at ${node}` : `SAN paths of ${node}`,
-      over: isCutOff ? `${node} is no longer cut off from the SAN` : `No SAN path of ${node} is down any more`,
-    };
+export function notifiedTroubles(volumes: readonly NotifiedVolume[], memory: SanMemory, at: number): SanTrouble[] {
+  return [...Map.groupBy(volumes, ({ node }) => node)].flatMap(([node, own]) => {
+    // A notice need not count paths, so these counts only choose the trouble, and are not shown.
+    const all = own.map(({ name, state }) => ({
+      name,
+      up: { failed: 0, degraded: 1, ok: 2 }[state],
+      of: 2,
+      failed: [],
+    }));
+    return sanPathTroubles({ node, at, volumes: all, targets: [] }, memory).map((trouble) => {
+      if (trouble.nature === 'data') return trouble;
+      const means = [`Proxmox reports lost paths to ${listFirstNames(trouble.about, 3) || 'the SAN'}.`];
+      return { ...trouble, title: `SAN paths DOWN on ${node}`, means, facts: {}, after: 0 };
+    });
   });
 }
