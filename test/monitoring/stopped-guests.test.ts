@@ -404,3 +404,11 @@ describe('a guest that is down at the first look', () => {
     expect([site.passes(3), site.outcome?.state]).toEqual([[], 'unknown']);
   });
 });
+
+test('a guest in a state that Bascule does not know counts as unknown, not as stopped on purpose', () => {
+  const site = new Site();
+  site.passes(2);
+  site.is('dozing');
+  site.passes(3);
+  expect(site.outcome).toMatchObject({ state: 'unknown' });
+});

@@ -20,7 +20,7 @@ export interface MutatingProxy {
   /** Spoils the answers of GETs from now on, after leaving the first `skip` of them as they are; undefined: none. */
   spoil(mutation: Mutation | undefined, skip?: number): void;
   /** Answers given instead of the node's own, by the end of the path (without query); for hostile answers of one kind. */
-  readonly instead: Map<string, (json: { data: unknown }) => Instead>;
+  readonly instead: Map<string, (json: { data: unknown }) => Instead | undefined>;
   /** Answers changed so far. */
   readonly changed: number;
   close(): Promise<void>;

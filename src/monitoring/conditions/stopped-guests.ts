@@ -2,6 +2,7 @@ import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import type { DetectorWorld, ListedGuest } from '../../core/alerts/news.ts';
 import type { Outcome, Verdict } from '../../core/alerts/outcome.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
+import { unknownStatusIn } from '../../core/pve/guest-status.ts';
 import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
 import { taskBeganBefore } from '../../core/pve/upid.ts';
 import { hasTaskFailed, rememberFailedTask, seeFailedTaskLog } from '../detectors/failed-task.ts';
@@ -302,6 +303,7 @@ function verdictOn(
   }
   if (isHaltedState(status)) return { state: 'bad', why: 'QEMU has halted it' };
   if (isTold && down && status !== 'stopped' && !down.lock) return { state: 'bad', why: 'it has not run again' };
+  if (unknownStatusIn(status)) return { state: 'unknown', why: 'Bascule does not know the state that Proxmox reports' };
   if (!down || !isSeenDown(memory, guest, world)) {
     // A VM that was seen stopped before runs only for its backup.
     return status === 'running' && !down?.looks ? { state: 'good' } : undefined;
