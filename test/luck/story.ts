@@ -79,6 +79,8 @@ class Story {
   readonly #promises: Promises;
   #hasNodeFailed = false;
   #hasForgotten = false;
+  /** How many steps the story itself holds up, while something happens between them. */
+  #interludes = 0;
   #lastRun = 'none';
   #witness: Witness | undefined;
 
@@ -311,8 +313,10 @@ class Story {
       await write.call(store, row, audit);
       strike.writes++;
       const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
-      if (isBetweenSteps && dice.chance(Math.min(0.4, 3 / plan.steps.length)))
-        await this.#meanwhile(plan, row.name, dice);
+      if (isBetweenSteps && dice.chance(Math.min(0.4, 3 / plan.steps.length))) {
+        this.#interludes++;
+        await this.#meanwhile(plan, row.name, dice).finally(() => this.#interludes--);
+      }
       if (writes-- !== 0) return;
       if (fault === 'crash') throw new Interrupted('the process is gone');
       if (fault === 'cancel') await bot.requests.cancel(id, 'nina');
@@ -389,6 +393,8 @@ class Story {
         if (requests.every(({ state }) => !UNDER_WAY.includes(state))) return requests;
         const hasBegun = requests.some(({ startedAt }) => startedAt !== undefined);
         if (writes !== strike.writes) [writes, idle] = [strike.writes, 0];
+        // An interlude passes time itself. With racing time its few rounds of HA would last for days of monitoring.
+        if (this.#interludes > 0) return undefined;
         // Racing time would make a bot late that is only busy with its last check.
         if (isDue()) this.#pass(1000);
         else if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
