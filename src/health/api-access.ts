@@ -30,7 +30,6 @@ export async function examineClusterToken(connection: Pick<ClusterConnection, 'n
     subject: `cluster ${name}`,
     cluster: name,
     menu: 'Datacenter → Permissions',
-    setting: `clusters.${name}.token`,
   });
 }
 
@@ -42,14 +41,13 @@ export async function examinePbsToken(
     subject: `backup server ${connection.name}`,
     cluster,
     menu: 'Configuration → Access Control',
-    setting: `pbs.${connection.name}.token`,
   });
 }
 
 function judgeExpiry(
   { data, at }: { readonly data?: unknown; readonly at: number },
   token: string,
-  { subject, cluster, menu, setting }: Readonly<Record<'subject' | 'cluster' | 'menu' | 'setting', string>>,
+  { subject, cluster, menu }: Readonly<Record<'subject' | 'cluster' | 'menu', string>>,
 ): DoctorFinding {
   const about = `token of ${subject}`;
   const id = idOfToken(token);
@@ -61,14 +59,12 @@ function judgeExpiry(
   const endsAt = Math.min(...[user.expire, entry.expire].filter((time) => time > 0));
   if (endsAt - at > WARN_BEFORE) return { about, state: 'ok', says: 'it does not expire soon' };
   if (endsAt < at) return { about, state: 'unknown', says: 'it works after its expiry date, so a clock is wrong' };
-  // A token policy can forbid a later date.
-  const orReplace = `, or replace it: bascule init --replace ${setting}`;
   const what = endsAt === entry.expire ? `the token ${id}` : `the token’s user ${user.userid}`;
   return {
     about,
     state: 'warning',
     says: `${what} expires on ${expiryDate(endsAt)} (UTC). From then on, Bascule has no access to ${subject}`,
-    remedy: `give it a later date in Proxmox, ${menu}${endsAt === user.expire ? '' : orReplace}`,
+    remedy: `give it a later date in Proxmox, ${menu}${endsAt === user.expire ? '' : ', or replace it with bascule init'}`,
     alert: {
       title: `API token EXPIRES on ${expiryDate(endsAt)}: ${subject}`,
       over: `The API token of ${subject} no longer expires soon`,

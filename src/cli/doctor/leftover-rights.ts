@@ -19,6 +19,5 @@ export async function leftoverRightsFindings(about: string, reader: ClusterReade
   const ids = new Set(log.flatMap((line) => /ignore invalid acl token '([^']+)'/.exec(line)?.[1] ?? []));
   if (ids.size === 0) return [];
   const says = `at the last run of replication ${newest.id}, Proxmox warned of rights of deleted tokens: ${[...ids].join(', ')}`;
-  const remedy = 'type as root on any node, to rewrite user.cfg without them: pveum user modify root@pam';
-  return [warningFinding(about, says, remedy)];
+  return [warningFinding(about, says, 'to clear them, type as root on any node: pveum user modify root@pam')];
 }

@@ -185,8 +185,7 @@ function listLeftOnServers({ clusters, pbs, deadMan }: Config): string[] {
     ...webhooks,
     ...[...ownUsers].map((user) => `Delete the user ${user} and its rights, unless something else needs it.`),
     ...(deadMan ? ['Delete the heartbeat check at its service, or it reports the bot as down.'] : []),
-    'Guests keep their tags, notes, backup jobs and replication jobs. Jobs that you switched to the notification system stay so.',
-    'Snapshots, backups, kept disks and copies on copy hosts stay. Schedules of the bot no longer make or delete any.',
+    'Snapshots, backups, kept disks and copies on copy hosts stay, as do tags, notes, jobs and their notification modes. The schedules of the bot end.',
     'A drained node stays in maintenance, and Ceph keeps a noout that the bot has set. End those in Proxmox.',
   ];
 }
