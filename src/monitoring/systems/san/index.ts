@@ -8,8 +8,7 @@ import { keepOpenBesideWorse } from '../worsened.ts';
 import { sanAlertEnds } from './alert-ends.ts';
 import { isThinPoolActive, lvmLayoutOf, lvmTroubles, thinPoolName } from './lvm.ts';
 import { currentNotices, readsEndpoint, record, type SanMemory } from './memory.ts';
-import { notifiedTroubles } from './notified.ts';
-import { type SanTrouble, sanPathsOf, sanPathTroubles } from './paths.ts';
+import { notifiedTroubles, type SanTrouble, sanPathsOf, sanPathTroubles } from './paths.ts';
 import { sanReport, summarizeSanState } from './report.ts';
 import { missingSanVolumeTroubles } from './volumes.ts';
 

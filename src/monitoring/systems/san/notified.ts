@@ -1,9 +1,6 @@
-import { listFirstNames } from '../../../core/text/format.ts';
 import type { ProxmoxNotification } from '../../detectors/notification-text.ts';
 import { hasLeftCluster } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
-import type { SanMemory } from './memory.ts';
-import { type SanTrouble, sanPathTroubles } from './paths.ts';
 
 /** Keeps what Proxmox VE 9.3 notifies of multipath. It covers nodes without SSH, and NVMe. */
 
@@ -41,22 +38,4 @@ export function withNotice(known: readonly NotifiedVolume[], node: string, notic
     else if (/restored|recovered/.test(state) && !/cleared/.test(state)) volumes.push({ ...volume, state: 'ok' });
   }
   return volumes;
-}
-
-/** These have the keys of the troubles that polling finds, so a fault is one alert whichever sees it first. */
-export function notifiedTroubles(volumes: readonly NotifiedVolume[], memory: SanMemory, at: number): SanTrouble[] {
-  return [...Map.groupBy(volumes, ({ node }) => node)].flatMap(([node, own]) => {
-    // A notice need not count paths, so these counts only choose the trouble, and are not shown.
-    const all = own.map(({ name, state }) => ({
-      name,
-      up: { failed: 0, degraded: 1, ok: 2 }[state],
-      of: 2,
-      failed: [],
-    }));
-    return sanPathTroubles({ node, at, volumes: all, targets: [] }, memory).map((trouble) => {
-      if (trouble.nature === 'data') return trouble;
-      const means = [`Proxmox reports lost paths to ${listFirstNames(trouble.about, 3) || 'the SAN'}.`];
-      return { ...trouble, title: `SAN paths DOWN on ${node}`, means, facts: {}, after: 0 };
-    });
-  });
 }

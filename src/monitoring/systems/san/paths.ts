@@ -5,6 +5,7 @@ import type { TroubleWithAffected } from '../affected.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
+import type { NotifiedVolume } from './notified.ts';
 
 /**
  * Checks the ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for
@@ -73,6 +74,24 @@ export function sanPathTroubles(paths: NodeSanPaths, memory: SanMemory): SanTrou
     cutOffTrouble(paths, volumes, 'path') ?? cutOffTrouble(sessions, reached, 'session'),
     lostPathTrouble(paths, volumes, 'path') ?? lostPathTrouble(sessions, reached, 'session'),
   ].filter((trouble) => trouble !== undefined);
+}
+
+/** These have the keys of the troubles that polling finds, so a fault is one alert whichever sees it first. */
+export function notifiedTroubles(volumes: readonly NotifiedVolume[], memory: SanMemory, at: number): SanTrouble[] {
+  return [...Map.groupBy(volumes, ({ node }) => node)].flatMap(([node, own]) => {
+    // A notice need not count paths, so these counts only choose the trouble, and are not shown.
+    const all = own.map(({ name, state }) => ({
+      name,
+      up: { failed: 0, degraded: 1, ok: 2 }[state],
+      of: 2,
+      failed: [],
+    }));
+    return sanPathTroubles({ node, at, volumes: all, targets: [] }, memory).map((trouble) => {
+      if (trouble.nature === 'data') return trouble;
+      const means = [`Proxmox reports lost paths to ${listFew(trouble.about) || 'the SAN'}.`];
+      return { ...trouble, title: `SAN paths DOWN on ${node}`, means, facts: {}, after: 0 };
+    });
+  });
 }
 
 export const sumSanWays = (all: readonly SanConnection[], field: 'up' | 'of'): number =>
