@@ -37,9 +37,7 @@ export function isTransient(error: unknown): boolean {
 
 /** Discord, or a proxy, rejects something in the request, and names no cause that we know. */
 export const isUnexplainedRefusal = (error: unknown): boolean =>
-  error instanceof DiscordAPIError &&
-  ![401, 404, 429].includes(error.status) &&
-  !discordRefusal(discordErrorCode(error));
+  error instanceof DiscordAPIError && [400, 403, 413].includes(error.status) && !discordRefusal(Number(error.code));
 
 /** Errors of the connection carry a code, and time-outs a name; what has neither is a mistake of ours. */
 function isNetworkError(error: unknown): boolean {

@@ -35,10 +35,8 @@ const NO_ANSWER = failure('unavailable', {
   next: 'status: https://discordstatus.com',
 });
 
-const unusableAnswer = (detail: string): Failure => ({
-  ...NO_ANSWER,
-  why: `Discord, or a proxy on the way, gave an unexpected answer (${detail})`,
-});
+const unusableAnswer = (detail: string) =>
+  new Failed({ ...NO_ANSWER, why: `Discord, or a proxy on the way, gave an unexpected answer (${detail})` });
 
 const STILL_DISCONNECTED = failure('unavailable', {
   what: NOTHING_ARRIVES,
@@ -103,12 +101,12 @@ export async function connectGateway(client: Client, botToken: string, guildId: 
     if (!outcome.guilds.cache.has(guildId))
       throw new Failed(notAMember(outcome.application.id, guildId, NOT_CONNECTED));
   } catch (error) {
-    if (isBadToken(error)) throw new Failed(isFromDiscord ? badToken(NOT_CONNECTED) : unusableAnswer('HTTP 401'));
+    if (isBadToken(error)) throw isFromDiscord ? new Failed(badToken(NOT_CONNECTED)) : unusableAnswer('HTTP 401');
     const failed = failedFromDiscordError(error, NOT_CONNECTED);
     if (failed.failure.kind !== 'internal') throw failed;
     // Only the status is quoted, since the message of an error may hold an address.
     const status = /Unexpected server response: (\d+)/.exec(String(error))?.[1];
-    throw new Failed(unusableAnswer(status ? `HTTP ${status}` : networkCode(error)));
+    throw unusableAnswer(status ? `HTTP ${status}` : networkCode(error));
   }
 }
 

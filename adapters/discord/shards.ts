@@ -1,5 +1,5 @@
 import {
-  type IContextFetchingStrategy,
+  type IContextFetchingStrategy as Context,
   type IShardingStrategy,
   managerToFetchingStrategyOptions,
   SimpleContextFetchingStrategy,
@@ -24,7 +24,7 @@ export function buildShards(manager: WebSocketManager, ended: AbortSignal): ISha
       const [shardId = 0] = shardIds;
       if (hasProxyVariable())
         relay = await openGatewayRelay((error) => manager.emit(WebSocketShardEvents.Error, { error, shardId }));
-      const context = await shardContext(manager, relay, ended);
+      const context = await contextOf(manager, ended, relay);
       for (const id of shardIds) shards.set(id, createShard(manager, context, ended, id));
     },
     async connect() {
@@ -49,11 +49,7 @@ export function buildShards(manager: WebSocketManager, ended: AbortSignal): ISha
 }
 
 /** Discord names two addresses: one for the first connection, and in each session one for resuming it. */
-async function shardContext(
-  manager: WebSocketManager,
-  relay: GatewayRelay | undefined,
-  ended: AbortSignal,
-): Promise<IContextFetchingStrategy> {
+async function contextOf(manager: WebSocketManager, ended: AbortSignal, relay?: GatewayRelay): Promise<Context> {
   const options = await managerToFetchingStrategyOptions(manager);
   const direct = new SimpleContextFetchingStrategy(manager, options);
   const { gatewayInformation } = options;
@@ -75,12 +71,7 @@ async function shardContext(
   };
 }
 
-function createShard(
-  manager: WebSocketManager,
-  context: IContextFetchingStrategy,
-  ended: AbortSignal,
-  shardId: number,
-): WebSocketShard {
+function createShard(manager: WebSocketManager, context: Context, ended: AbortSignal, shardId: number): WebSocketShard {
   const shard = new WebSocketShard(context, shardId);
   for (const event of Object.values(WebSocketShardEvents)) {
     shard.on(event, (facts?: object) => {

@@ -83,7 +83,7 @@ export function createSlack(options: SlackOptions): SlackChat {
     void pictures.show(posted, card, edits.update);
     await attachFiles(posted, card);
   };
-  const { post } = createSlackPoster(api, log, attach, edits.update, pictures);
+  const { post } = createSlackPoster(api, log, { attach, edit: edits.update }, pictures);
   const groups = groupLookup(api, now);
   const nameOf = createUserNameLookup(api, log);
   let botIdentity: Identity | undefined;

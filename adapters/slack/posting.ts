@@ -4,7 +4,6 @@ import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts
 import { Failed, fail, isLastingRefusal } from '../../src/core/failure.ts';
 import { KeyedQueue } from '../../src/core/waiting/keyed-queue.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
-import type { AttachFiles } from './files.ts';
 import { slackPlace } from './inputs.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
@@ -28,6 +27,8 @@ interface HistoryPage {
   readonly response_metadata?: { readonly next_cursor?: string };
 }
 
+type AfterPost = Readonly<Record<'attach' | 'edit', Chat['update']>>;
+
 const PAGE_SIZE = 200;
 const MAX_PAGES = 20;
 const MAX_KEYS = 2_000;
@@ -35,13 +36,7 @@ const MAX_KEYS = 2_000;
 const isPersonId = (id: string): boolean => /^[UW]/.test(id);
 
 /** Posts once per key, one post at a time per channel, so that a 429 holds up only its own channel. */
-export function createSlackPoster(
-  api: SlackApi,
-  log: SlackLog,
-  attach: AttachFiles,
-  edit: Chat['update'],
-  pictures?: SlackPictures,
-) {
+export function createSlackPoster(api: SlackApi, log: SlackLog, { attach, edit }: AfterPost, pictures?: SlackPictures) {
   const channelQueues = new KeyedQueue();
   /** For each thread whose first message was deleted, this has the message that its replies go below since. */
   const threadSuccessors = new Map<string, string>();

@@ -32,9 +32,8 @@ export async function connectChats(parts: ConnectingParts): Promise<ReadonlySet<
   const unconnected = new Set(parts.chats.map(({ platform }) => platform));
   const firstTries = parts.chats.map(async (chat) => {
     const failed = await tryToConnect(chat, parts);
-    const onConnected = () => unconnected.delete(chat.platform);
-    if (failed) void retryUntilConnected(chat, failed, parts, onConnected);
-    else onConnected();
+    if (failed) void retryUntilConnected(chat, failed, parts, () => unconnected.delete(chat.platform));
+    else unconnected.delete(chat.platform);
     return failed;
   });
   const failures = (await within(FIRST_TRY_MS, Promise.all(firstTries))) ?? [];
