@@ -150,7 +150,7 @@ export class StorageReader extends StorageStateReader {
     );
   }
 
-  async backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }> {
+  async backupOwner(node: string, volid: string): Promise<ReturnType<typeof hostnameAndMacIn>> {
     const { name } = await this.findNode(node);
     return hostnameAndMacIn(await this.get(apiReads.backupConfig(name, volid), schema.BackupConfigAnswer));
   }

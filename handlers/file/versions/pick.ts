@@ -2,6 +2,7 @@ import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
@@ -161,10 +162,12 @@ async function assertBackupOfGuest(
   { reader }: FileReadContext,
 ): Promise<readonly PlanRisk[]> {
   const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
-  const hasItsName = owner.name === guest.name;
+  const isSame = owner.pveIdentity && hasSameUid(owner, await reader.guestDetail(guest));
+  if (isSame) return [];
+  const hasItsName = isSame === undefined && owner.name === guest.name;
   if (hasItsName && !backup.owner) return [];
   const { mac } = await reader.guestDetail(guest);
-  if (mac !== undefined && mac === owner.mac) return [];
+  if (isSame === undefined && mac !== undefined && mac === owner.mac) return [];
   // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
   if (hasItsName && wanted === backup.volid) return otherOwnerRisks(backup);
   if (backup.owner)

@@ -230,7 +230,7 @@ export interface ClusterReader {
    */
   backupFiles(node: string, storage: string, volid: string, path: string): Promise<readonly BackupFile[]>;
   /** Identifies the guest in a backup, because its vmid may have belonged to another container at that time. */
-  backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }>;
+  backupOwner(node: string, volid: string): Promise<Partial<Pick<GuestDetail, 'name' | 'mac' | 'pveIdentity'>>>;
   /** Reads the guest's configuration from a backup of any kind. It throws if that node cannot read the backup. */
   backupGuest(node: string, volid: string): Promise<ArchivedGuest>;
   /** Opens a VM's backup on PBS, which may take minutes. */

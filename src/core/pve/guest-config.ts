@@ -263,13 +263,14 @@ export function parseGuestConfigFile(file: string): GuestConfig {
   return config;
 }
 
-/** Reads a container's name and the MAC address of its first network card from its configuration file. */
-export function hostnameAndMacIn(file: string): { readonly name?: string; readonly mac?: string } {
+/** Reads a guest's name, its identity and the MAC address of its first network card from its configuration file. */
+export function hostnameAndMacIn(file: string): Pick<GuestSetup, 'mac' | 'pveIdentity'> & { readonly name?: string } {
   const config = parseGuestConfigFile(file);
-  const owner: { name?: string; mac?: string } = {};
+  const owner: Draft<ReturnType<typeof hostnameAndMacIn>> = {};
   const name = config['hostname'] ?? config['name'];
   if (name) owner.name = name;
   const mac = firstMacOf(config);
   if (mac) owner.mac = mac;
-  return owner;
+  const { pveIdentity } = parseGuestSetup(config);
+  return pveIdentity ? { ...owner, pveIdentity } : owner;
 }
