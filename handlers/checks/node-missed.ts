@@ -42,6 +42,7 @@ async function absenceRisks(
   ]);
   const lack = ceph && reasonsCephNeedsNode(node, ceph)[0];
   if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'fix Ceph first' });
+  if (ceph?.health === 'UNKNOWN') fail('conflict', { what, why: 'The health of Ceph is unknown', next: 'run ceph -s' });
   if (hasStages(context.plan)) await assertNoOtherNodeAway(node, context);
   if (membership.members.length <= 1) return [];
   const [need] = reasonsQuorumNeedsNode(node, membership);
