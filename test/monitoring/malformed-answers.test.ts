@@ -137,7 +137,7 @@ test('every watcher has a name of its own, and hooks are for those that read the
       .filter((watcher) => watcher.readsEndpoint('/hooks/pve/off'))
       .map(({ name }) => name)
       .sort(),
-  ).toEqual(['backups', 'node certificates', 'notifications', 'pbs', 'replication', 'updates', 'zfs']);
+  ).toEqual(['backups', 'node certificates', 'notifications', 'pbs', 'replication', 'system SAN', 'updates', 'zfs']);
   expect(isWebhookEndpoint('/nodes/ovh1/hooks')).toBe(false);
 });
 
