@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ApiRoute } from '../../../adapters/simulator/api/call.ts';
 import type { ParamRule } from '../../../adapters/simulator/api/param-rules.ts';
-import { type SimulatedPveVersion, simulatorRoutes } from '../../../adapters/simulator/index.ts';
+import type { SimulatedApiVersion } from '../../../adapters/simulator/cluster/types.ts';
+import { simulatorRoutes } from '../../../adapters/simulator/index.ts';
 import { facts as described, factsAreHere } from '../../support/fakes/proxmox-api-description.ts';
 
 /** One parameter as the API viewer of Proxmox describes it. */
@@ -22,7 +23,7 @@ interface Method {
   parameters?: { properties?: Record<string, Fact>; additionalProperties?: number };
 }
 
-const versions: SimulatedPveVersion[] = ['8.4', '9.2'];
+const versions: SimulatedApiVersion[] = ['8.4', '9.2'];
 
 /** Routes whose parameters are described nowhere, and those where ours are a part on purpose. */
 const undescribed = new Set(['POST /cluster/ha/rules', 'PUT /cluster/ha/rules/{rule}']);
@@ -52,7 +53,7 @@ const renamed: Record<string, string> = { 'pve-ha-group-node-list': 'pve-ha-node
 /** Parameters of containers that no token may set at all, and which are refused as unknown. */
 const notOurs = /^(dev\[n\]|unused\[n\])$/;
 
-function ruleProblems(name: string, rule: ParamRule, fact: Fact, pve: SimulatedPveVersion): string[] {
+function ruleProblems(name: string, rule: ParamRule, fact: Fact, pve: SimulatedApiVersion): string[] {
   const out: string[] = [];
   const differ = (what: string, ours: unknown, real: unknown) => {
     if (String(ours) !== String(real)) out.push(`${name}: ${what} ${ours}, real ${real}`);
@@ -70,7 +71,7 @@ function ruleProblems(name: string, rule: ParamRule, fact: Fact, pve: SimulatedP
   return out;
 }
 
-function keyProblems(name: string, rule: ParamRule, keys: Record<string, Fact>, pve: SimulatedPveVersion): string[] {
+function keyProblems(name: string, rule: ParamRule, keys: Record<string, Fact>, pve: SimulatedApiVersion): string[] {
   return Object.entries(keys)
     .filter(([, fact]) => fact.alias === undefined)
     .flatMap(([key, fact]) => {
@@ -79,7 +80,7 @@ function keyProblems(name: string, rule: ParamRule, keys: Record<string, Fact>, 
     });
 }
 
-function routeProblems(route: ApiRoute, method: Method, pve: SimulatedPveVersion): string[] {
+function routeProblems(route: ApiRoute, method: Method, pve: SimulatedApiVersion): string[] {
   const facts = method.parameters?.properties ?? {};
   const where = `${route.method} ${route.path}`;
   const rules = Object.entries(route.rules).filter(([, rule]) => !rule.only || rule.only === pve);
