@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { guestsFrom } from '../../../adapters/proxmox/guests.ts';
 import { haManagerFrom } from '../../../adapters/proxmox/ha.ts';
-import { HaStatusAnswer, TaskStatus } from '../../../src/core/pve/answers/for-commands.ts';
+import { HaStatusAnswer, ResourcesAnswer, TaskStatus } from '../../../src/core/pve/answers/for-commands.ts';
 import { remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
 import { failedBackupsIn } from '../../../src/monitoring/detectors/backup-server/damage.ts';
 import { hasDiskFailed, readPoolDisks } from '../../../src/monitoring/systems/pools/disks.ts';
@@ -33,7 +34,12 @@ test('a task in an unknown state has not ended well, whatever its exit status sa
 });
 
 test('a stopped guest in an unknown state of HA keeps its node from counting as empty', () => {
-  const guests = [{ ...fourNodes().guests[0]!, vmid: 103, type: 'lxc', status: 'stopped' } as const];
+  const guests = guestsFrom(
+    ResourcesAnswer.parse([
+      { type: 'node', node: 'ovh1', status: 'online' },
+      { type: 'lxc', vmid: 103, node: 'ovh1', status: 'stopped' },
+    ]),
+  );
   const remaining = (crmState: string) =>
     remainingGuests(guests, [{ sid: 'ct:103', node: 'ovh1', requested: 'stopped', crmState }]);
   expect(remaining('stopped')).toEqual([]);
