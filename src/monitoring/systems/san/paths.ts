@@ -88,7 +88,7 @@ export function notifiedTroubles(volumes: readonly NotifiedVolume[], memory: San
     }));
     return sanPathTroubles({ node, at, volumes: all, targets: [] }, memory).map((trouble) => {
       if (trouble.nature === 'data') return trouble;
-      const means = [`Proxmox reports lost paths to ${listFew(trouble.about) || 'the SAN'}.`];
+      const means = [`Proxmox reports lost paths to ${listFew(trouble.about ?? []) || 'the SAN'}.`];
       return { ...trouble, title: `SAN paths DOWN on ${node}`, means, facts: {}, after: 0 };
     });
   });
