@@ -5,7 +5,6 @@ import type { Guest, GuestDetail, RecallGuestName, Snapshots, Volume } from '../
 import type { GuestSettings } from '../../src/core/cluster/guest-settings.ts';
 import type { GuestLabels, GuestSetup } from '../../src/core/cluster/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/cluster/load-history.ts';
-import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import type { ContainerInterface, VmInterface } from '../../src/core/cluster/networks.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
@@ -15,14 +14,7 @@ import { isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { brokenNextIdRule } from '../../src/core/pve/next-id.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import type { ReadOnlyClient } from './client.ts';
-import {
-  guestDetailFrom,
-  guestDetailFromConfig,
-  guestsFrom,
-  guestTemplatesFrom,
-  hasPendingChanges,
-  nodesFrom,
-} from './guests.ts';
+import { guestDetailFrom, guestDetailFromConfig, guestsFrom, guestTemplatesFrom, hasPendingChanges } from './guests.ts';
 import { historySamplesFrom } from './history.ts';
 import { ContainerInterfacesAnswer, VmInterfacesAnswer } from './networks.ts';
 import { guestSettingsFrom } from './settings.ts';
@@ -73,10 +65,11 @@ export class GuestReader extends StorageReader {
       this.get(apiReads.nodeGuests(node, 'qemu'), schema.NodeGuestsAnswer),
     ]);
     // Callers conclude from this list that a node is empty.
-    const [why] = nodesFrom(await this.resources()).flatMap((one) =>
-      one.name === node ? describeUnknownGuests(one) : [],
-    );
-    if (why) fail('conflict', { what: `the guests of ${node} could not be listed`, why, next: 'do this in Proxmox' });
+    for (const row of await this.resources()) {
+      if (row.type !== 'other' || row.unknownGuest?.node !== node) continue;
+      const why = `${node} has a guest of a type that Bascule does not know (${row.unknownGuest.type})`;
+      fail('conflict', { what: `the guests of ${node} could not be listed`, why, next: 'do this in Proxmox' });
+    }
     const runningRows = [...containers, ...machines].filter(({ status = 'stopped' }) => status !== 'stopped');
     const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));
     return all

@@ -48,10 +48,7 @@ export const HaServiceStatusesAnswer = HaManagerStatus.transform(
   (answer) => answer.manager_status?.service_status,
 ).pipe(z.record(z.string(), HaServiceStatusEntry).default({}));
 
-/**
- * Commands read nothing of pools and networks here. A guest or a node must never pass as one of those, and a row with a
- * vmid is a guest whatever its type.
- */
+/** Commands read nothing of pools and networks. No node may pass as one, and a row with a vmid is always a guest. */
 const OtherResource = z
   .object({
     type: name.refine((type) => !['lxc', 'qemu', 'node'].includes(type), { abort: true }),
