@@ -30,6 +30,7 @@ import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '.
 import { startBackupServer } from './backup-server.ts';
 import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
+import { pause, rest } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
 import { type GiveUp, Standstill } from './standstill.ts';
 
@@ -263,7 +264,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     await open.bot.outbox.settled();
   };
   const newest = async (command?: string) =>
-    (await open.store.requests({ limit: 50 })).find((one) => command === undefined || one.command === command);
+    (await open.store.requests({ limit: command ? 50 : 1 })).find((one) => !command || one.command === command);
   const people = Object.fromEntries(
     Object.entries(PEOPLE).map(([name, { slack: id }]) => [name, somebody(slack, id, name, logged, giveUp)]),
   ) as Record<Name, Somebody>;
@@ -418,18 +419,11 @@ export const hurried: Clock = {
   wait: (ms, signal) => pause(Math.min(ms, 20), signal),
 };
 
-/** Any of the signals ends the pause early. */
-function pause(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
-  return new Promise((resolve) => {
-    if (signals.some((signal) => signal?.aborted)) return resolve();
-    const end = () => {
-      clearTimeout(timer);
-      for (const signal of signals) signal?.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    for (const signal of signals) signal?.addEventListener('abort', end);
-  });
+/** For a whole bot. Its long waits are idle rounds, which at the pace of the short ones take much of a test's CPU. */
+export const resting: Clock = { now: hurried.now, wait: (ms, signal) => waitOfBot(ms, signal) };
+
+function waitOfBot(ms: number, signal?: AbortSignal, turned?: AbortSignal): Promise<void> {
+  return ms < 5000 ? hurried.wait(ms, signal) : rest(100, signal, turned);
 }
 
 function turnedClock(alsoTurn: (ms: number) => void): TurnedClock {
@@ -438,8 +432,7 @@ function turnedClock(alsoTurn: (ms: number) => void): TurnedClock {
   let turned = new AbortController();
   return {
     now: () => (stoodAt ?? Date.now()) + ahead,
-    // Long waits are the bot's idle rounds. At the pace of the short ones they would take much of a test's CPU.
-    wait: (ms, signal) => (ms < 5000 ? hurried.wait(ms, signal) : pause(100, signal, turned.signal)),
+    wait: (ms, signal) => waitOfBot(ms, signal, turned.signal),
     passes(ms) {
       ahead += ms;
       turned.abort();

@@ -10,7 +10,7 @@ import type { ChatDriver, Who } from '../../contract/chat-suite.ts';
 import { discordDriver } from '../../contract/discord-driver.ts';
 import { slackDriver } from '../../contract/slack-driver.ts';
 import { webDriver } from '../../contract/web-driver.ts';
-import { hurried } from './bot-world.ts';
+import { resting } from './bot-world.ts';
 
 /** A wire with Alice and Bob on it. */
 interface Wire {
@@ -52,7 +52,7 @@ export interface Wired {
 export async function openWired(
   name: string,
   more: Readonly<Record<string, unknown>> = {},
-  clock: Clock = hurried,
+  clock: Clock = resting,
 ): Promise<Wired> {
   const logged: string[] = [];
   const wire = await WIRES[name]!();

@@ -63,8 +63,12 @@ export class Standstill {
   /** Each wait needs one of its own. */
   giveUp(): GiveUp {
     let since: { readonly rest: string | undefined; readonly round: number } | undefined;
+    let lookedIn: number | undefined;
     return async () => {
       const round = this.#rounds;
+      // Only a further round can bring the verdict, and a look reads every request.
+      if (round === lookedIn) return;
+      lookedIn = round;
       const rest = await this.#rest();
       if (rest === undefined || rest !== since?.rest) since = { rest, round: this.#rounds };
       else if (round - since.round >= ROUNDS) throw new Error(`nothing is under way any more: ${rest}`);
