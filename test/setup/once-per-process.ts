@@ -1,0 +1,3 @@
+// This file runs anew for each file of tests, and what it imports only once for each process.
+import './cheap-handshakes.ts';
+import './cheap-imports.ts';
