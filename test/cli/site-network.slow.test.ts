@@ -10,6 +10,7 @@ import { ClusterCertificates } from '../../adapters/simulator/certificate.ts';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { healthAddresses } from '../../src/cli/start.ts';
 import { useRealTime } from '../setup/time.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { startProxy, WITHOUT_PROXY } from '../support/fakes/proxy.ts';
 
 /** The real program on a site with a proxy and a CA of its own. Trust holds for a whole process, so each case has one. */
@@ -47,7 +48,7 @@ writeFileSync(join(folder, 'bascule.yaml'), JSON.stringify(config), { mode: 0o60
 
 function doctor(envFile: string, env: NodeJS.ProcessEnv): Promise<string> {
   writeFileSync(join(folder, 'bascule.env'), envFile, { mode: 0o600 });
-  const args = [join(import.meta.dirname, '../../src/main.ts'), 'doctor', '--config', join(folder, 'bascule.yaml')];
+  const args = [BUNDLED_MAIN, 'doctor', '--config', join(folder, 'bascule.yaml')];
   const options = { env: { ...process.env, ...WITHOUT_PROXY, NODE_EXTRA_CA_CERTS: undefined, ...env } };
   return new Promise((resolve) => execFile(process.execPath, args, options, (_, out, errors) => resolve(out + errors)));
 }

@@ -1,8 +1,11 @@
 import { existsSync, mkdtempSync, renameSync, symlinkSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Plugin, rolldown } from 'rolldown';
 import { inject } from 'vitest';
+
+/** These libraries look for files of their own, or are also loaded with `require` and must not exist twice. */
+const LEFT_OUT = /^(ssh2|node-ssh|pino|undici|pg|discord\.js|@discordjs\/.*)$/;
 
 /** Our code finds policies and scripts beside its own source file, so each part goes on naming that file. */
 const keepSourcePaths: Plugin = {
@@ -14,9 +17,9 @@ const keepSourcePaths: Plugin = {
 };
 
 /**
- * Joins a program and our own sources, as bin/build.js does for the package, and resolves the file to start. A crash
- * test starts a hundred bots, and finding and linking a thousand files was a third of each. All test files of a run
- * share the result, and with it Node's compiled code.
+ * Joins a program, our own sources and most libraries, and resolves the file to start. A crash test starts a hundred
+ * bots, and finding and linking two thousand files would be half of each. All test files of a run share the result, and
+ * with it Node's compiled code. The package, which joins only our own sources, has its own test.
  */
 export async function bundleProgram(source: string): Promise<string> {
   const folder = join(inject('compiled'), basename(source, '.ts'));
@@ -39,10 +42,17 @@ async function writeBundle(source: string, folder: string): Promise<void> {
     input: { main: join(root, source) },
     cwd: root,
     platform: 'node',
-    external: (specifier) => !specifier.startsWith('.') && !isAbsolute(specifier),
+    external: LEFT_OUT,
     plugins: [keepSourcePaths],
   });
-  await bundle.write({ dir: folder, entryFileNames: '[name].mjs', chunkFileNames: '[name]-[hash].mjs' });
+  await bundle.write({
+    dir: folder,
+    entryFileNames: '[name].mjs',
+    chunkFileNames: '[name]-[hash].mjs',
+    // Node reads plain ASCII fastest. Names and lines stay readable.
+    comments: false,
+    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+  });
   await bundle.close();
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
 }

@@ -10,6 +10,7 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { hurried, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { closedPort } from '../support/fakes/closed-port.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
@@ -20,7 +21,6 @@ import { startSlack } from '../support/platforms/slack.ts';
  * Every secret the bot holds, looked for in everything it says: logs, messages, audit, store, standard output and
  * error, and the errors themselves. The config file alone may hold them.
  */
-const main = resolve(import.meta.dirname, '../../src/main.ts');
 
 let postgres: Postgres | undefined;
 beforeAll(async () => {
@@ -305,7 +305,9 @@ describe('the program itself', () => {
   async function run(config: unknown, until?: string): Promise<string> {
     const file = join(folder, 'bascule.yaml');
     writeFileSync(file, typeof config === 'string' ? config : JSON.stringify(config), { mode: 0o600 });
-    const child = spawn(process.execPath, [main, 'start', '--config', file], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, [BUNDLED_MAIN, 'start', '--config', file], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     let said = '';
     const ended = new Promise<void>((done) => child.once('close', () => done()));
     const take = (chunk: Buffer) => {
