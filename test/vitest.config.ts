@@ -24,7 +24,7 @@ const ALSO_ON_POSTGRES = ['test/adapters/store/{store,requests,messages}.test.ts
 
 const onLoopback = {
   root,
-  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes', 'field-checks', 'opened-details'].map(
+  setupFiles: ['once-per-process', 'fixed-moment', 'seed', 'no-garbled-text', 'field-checks', 'opened-details'].map(
     (name) => `test/setup/${name}.ts`,
   ),
   retry,
@@ -59,8 +59,6 @@ export const PROJECTS = [
     ...slow,
     name: 'slow',
     include: ['test/**/*.slow.test.ts', 'test/fuzz/**/*.test.ts', ...ALSO_ON_POSTGRES],
-    // In CI these run beside the next project.
-    maxWorkers: Math.min(availableParallelism() + 1, 8),
   },
   {
     ...slow,
