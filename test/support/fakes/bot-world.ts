@@ -30,7 +30,7 @@ import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '.
 import { startBackupServer } from './backup-server.ts';
 import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
-import { pause, rest } from './pauses.ts';
+import { longPause, pause } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
 import { type GiveUp, Standstill } from './standstill.ts';
 
@@ -423,7 +423,7 @@ export const hurried: Clock = {
 export const resting: Clock = { now: hurried.now, wait: (ms, signal) => waitOfBot(ms, signal) };
 
 function waitOfBot(ms: number, signal?: AbortSignal, turned?: AbortSignal): Promise<void> {
-  return ms < 5000 ? hurried.wait(ms, signal) : rest(100, signal, turned);
+  return ms < 5000 ? hurried.wait(ms, signal) : longPause(ms, 100, signal, turned);
 }
 
 function turnedClock(alsoTurn: (ms: number) => void): TurnedClock {
