@@ -3,7 +3,9 @@
  * REST v10, the gateway with resume, interactions with their deadlines, commands, nonces, ephemeral messages.
  * Bodies are held against Discord's written rules and limits, and against its API description where that is at hand.
  */
+
 import type { PlatformClock } from './clock.ts';
+import { copyMessages } from './copy-messages.ts';
 import { type DiscordPerson, discordPerson } from './discord-driver.ts';
 import type { DiscordExchange, DiscordModal } from './discord-exchange.ts';
 import { type DiscordGateway, discordGateway } from './discord-gateway.ts';
@@ -154,7 +156,7 @@ export async function startDiscord(): Promise<FakeDiscord> {
       const seen = world.messages.filter(
         (one) => one.channelId === id && !one.deleted && (!one.ephemeralTo || one.ephemeralTo === as),
       );
-      return structuredClone(seen);
+      return copyMessages(seen);
     },
     message(id) {
       const found = world.messages.find((one) => one.id === id);

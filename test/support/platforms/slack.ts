@@ -3,7 +3,9 @@
  * Web API, Block Kit limits, Socket Mode, signed HTTP delivery, response URLs, modals, App Home.
  * Blocks are held against test/support/oracles/limits.json.
  */
+
 import type { PlatformClock } from './clock.ts';
+import { copyMessages } from './copy-messages.ts';
 import type { Fault } from './faults.ts';
 import { listen } from './loopback.ts';
 import { openedOnSlack } from './opened-details.ts';
@@ -135,7 +137,7 @@ export async function startSlack(): Promise<FakeSlack> {
       const inside = (one: SlackMessage) =>
         one.channel === channel && !one.deleted && (!threadTs || one.threadTs === threadTs);
       const seen = world.messages.filter((one) => inside(one) && (as === undefined ? !one.ephemeralTo : sees(one, as)));
-      return structuredClone(seen);
+      return copyMessages(seen);
     },
     message(ts) {
       const found = world.messages.find((one) => one.ts === ts);

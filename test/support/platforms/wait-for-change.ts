@@ -20,24 +20,28 @@ export function changes(dump: () => string): Changes {
     async waitFor(look, what = 'the condition', timeoutMs = PATIENCE) {
       const end = Date.now() + timeoutMs;
       for (;;) {
-        const seen = await look();
+        const began = performance.now();
+        const looking = look();
+        const lookMs = performance.now() - began;
+        const seen = await looking;
         if (seen) return seen as Truthy<typeof seen>;
         if (Date.now() > end) throw new Error(`waited ${timeoutMs} ms for ${what}; seen:\n${dump()}`);
-        await woken(emitter);
+        // Reading all cards of a long story forty times a second would leave the bot little of the process.
+        await woken(emitter, Math.min(Math.max(25, 10 * lookMs), 200));
       }
     },
   };
 }
 
-/** The next change, or 25 ms: predicates may also look at things that are not on the platform. */
-function woken(emitter: EventEmitter): Promise<void> {
+/** The next change, or that time: predicates may also look at things that are not on the platform. */
+function woken(emitter: EventEmitter, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       clearTimeout(timer);
       emitter.off('change', done);
       resolve();
     };
-    const timer = setTimeout(done, 25);
+    const timer = setTimeout(done, ms);
     emitter.once('change', done);
   });
 }
