@@ -208,6 +208,6 @@ describe('with alerts', () => {
     await night.hears(...[main, second].map((store) => news({ ...store, kind: 'storage-offline' })));
     const end = { kind: 'storage-ok', phase: 'ends', facts: undefined } as const;
     await night.hears(...[main, second].map((store) => news({ ...store, ...end })));
-    expect((await lastCard()).title).toBe('Resolved: main, second are OK again');
+    expect((await lastCard()).title).toBe('Resolved: main on vault, second on vault are OK again');
   });
 });
