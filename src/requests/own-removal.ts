@@ -1,0 +1,46 @@
+import type { People } from '../access/people.ts';
+import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
+import type { Person } from '../core/people/person.ts';
+import type { PolicyVerdict } from '../core/people/policy.ts';
+import { isRecordWrite, type Plan, type PlannedStep } from '../core/plans/plan.ts';
+import type { RequestRecord } from '../core/plans/request.ts';
+import { FACTOR_RESET_RECORDS } from '../core/store/kept-records.ts';
+import { knownChanges } from '../runs/queue.ts';
+
+/** `partOf` is the whole plan, where `plan` holds only the next steps of a run. */
+type WithPlan = { readonly plan: Plan; readonly partOf?: Plan };
+
+const endsRecord = ({ call }: PlannedStep): boolean =>
+  isRecordWrite(call) && (call.value === null || call.shelf === FACTOR_RESET_RECORDS);
+
+/** Finds whose SSH access, GitHub link or second factor a plan ends. A plan that also gives something is no removal. */
+export function personLosingAccess({ plan: own, partOf: plan = own }: WithPlan): string | undefined {
+  const { intent, target } = plan.members?.[0] ?? plan;
+  // No step says who owns keys that have no grant. In a plan about one guest, only the intent names that person.
+  const person: unknown = target.kind === 'person' ? target.id : Reflect.get(intent, 'person');
+  if (typeof person !== 'string') return undefined;
+  return onlyEndsAccess(knownChanges({ plan })) || plan.steps.every(endsRecord) ? person : undefined;
+}
+
+/** Only the config counts, so that neither the choice of an hour or a channel nor other removals leave an admin alone. */
+export function isAdminAloneWithRemoval(request: WithPlan, requester: Person, people: People): boolean {
+  const subject = personLosingAccess(request);
+  if (subject === undefined || !requester.roles.includes('admin')) return false;
+  const involved = [requester.id, people.currentId(subject)];
+  return people.possibleClickers.every(({ id, roles }) => involved.includes(id) || !roles.includes('operator'));
+}
+
+/** Nobody judges their own removal, whatever the policies permit. Whoever asked for it may still cancel it. */
+export function ownRemovalRefusal(action: string, request: RequestRecord, person: Person, people: People) {
+  const named = personLosingAccess(request);
+  if (named === undefined || person.id === request.requester) return undefined;
+  if (!['approve', 'deny', 'withdraw', 'run.cancel'].includes(action)) return undefined;
+  const refusal = (why: string): PolicyVerdict => ({ answer: 'denied', needs: [], policies: [], why });
+  const subject = people.currentId(named);
+  const what = request.action === 'factor.reset' ? 'second factor' : 'access';
+  if (person.id === subject) return refusal(`This is about your own ${what}, so others decide.`);
+  // The click refuses an approval from a second account. The made-up members of a group have no account.
+  if (action === 'approve' || Object.keys(person.accounts).length === 0) return undefined;
+  if (people.areDifferentHumans(subject, person.id)) return undefined;
+  return refusal(`This account may belong to ${people.nameOf(subject)}, whose ${what} is at stake.`);
+}
