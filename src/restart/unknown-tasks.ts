@@ -1,7 +1,10 @@
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import type { ClusterConnection, ClusterReader } from '../core/cluster/cluster.ts';
+import type { ProxmoxTask } from '../core/cluster/tasks.ts';
 import { unlessFailed } from '../core/failure.ts';
 import { isNodeCall } from '../core/plans/plan.ts';
+import { CONSOLE_TASKS } from '../core/pve/locks.ts';
+import { isSameTokenSeries } from '../core/pve/token-series.ts';
 import { readUpid } from '../core/pve/upid.ts';
 import type { Store } from '../core/store/store.ts';
 import { readStartedTasks, tasksListedSince } from '../monitoring/detectors/task-rows.ts';
@@ -11,6 +14,8 @@ import type { TaskWindow } from '../runs/unchecked.ts';
 const CLOCK_ERROR_MS = toMs(2);
 /** Proxmox may begin the work of a call whose answer was lost this much later. */
 const LATEST_TASK_MS = toMs(10 * MINUTE);
+/** These belong to no run, so no journal has them. */
+const READING_TASKS = ['pbs-download', ...CONSOLE_TASKS];
 
 export interface OwnTask {
   readonly upid: string;
@@ -18,7 +23,7 @@ export interface OwnTask {
   readonly at: number;
 }
 
-/** Lists the tasks that the bot's token has started since the gap began, oldest first. Throws Failed. */
+/** Lists the changes that the bot's token or a predecessor has started since the gap began, oldest first. Throws Failed. */
 export async function readOwnTasks(cluster: ClusterConnection, { from, notBefore }: TaskWindow): Promise<OwnTask[]> {
   const reader = cluster.reader();
   const online = (await reader.nodes()).filter((node) => node.online).map(({ name }) => name);
@@ -31,13 +36,19 @@ export async function readOwnTasks(cluster: ClusterConnection, { from, notBefore
   const byNode = Map.groupBy(listed, ({ node }) => node);
   // Without Sys.Audit the list is empty, and only the nodes show the token its own tasks.
   const incomplete = online.filter((node) => listed.length === 0 || tasksListedSince(byNode.get(node) ?? []) >= since);
-  const ofNodes = await Promise.all(incomplete.map((node) => reader.tasks(node, { since: Math.floor(since) })));
-  const upids = new Set([...listed, ...ofNodes.flatMap(({ tasks }) => tasks)].flatMap(({ upid }) => upid ?? []));
+  const ofNodes = await Promise.all(incomplete.map((node) => readTasksOfUser(reader, node, Math.floor(since))));
+  const upids = new Set([...listed, ...ofNodes.flat()].flatMap(({ upid }) => upid ?? []));
   const own = [...upids].flatMap((upid) => {
     const task = readUpid(upid);
-    return task && task.who === reader.tokenId && task.start >= since ? [{ upid, at: toMs(task.start) - aheadMs }] : [];
+    if (!task || !isSameTokenSeries(task.who, reader.tokenId) || READING_TASKS.includes(task.type)) return [];
+    return task.start >= since ? [{ upid, at: toMs(task.start) - aheadMs }] : [];
   });
   return own.sort((a, b) => a.at - b.at);
+}
+
+async function readTasksOfUser(reader: ClusterReader, node: string, since: number, skip = 0): Promise<ProxmoxTask[]> {
+  const { tasks, cutAt } = await reader.tasks(node, { since, user: reader.tokenId?.split('!')[0], skip });
+  return [...tasks, ...(cutAt === undefined ? [] : await readTasksOfUser(reader, node, since, skip + tasks.length))];
 }
 
 /** A token that may not read the node's clock has to rely on the clocks being right. */

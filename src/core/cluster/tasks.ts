@@ -17,6 +17,10 @@ export interface TaskFilter {
   readonly vmid?: number | undefined;
   /** Proxmox may then leave out the tasks that succeeded. */
   readonly failed?: boolean | undefined;
+  /** Proxmox looks for it anywhere in the id of the task's user or token. */
+  readonly user?: string | undefined;
+  /** So many of the newest matches are left out. */
+  readonly skip?: number | undefined;
 }
 
 export interface NodeTasks {

@@ -177,11 +177,13 @@ export const apiReads = {
       since,
       limit: 500,
     }),
-  taskHistory: (node: string, { since, until, vmid, failed }: TaskFilter, limit: number) => {
+  taskHistory: (node: string, { since, until, vmid, failed, user, skip }: TaskFilter, limit: number) => {
     const query: Record<string, string | number> = { source: 'all', since, limit };
     if (until !== undefined) query['until'] = until;
     if (vmid !== undefined) query['vmid'] = vmid;
     if (failed) query['statusfilter'] = 'error,unknown';
+    if (user) query['userfilter'] = user;
+    if (skip) query['start'] = skip;
     return read(`the tasks of ${node}`, ['nodes', node, 'tasks'], query);
   },
   taskStatus: (node: string, upid: string) => read('the task', ['nodes', node, 'tasks', upid, 'status']),

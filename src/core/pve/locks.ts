@@ -24,7 +24,7 @@ export const HALF_DONE: Readonly<Record<string, string>> = Object.assign(Object.
 });
 
 /** A console is a task of its guest too, and may stay open for days. */
-const CONSOLE_TASKS = ['vncproxy', 'spiceproxy', 'termproxy'];
+export const CONSOLE_TASKS = ['vncproxy', 'spiceproxy', 'termproxy'];
 
 /** Whether this running task may hold the guest's lock (pve-container 6.1, qemu-server 9.2, source). */
 export function taskExplainsLock(
