@@ -13,6 +13,8 @@ export type Fate = (typeof FATES)[number];
 /** The time for which a request is asked, what befalls it until then, and the promises about that time. */
 export class Appointment {
   readonly option: string;
+  /** An older store must also find what was decided in a thread. */
+  readonly isInThread: boolean;
   fate: Fate;
   readonly #world: World;
   readonly #time: number;
@@ -29,6 +31,7 @@ export class Appointment {
     const now = DateTime.fromMillis(world.clock.now(), { zone: 'Europe/Paris', locale: 'en-US' });
     const time = now.plus({ minutes }).startOf('minute');
     this.option = `at:${time.toFormat(format).toLowerCase()}`;
+    this.isInThread = fate.endsWith('forgotten') && minutes % 2 === 0;
     this.fate = fate;
     this.#world = world;
     this.#time = time.toMillis();

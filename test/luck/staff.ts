@@ -44,13 +44,15 @@ export class Staff {
   }
 
   /** Resolves its request, or nothing where it was refused. */
-  async ask(asker: Name, text: string): Promise<readonly Asked[]> {
+  async ask(asker: Name, text: string, isInThread = false): Promise<readonly Asked[]> {
     const { slack, store } = this.#world;
     const newest = async () => (await store.requests({ limit: 1 }))[0]?.id;
     const [last, old] = [await newest(), new Set(this.#sees(asker).map(({ message }) => message.ts))];
     this.#world.clock.passes(1000);
     this.#world.tasks.passes(1000);
-    const { views } = slack.user(PEOPLE[asker].slack, { name: asker }).says(`/pve ${text}`, { channel: OPS });
+    const threadTs = isInThread ? slack.messages(OPS).findLast((one) => !one.threadTs)?.ts : undefined;
+    const user = slack.user(PEOPLE[asker].slack, { name: asker });
+    const { views } = user.says(threadTs ? text : `/pve ${text}`, { channel: OPS, threadTs });
     const answer = await slack.waitFor(async () => {
       const id = await newest();
       if (id !== last && id !== undefined) return this.card(id, asker) && id;

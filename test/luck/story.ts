@@ -209,7 +209,7 @@ class Story {
   async #playDraw(draw: Draw): Promise<void> {
     const { appointment, sorts, text, wish } = draw;
     const dice = this.#dice;
-    const [asked] = await this.#staff.ask(dice.pick(['alice', ...STAFF]), text);
+    const [asked] = await this.#staff.ask(dice.pick(['alice', ...STAFF]), text, appointment?.isInThread);
     if (!asked) return;
     if (appointment?.fate.endsWith('forgotten')) this.#hasForgotten = true;
     const hasTagSpread = this.#spreadTag(text);

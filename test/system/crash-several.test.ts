@@ -6,7 +6,7 @@ import { listMount, mountWish, type Wish } from '../luck/wishes.ts';
 import { Witness } from '../luck/witness.ts';
 import { IS_FULL_RUN, killPoints } from '../setup/extent.ts';
 import { beginAt } from '../setup/time.ts';
-import { PEOPLE } from '../support/fakes/bot-world.ts';
+import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 import { Killing } from './kill-at-each-write.ts';
 
@@ -85,11 +85,11 @@ async function open(store: StoreConfig) {
 }
 
 /** The time is so near that a crash until then is not taken for a restored backup. */
-async function approveForLater({ newestIn }: Awaited<ReturnType<typeof open>>) {
+async function approveForLater({ newestIn }: Awaited<ReturnType<typeof open>>, thread?: string) {
   const time = (Math.ceil(Date.now() / MINUTE) + 2) * MINUTE;
   const wish = moves();
   const holds = watch(wish);
-  await stage.says('oscar', `${wish.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`);
+  await stage.says('oscar', `${wish.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`, thread);
   const { id } = await until('the request', () => newestIn('waiting'));
   await stage.clicks('alice', 'Approve', id);
   await until('the approval', () => newestIn('approved'));
@@ -178,11 +178,13 @@ test('a store from any write of a run at a set time moves no guest again', async
   await expectCopiesToChangeNothing(file, killPoints('after'));
 });
 
-test('a store from before a cancellation runs nothing at the set time', async () => {
+test('a store from before a cancellation in a thread runs nothing at the set time', async () => {
   const file = join(stage.folder, 'cancelled.sqlite');
   const bot = await stage.bot({ file }, { COPY_STORE: 'yes' });
-  const { id, time } = await approveForLater(await open({ file }));
-  await stage.says('oscar', `run cancel ${id}`);
+  await stage.says('oscar', 'quorum');
+  const thread = await until('a message to reply to', () => stage.slack.messages(OPS)[0]?.ts);
+  const { id, time } = await approveForLater(await open({ file }), thread);
+  await stage.says('oscar', `run cancel ${id}`, thread);
   await until('the card shows it', () =>
     stage.seen().some((text) => /^.*cancelled/i.test(text) && text.includes(`${id} · `)),
   );

@@ -28,7 +28,8 @@ export interface Stage {
   bot(store: StoreConfig, env?: Readonly<Record<string, string>>, hookSecret?: string): Promise<BotProcess>;
   /** Every bot so far, also those that stand by. */
   started(): readonly BotProcess[];
-  says(who: keyof typeof PEOPLE, text: string): Promise<void>;
+  /** `threadTs` mentions the bot below that message. */
+  says(who: keyof typeof PEOPLE, text: string, threadTs?: string): Promise<void>;
   clicks(who: keyof typeof PEOPLE, label: string, holding: string): Promise<void>;
   /** The text of all messages that Alice, or somebody else, sees in #ops. */
   seen(who?: keyof typeof PEOPLE): string[];
@@ -86,8 +87,10 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
       return bot;
     },
     started: () => started,
-    async says(who, text) {
-      await user(who).says(`/pve ${text}`, { channel: OPS }).acked();
+    async says(who, text, threadTs) {
+      await user(who)
+        .says(threadTs ? text : `/pve ${text}`, { channel: OPS, threadTs })
+        .acked();
     },
     async clicks(who, label, holding) {
       const message = () =>
