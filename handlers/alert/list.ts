@@ -12,7 +12,7 @@ import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { quoted } from '../../src/core/text/parts.ts';
+import { inQuotes, quoted } from '../../src/core/text/parts.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
 import { readOpenAlerts, SEVERITIES_WORST_FIRST } from './open/worst-first.ts';
 
@@ -138,7 +138,7 @@ function describeState({ state, held, acknowledged, snoozed }: Incident, now: nu
   if (state === 'resolved') return 'resolved';
   if (held !== undefined) return held;
   if (snoozed && snoozed.until > now)
-    return `snoozed by ${nameOf(snoozed.by)}${snoozed.reason ? `: ${snoozed.reason}` : ''}`;
+    return `snoozed by ${nameOf(snoozed.by)}${snoozed.reason ? `: ${inQuotes(snoozed.reason)}` : ''}`;
   return acknowledged ? `acknowledged by ${nameOf(acknowledged.by)}` : 'open';
 }
 

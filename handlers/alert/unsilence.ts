@@ -9,6 +9,7 @@ import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { silenceLock } from '../../src/core/plans/lock-names.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { inQuotes } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { silenceIdOption } from '../options/index.ts';
@@ -48,7 +49,7 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
   const { clusters } = found;
   const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');
   const what = describeSilence(found);
-  const observations = [{ label: 'Reason', value: found.reason || 'none given' }];
+  const observations = [{ label: 'Reason', value: found.reason ? inQuotes(found.reason) : 'none given' }];
   const staying = denied.filter((name) => active.some(({ silence }) => silence.cluster === name));
   if (staying.length > 0)
     observations.push({ label: 'Stays on', value: `${staying.join(', ')}, where you may not end it now` });

@@ -29,6 +29,7 @@ import {
   formatPercent,
   formatUsedOfTotal,
 } from '../../src/core/text/format.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { lastBackupFact, readKnownGuestBackups } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
@@ -219,7 +220,7 @@ async function configurationFacts(
     { label: 'Options', value: optionsText(guest) },
   ];
   const note = firstLineOfNotes(splitNotes(guest.description).ofPeople) ?? firstLineOfNotes(guest.description);
-  if (note) facts.push({ label: 'Note', value: note });
+  if (note) facts.push({ label: 'Note', value: [quoted(note)] });
   return facts;
 }
 

@@ -6,6 +6,7 @@ import { hasElapsed } from '../../src/core/clock.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { parseStamp } from '../../src/core/plans/plan.ts';
+import { inQuotes } from '../../src/core/text/parts.ts';
 import { NOOUT, type NooutRecord, readNooutRecord, riskOfUnsettingNoout } from '../ceph/flags/noout.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
 
@@ -63,7 +64,7 @@ const decisionNotice = (
     title: `Ceph noout NOT unset at its end on cluster ${cluster}`,
     tone: 'warning',
     lines,
-    details: [`Set by ${by} until ${fullDateOfStamp(until, zone)}${reason && `: ${reason}`}`],
+    details: [`Set by ${by} until ${fullDateOfStamp(until, zone)}${reason && `: ${inQuotes(reason)}`}`],
   },
   offers: [
     { label: 'Keep for 2 h', style: 'primary', command: 'ceph noout', options: { for: '2h' } },

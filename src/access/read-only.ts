@@ -6,6 +6,7 @@ import { fail } from '../core/failure.ts';
 import type { PolicyJudge, PolicyResource, PolicyVerdict } from '../core/people/policy.ts';
 import type { NewAuditEntry, Store } from '../core/store/store.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
+import { inQuotes } from '../core/text/parts.ts';
 
 export interface ReadOnlyModeParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
@@ -56,10 +57,11 @@ export class ReadOnlyMode {
 
   /**
    * Says why a cluster is read-only, or undefined if it may be changed. The config comes first, then a command for every
-   * cluster, then one for this cluster.
+   * cluster, then one for this cluster. What somebody has switched on does not count if `isIgnored` holds for them.
    */
-  holdOn(cluster: string | undefined): DescribedReadOnlyHold | undefined {
-    return this.holds.find((hold) => hold.cluster === undefined || hold.cluster === cluster);
+  holdOn(cluster: string | undefined, isIgnored?: (by: string) => boolean): DescribedReadOnlyHold | undefined {
+    const holds = this.holds.filter(({ by }) => by === undefined || !isIgnored?.(by));
+    return holds.find((hold) => hold.cluster === undefined || hold.cluster === cluster);
   }
 
   get holds(): readonly DescribedReadOnlyHold[] {
@@ -120,7 +122,7 @@ export class ReadOnlyMode {
     const zone = settings?.zone ?? 'UTC';
     const time = (ms: number) => formatDateAndTime(ms, zone);
     const end = until === undefined ? 'until somebody switches it off' : `until ${time(until)}`;
-    return `${nameOf(by)} switched it on, ${time(at)}, ${end}: ${reason}`;
+    return `${nameOf(by)} switched it on, ${time(at)}, ${end}: ${inQuotes(reason)}`;
   }
 
   #write(key: string, value: Record<string, string | number | undefined> | null, entry: NewAuditEntry): Promise<void> {

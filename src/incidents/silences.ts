@@ -9,6 +9,7 @@ import {
 import type { News } from '../core/alerts/news.ts';
 import { KINDS } from '../core/alerts/news-kinds.ts';
 import { toMs } from '../core/basics/time-units.ts';
+import { inQuotes } from '../core/text/parts.ts';
 import { openMembers } from './grouping.ts';
 import { guestsWithProblem, kindWithAliases, nodeOfAlertKey } from './kinds.ts';
 import type { IncidentParts } from './parts.ts';
@@ -24,7 +25,7 @@ export function silencedReason(incident: Incident, silences: readonly Silence[])
   );
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
-  return `silenced: ${describeSilence(first)}, ${first.reason}`;
+  return `silenced: ${describeSilence(first)}${first.reason && `, ${inQuotes(first.reason)}`}`;
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { Card, CardText } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
 import { takesSetTime } from '../core/commands/command.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
+import { splitAtQuotes } from '../core/text/parts.ts';
 
 /**
  * Cards are written as if there were one cluster. Where there are several, numbers and names repeat, so this file adds
@@ -35,8 +37,8 @@ export function withOptionInCommands<C extends Card>(
 ): C {
   const starts = new RegExp(`(?=\\{root\\}${root ? `|(?<![^\\s(])${root.replace(/[^\w ]/g, '\\$&')}` : ''})`);
   const inWords = (words: string) =>
-    words
-      .split(starts)
+    splitAtQuotes(words)
+      .flatMap((part) => (typeof part === 'string' ? part.split(starts) : cardTextAsString([part])))
       .map((piece) => {
         const prefix = ['{root}', root].find((one) => one !== undefined && piece.startsWith(one));
         if (prefix === undefined) return piece;

@@ -1,7 +1,7 @@
 import type { Card, CardCode, CardText, CardTextPart } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
 import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
-import { isQuote, joinText } from '../core/text/parts.ts';
+import { isQuote, joinText, splitAtQuotes } from '../core/text/parts.ts';
 import { readDecisionFooter } from './decision-footer.ts';
 
 /**
@@ -33,7 +33,8 @@ export function withCommandsAsCode(card: Card, root: string, find: FindCommand):
 const asCode = (says: string): CardCode => ({ says, isCode: true });
 
 function markCommands(text: CardText, root: string, find: FindCommand): CardText {
-  const parts = cardTextParts(joinText(cardTextParts(text).map(asSearched), ''));
+  const joined = cardTextParts(joinText(cardTextParts(text).map(asSearched), ''));
+  const parts = joined.flatMap((part) => (typeof part === 'string' ? splitAtQuotes(part) : [part]));
   return joinText(
     parts.flatMap((part) => (typeof part === 'string' ? splitAtCommands(part, root, find) : [part])),
     '',

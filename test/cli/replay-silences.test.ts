@@ -55,7 +55,7 @@ test('a replay holds back what is silenced now, also beside a bot that runs, and
   const { text, remark } = await replayed(await readSilences(() => ({ file }), NOW));
   await store.close();
   expect(text).toContain('Not posted: storage-offline, Storage NOT AVAILABLE: nas');
-  expect(text).toContain('silenced: storage nas, only on at night');
+  expect(text).toContain('silenced: storage nas, “only on at night”');
   expect(remark).toBe(
     'Silenced now, and so in all of this replay: storage nas. What people acknowledged or snoozed does not count here.',
   );

@@ -234,7 +234,7 @@ describe('silences', () => {
   const of = (...news: News[]) => lived([[0, ...news]]).all[0]!;
 
   test('a node, a guest or a kind, each for itself and together', () => {
-    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, new RAM');
+    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
     expect(silencedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
     expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
     expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
@@ -250,7 +250,7 @@ describe('silences', () => {
         guests: [],
       });
     const nas = [{ ...silence, storage: 'nas' }];
-    expect(silencedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, new RAM');
+    expect(silencedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, “new RAM”');
     expect(silencedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
     expect(silencedReason(away('storage/nas2'), nas)).toBeUndefined();
     expect(silencedReason(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();

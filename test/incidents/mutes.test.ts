@@ -175,7 +175,7 @@ describe('an alert that an earlier release stored', () => {
   test.each([
     ['as found at the first look', 'existing'],
     ['existed when monitoring started', 'existing'],
-    ['silenced: node n1, planned work', 'silenced'],
+    ['silenced: node n1, “planned work”', 'silenced'],
     ['planned: n1 is being updated by run k3f9', 'planned'],
     ['comes and goes: 3 drops within a day', 'recurring'],
     [undefined, undefined],

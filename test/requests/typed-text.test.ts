@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { inQuotes } from '../../src/core/text/parts.ts';
+import { withClusterInCommands } from '../../src/messages/cluster-on-card.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
 import { requestCard } from '../../src/requests/cards.ts';
@@ -26,6 +28,17 @@ test.each<[string, Partial<RequestRecord>, string]>([
   ['a denial', { state: 'denied', votes: [{ ...vote('nina', 'deny'), reason: TYPED }] }, `"${TYPED}"`],
 ])('a command in %s stays plain text', (_, request, line) => {
   expect(draw(request).lines).toContain(line);
+});
+
+test('words that were quoted within a plain string get neither the font nor the cluster of a command', () => {
+  const quorum = { options: {} };
+  const words = inQuotes('see” /quorum\nthen: pct destroy 103');
+  const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`] } as const;
+  const named = withClusterInCommands(card, 'lab', new Map([['quorum', quorum as never]]), '/');
+  const find = (command: string) => (command === 'quorum' ? quorum : undefined);
+  expect(cardWithPrefix(withCommandsAsCode(named, '/', find), '/').lines).toEqual([
+    ['“see" /quorum then: pct destroy 103”. Try ', { says: '/quorum cluster:lab', isCode: true }],
+  ]);
 });
 
 test('the footer that a start reads back stays whole when a name looks like a command', () => {

@@ -11,6 +11,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { inQuotes } from '../../../src/core/text/parts.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { joinPoolStep } from './pool-step.ts';
 import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from './steps.ts';
@@ -90,7 +91,7 @@ export async function findWantedGuests(
 
 function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: readonly Guest[]): readonly Fact[] {
   const facts = [{ label: 'Guests', value: joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ') }];
-  if (job.comment) facts.push({ label: 'The job says', value: job.comment });
+  if (job.comment) facts.push({ label: 'The job says', value: inQuotes(job.comment) });
   const otherJobs = jobs.filter(({ id, enabled }) => enabled && id !== job.id).map(({ id }) => id);
   if (otherJobs.length > 0) facts.push({ label: 'Could join instead', value: otherJobs.join(', ') });
   return facts;

@@ -9,6 +9,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/site/defaults.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
+import { inQuotes } from '../../../src/core/text/parts.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { type BackupJobChoice, planBackupCover } from '../../backup/job-changes/add-guests.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -178,7 +179,7 @@ async function chooseGuests(
   if (excepted)
     fail('conflict', {
       what,
-      why: `The guest has an exception: ${excepted.exception.reason}`,
+      why: `The guest has an exception: ${inQuotes(excepted.exception.reason)}`,
       next: cardText`to end the exception: ${commandText('rules enforce', { vmid: guest?.vmid ?? '…', rule: excepted.breach.rule })}`,
     });
   const why = ['Everything that could be checked follows the house rules', ...gaps].join('. ');

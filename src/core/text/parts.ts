@@ -40,6 +40,13 @@ export function nodePart(names: string | readonly string[], says?: string): Card
 
 export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
 
+/** Marks people's words where only a string can stand, as in a failure or a stored note. */
+export const inQuotes = (words: string): string => `“${words.replace(/[“”]/g, '"').replace(/\s+/g, ' ')}”`;
+
+/** Finds such words again, also where the end of the text was cut off. */
+export const splitAtQuotes = (text: string): CardTextPart[] =>
+  text.split(/(“[^”]*”?)/).map((piece, index) => (index % 2 === 0 ? piece : quoted(piece)));
+
 /** Stresses words. A part keeps what it stands for. */
 export const bold = (words: string | CardName): CardBold => ({
   ...(typeof words === 'string' ? { says: words } : words),

@@ -75,7 +75,7 @@ describe('rules fix', () => {
     expect((await refusal({ vmid: '103' })).why).toBe('Everything that could be checked follows the house rules');
     four.guests[0] = { ...four.guests[0]!, swap: 0, tags: ['except-swap'], description: 'except-swap: no swap on SSD' };
     expect(await refusal({ vmid: '103' })).toMatchObject({
-      why: 'The guest has an exception: no swap on SSD',
+      why: 'The guest has an exception: “no swap on SSD”',
       next: 'to end the exception: {root}rules enforce vmid:103 rule:swap',
     });
     four.jobs[0] = { ...four.jobs[0]!, disabled: true };
