@@ -126,6 +126,7 @@ export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<s
     secondFactor: circumstances.secondFactor,
     proven: circumstances.proven,
     reason: circumstances.reason,
+    noOtherApprover: circumstances.noOtherApprover ?? false,
     readonly: circumstances.readonly,
     early: circumstances.early,
   };

@@ -194,6 +194,7 @@ function actionDeclarations(
     secondFactor: flag,
     proven: flag,
     reason: text,
+    noOtherApprover: flag,
     readonly: flag,
     early: flag,
   });

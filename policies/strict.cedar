@@ -18,10 +18,11 @@ unless { context.approvals.operator >= 1 };
 
 // Ending somebody else's access needs the approval of one other operator or admin instead of a confirmation.
 // One stolen account could lock everybody out otherwise, just when they are needed.
+// Where only that person could approve, an admin types the name instead. The same holds for `person remove` below.
 @id("strict.others-access")
 forbid (principal is Person, action == Action::"ssh.revoke", resource)
 when { context.riskCodes.contains("others-access") }
-unless { context.approvals.operator >= 1 };
+unless { context.approvals.operator >= 1 || (context.noOtherApprover && context.typed) };
 
 // Disruptive work needs the approval of one other operator or admin.
 // A person who links their own account may prove instead that it is theirs.
@@ -31,6 +32,7 @@ forbid (principal is Person, action in Action::"disruptive", resource)
 unless
 {
   context.approvals.operator >= 1 ||
+  (context.noOtherApprover && context.typed) ||
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 

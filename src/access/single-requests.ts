@@ -24,7 +24,7 @@ export function singleRequestsOf<R extends Asked>(request: R, commands: CommandA
 export function requestForPart<R extends Asked>(request: R, next: Plan, commands: CommandActions): R {
   const single = singleRequestsOf(request, commands).find(({ plan }) => plan.target.vmid === next.target.vmid);
   if (!single) throw new Error(`${next.title} is no part of ${request.plan.title}`);
-  return { ...single, plan: next };
+  return { ...single, plan: next, partOf: request.plan };
 }
 
 /** Every request has an aspect. Were there none, the policies would have nothing to refuse. */

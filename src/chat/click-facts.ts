@@ -6,6 +6,7 @@ import type { Person } from '../core/people/person.ts';
 import type { PolicyNeed, PolicyVerdict } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { ButtonVerb, RequestButton } from '../core/store/store.ts';
+import { personLosingAccess } from '../requests/own-removal.ts';
 import { needsSecondFactorFor } from '../requests/plan-verdict.ts';
 import type { ButtonParts } from './dependencies.ts';
 import { viewerOf } from './viewer.ts';
@@ -129,7 +130,8 @@ function findPossiblySamePerson(request: RequestRecord, person: Person, people: 
   const approvers = request.votes.filter(({ kind }) => kind === 'approve').map((vote) => vote.person);
   const { also = [], target } = request.plan;
   const involved = [request.requester, ...approvers];
-  if (target.kind === 'person') involved.push(target.id);
+  const about = target.kind === 'person' ? target.id : personLosingAccess(request);
+  if (about !== undefined) involved.push(people.currentId(about));
   involved.push(...also.flatMap((subject) => subject.person ?? []));
   return involved.find((id) => id !== person.id && !people.areDifferentHumans(id, person.id));
 }

@@ -16,9 +16,11 @@ import { keepingSetTime, storeOfferButtons, withActions } from './offer-buttons.
 export function earlyDenial(
   command: Command,
   asked: CommandInvocation,
-  { judge, planning }: ChatParts,
+  { judge, people, planning }: ChatParts,
 ): PolicyVerdict | undefined {
-  const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '', asked.at);
+  // Only the plan will show whether that person loses access.
+  const named = people.find(asked.parsed.options['person'] ?? '', asked.ask.place.platform);
+  const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '', asked.at, named?.id);
   const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
   const early = command.risk !== 'read' || command.judgesItsTarget === true;
   const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early });

@@ -1,15 +1,13 @@
 import { joinWithOr, type People } from '../access/people.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { personLosingAccess } from './own-removal.ts';
 import type { Planning } from './planning.ts';
 
 /** Lists the people whose approval would not count, whatever their role. */
-export function excludedApprovers({ action, plan, requester, votes }: RequestRecord): readonly string[] {
+export function excludedApprovers({ plan, requester, votes }: RequestRecord): readonly string[] {
   const haveApproved = votes.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
-  const excluded = [requester, ...haveApproved];
-  // Nobody approves the reset of their own second factor.
-  if (action === 'factor.reset') excluded.push(plan.target.id);
-  return excluded;
+  return [requester, ...haveApproved, personLosingAccess({ plan }) ?? []].flat();
 }
 
 interface ApproversParts {

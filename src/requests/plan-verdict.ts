@@ -32,6 +32,7 @@ interface Judging {
   readonly commands: CommandActions;
   readonly scene: PolicyScene;
   readonly label: (guest: ChangedGuest) => string;
+  readonly noOtherApprover?: boolean;
 }
 
 /** No policy may ask for more approvals (policies/needs.ts). */
@@ -54,6 +55,7 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
     const context = {
       ...asked.context,
       ...tally,
+      noOtherApprover: judging.noOtherApprover,
       confirmed: tally.confirmed || (isPartOfRiskier && tally.approvers > 0),
       ...grantedByOverride(counted, request.fingerprint, config),
       reason: requesterReason({ options, requester, votes: counted }),

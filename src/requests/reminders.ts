@@ -12,6 +12,7 @@ import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, lacksOtherAdmin, peopleNotToMention } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
 import { statusLine } from './missing-votes.ts';
+import { personLosingAccess } from './own-removal.ts';
 import type { Planning } from './planning.ts';
 
 export interface RemindersParts {
@@ -65,7 +66,7 @@ export class Reminders {
     const { config, people, planning, messages } = this.#parts;
     if (await this.#parts.isUnchecked?.(request.id)) return false;
     // Nobody could answer while the cluster is read-only.
-    if (planning.isReadOnly(request.cluster)) return false;
+    if (planning.isReadOnly(request.cluster, personLosingAccess(request))) return false;
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return false;
     const { needs } = planning.judge(request, request.votes, person, request.place);

@@ -73,6 +73,8 @@ export interface PolicyCircumstances {
   readonly proven: boolean;
   /** It is empty if none was given. */
   readonly reason: string;
+  /** An admin asks only to end somebody's access, and the config has no third person who could approve. */
+  readonly noOtherApprover?: boolean;
   /** Read-only mode is on. */
   readonly readonly: boolean;
   /** It is true for the first question, before there is a plan. Only refusals that no approval can lift count then. */
