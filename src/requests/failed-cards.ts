@@ -51,8 +51,9 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     if (notBegun.length > 0) lines.push(`Not begun: ${notBegun.map(({ says }) => says).join('; ')}`);
   }
   // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
-  const { command, options } = request;
-  const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] === 'check');
+  const { command } = request;
+  const { at: _past, ...options } = request.options;
+  const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] !== 'person');
   if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {

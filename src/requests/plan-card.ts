@@ -1,9 +1,11 @@
 import type { Card, CardText } from '../core/chat/card.ts';
 import type { ChangeCommand, PlanPreview, ResultLapse } from '../core/commands/command.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
+import { lastTurnOf } from '../core/plans/due.ts';
 import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import type { AuditEntry, RequestRecord, StepRecord } from '../core/plans/request.ts';
+import { formatSetTime } from '../core/plans/set-time.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
 import { decisionFooter } from '../messages/decision-footer.ts';
@@ -86,10 +88,14 @@ export function planCard(
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
   const showsScript = preview.code?.some((block) => block.startsWith('#!'));
   const code = showsScript ? preview.code : preview.code?.map(withRunId);
+  const lastTurn = plan.target.vmid === undefined && lastTurnOf(plan);
+  const bound = lastTurn
+    ? [`No further guest${plan.members ? '' : ' or node'} is begun after ${formatSetTime(lastTurn)}.`]
+    : [];
   return {
     title: preview.title,
     tone,
-    lines: [...lines.map(fill), ...typedOptionLines(request, scene.command, scene.nameOf)],
+    lines: [...lines.map(fill), ...typedOptionLines(request, scene.command, scene.nameOf), ...bound],
     table: preview.table,
     code,
     details: details.map(fill),

@@ -5,14 +5,16 @@ import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../core/c
 import { changesOfPlan, changesOfStep } from '../core/changes/step-changes.ts';
 import { hasElapsed } from '../core/clock.ts';
 import { type Failure, failure } from '../core/failure.ts';
+import { hasMissedSetTime, lastTurnOf } from '../core/plans/due.ts';
 import { endsTemporaryStep, type PlannedStep } from '../core/plans/plan.ts';
+import { formatSetTime } from '../core/plans/set-time.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import type { RunContext, RunJournal } from './journal.ts';
 
 /** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */
 export type PartVerdict =
-  | { readonly kind: 'go' | 'again' }
+  | { readonly kind: 'go' | 'again'; readonly note?: string }
   | { readonly kind: 'refused' | 'stop'; readonly note: string; readonly by?: 'check' };
 
 const PAUSE_MS = 5000;
@@ -60,6 +62,29 @@ export class PartChecks {
     return verdict;
   }
 
+  /** A set time bounds the first call of a run, and the first of each later turn. What was begun is finished. */
+  whyTooLate(n: number): string | undefined {
+    const { parts, request } = this.#context;
+    const lastTurn = hasMissedSetTime(request.plan, parts.clock.now()) && lastTurnOf(request.plan);
+    if (!lastTurn) return undefined;
+    if (!this.#journal.stepRows.some((row) => row.n !== n && row.sent > 0))
+      return 'it could not start within 15 min of its time';
+    const part = partOfStep(this.#parts, n);
+    if (parts.clock.now() <= lastTurn.epochMs || !part || part.kind === 'restart') return undefined;
+    const onlyFinishesPart = this.#hasBegun(part) && n > part.first && guestsOf(request.plan.steps[n]!) === '';
+    if (onlyFinishesPart || this.#stepsOfTurn(n, part).length === 0) return undefined;
+    return `the approved time ended on ${formatSetTime(lastTurn)}, so nothing more was begun`;
+  }
+
+  /** A call that was lost, or has waited for a backup, begins its turn only when it is sent again. */
+  async objectionToRepeat(n: number): Promise<string | undefined> {
+    const part = partOfStep(this.#parts, n);
+    const steps = part ? this.#stepsOfTurn(n, part) : [];
+    const hasWaited = hasElapsed(CHECK_HOLDS_MS, this.#journal.row(n)?.startedAt ?? 0, this.#context.parts.clock.now());
+    const refusal = hasWaited && steps.length > 0 ? await this.#ask(steps) : undefined;
+    return refusal?.kind === 'forbidden' ? refusal.why : this.whyTooLate(n);
+  }
+
   async #decide(n: number, step: PlannedStep, part: PlanPart): Promise<PartVerdict> {
     const { parts, request } = this.#context;
     const refusal = await this.#findRefusal(n, part);
@@ -73,7 +98,7 @@ export class PartChecks {
     // Among many guests, one that is refused must not hold up the others.
     if (!(isIndependent && part.kind === 'work') && this.#looksAgain(n, refusal)) {
       await parts.side.changed(request.id, `waiting: ${why}`);
-      return { kind: 'again' };
+      return { kind: 'again', note: refusal.why };
     }
     const note = [`stopped by a new check. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
     if (isIndependent && refusal.kind !== 'forbidden') return { kind: 'refused', note, by: 'check' };
@@ -88,7 +113,7 @@ export class PartChecks {
     // No guest is interrupted for a node that cannot be emptied.
     if (part.kind === 'empty' && !this.#hasBegun(part))
       return this.#ask(indicesOf(part).filter((index) => !this.#journal.hasBegun(index)));
-    const own = this.#stepsToCheck(n, part);
+    const own = this.#journal.hasBegun(n) ? [] : this.#stepsOfTurn(n, part);
     if (own.length === 0) return undefined;
     const together = [...new Set([...own, ...this.#stepsToTakeAlong(n, part)])].sort((a, b) => a - b);
     if (together.length === own.length || (await this.#ask(together))) return this.#ask(own);
@@ -101,11 +126,11 @@ export class PartChecks {
   }
 
   /** All that a part does to one guest is checked before the first of it, since half way is no safe point. */
-  #stepsToCheck(n: number, part: PlanPart): readonly number[] {
+  #stepsOfTurn(n: number, part: PlanPart): readonly number[] {
     const { plan } = this.#context.request;
     if (plan.members) return n === part.first && !onlyEndsAccess(changesOfPlan(part)) ? indicesOf(part) : [];
     const step = plan.steps[n];
-    if (!step || this.#journal.hasBegun(n) || endsTemporaryStep(plan, step) || onlyTakesNote(step)) return [];
+    if (!step || endsTemporaryStep(plan, step) || onlyTakesNote(step)) return [];
     if (part.kind !== 'work') return [n];
     const guests = guestsOf(step);
     if (guests === '' && n > part.first) return [];
@@ -124,7 +149,7 @@ export class PartChecks {
     for (let next = n + 1; next <= n + extra; next += 1) {
       const part = partOfStep(this.#parts, next);
       if (part?.kind !== kind || part.node !== node) break;
-      steps.push(...this.#stepsToCheck(next, part));
+      if (!this.#journal.hasBegun(next)) steps.push(...this.#stepsOfTurn(next, part));
     }
     return steps;
   }

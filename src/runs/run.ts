@@ -1,5 +1,4 @@
 import type { GuestLookup } from '../core/cluster/guest-lookup.ts';
-import { hasMissedSetTime } from '../core/plans/due.ts';
 import { describeWhatStepsMade, manualCleanupLines } from '../core/plans/leftover-lines.ts';
 import { type MemberPlan, membersOfPlan } from '../core/plans/members.ts';
 import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../core/plans/plan.ts';
@@ -174,7 +173,8 @@ export class PlanRun {
       return undefined;
     }
     if (isNew) {
-      const endRun = (await this.#checkBeforeStep(n, planned)) ?? (await this.#passGateAndChecks(n, planned));
+      let endRun = await this.#stopBefore(n, this.#cutOff);
+      endRun ??= (await this.#checkBeforeStep(n, planned)) ?? (await this.#passGateAndChecks(n, planned));
       if (endRun) return endRun;
     }
     const danger = await this.#whyGuestMayRunTwice(n, planned);
@@ -183,8 +183,9 @@ export class PlanRun {
       const objection = await this.#sameGuest.objectionToStep(n);
       await noteStoppedGuests(n, this.#request.plan, this.#journal, this.#sameGuest);
       throwIfInterrupted(this.#signal);
-      // That check may have waited for a node, and somebody may have cancelled meanwhile.
-      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
+      // That check may have waited for a node.
+      const endRun = await this.#stopBefore(n);
+      if (endRun) return endRun;
       // The row is then failed already, so `perform` below sends nothing.
       if (objection !== undefined) await this.#journal.refuse(n, planned, objection);
       else await leaveSharedStateToOthers(this.#request.plan, n, planned, this.#journal);
@@ -201,14 +202,20 @@ export class PlanRun {
     return this.#afterStep(planned, row);
   }
 
+  /** Ends the run if somebody has stopped it, or if it is too late for step `n`. `obstacle` is what has held it up. */
+  async #stopBefore(n: number, obstacle?: string): Promise<EndRun | undefined> {
+    if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
+    const late = this.#partChecks.whyTooLate(n);
+    return late ? () => this.#startUndo(obstacle ? `${late}\n${obstacle}` : late, 'time') : undefined;
+  }
+
   /** After every wait all are asked again, so that a step begins on fresh answers only. */
   async #passGateAndChecks(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
     await this.#turns.reach(n);
-    for (;;) {
-      const endRun = await this.#passGate(n, planned);
+    for (let verdict: TurnVerdict | undefined; ; ) {
+      const endRun = (await this.#passGate(n, planned)) ?? (await this.#stopBefore(n, verdict?.note));
       if (endRun) return endRun;
-      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
-      let verdict: TurnVerdict = await this.#turns.before(n, planned);
+      verdict = await this.#turns.before(n, planned);
       if (verdict.kind === 'go') verdict = await this.#partChecks.before(n, planned);
       if (verdict.kind === 'left-alone') await this.#journal.leaveAlone(n, planned, verdict.note);
       if (verdict.kind === 'stop') return () => this.#startUndo(verdict.note, verdict.by);
@@ -222,7 +229,7 @@ export class PlanRun {
       journal: this.#journal,
       clock: this.#parts.clock,
       signal: this.#signal,
-      isCancelled: async () => this.#turns.endsBefore(n) || this.#isCancelled(),
+      isCancelled: async () => this.#turns.endsBefore(n) || (await this.#stopBefore(n)) !== undefined,
       onWait: (line) => this.#parts.side.changed(this.#request.id, line),
     });
     if (objection === undefined) return undefined;
@@ -273,11 +280,8 @@ export class PlanRun {
   async #objectionToRepeat(n: number): Promise<string | undefined> {
     const objection = await this.#sameGuest.objectionToRepeatOrUndo(n);
     if (await this.#isCancelled()) return 'the run was cancelled';
-    // If the first call never arrived, sending it again is what begins the run.
-    const hasChangedAny = this.#journal.stepRows.some(({ sent, state }) => sent > 0 && state === 'done');
-    if (!hasChangedAny && hasMissedSetTime(this.#request.plan, this.#parts.clock.now()))
-      return 'its set time has passed';
-    return this.#turns.endsBefore(n) ? this.#turns.lostNodes?.why : objection;
+    if (this.#turns.endsBefore(n)) return this.#turns.lostNodes?.why;
+    return objection ?? this.#partChecks.objectionToRepeat(n);
   }
 
   /** After a long absence of the bot, the run is neither continued nor undone: nobody would expect either any more. */

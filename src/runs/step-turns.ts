@@ -80,6 +80,6 @@ export class StepTurns {
     await parts.side.changed(request.id, `waiting: ${why}`);
     await parts.clock.wait(PAUSE_MS, signal);
     throwIfInterrupted(signal);
-    return { kind: 'again' };
+    return { kind: 'again', note: why };
   }
 }

@@ -2,12 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { changesOfStep } from '../../src/core/changes/step-changes.ts';
 import type { Failure } from '../../src/core/failure.ts';
 import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
+import { lastTurnOf } from '../../src/core/plans/due.ts';
+import { joinMembers } from '../../src/core/plans/members.ts';
 import type { Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
 import { PartChecks } from '../../src/runs/part-checks.ts';
 import { StepTurns } from '../../src/runs/step-turns.ts';
-import { CT, failed, goldenRequest, journalOf, note, requestOf, row, VM } from './scripted.ts';
+import { CT, failed, goldenRequest, journalOf, note, requestOf, row, START, VM } from './scripted.ts';
 
 /** In a long run, checks and policies are asked again before each part, and each step waits for its turn. */
 
@@ -26,7 +28,7 @@ async function checksOf(
   Object.assign(side, { lastCheck });
   const checks = new PartChecks(context, journal);
   const before = (n: number) => checks.before(n, request.plan.steps[n]!);
-  return { before, asked, clock };
+  return { before, asked, clock, checks };
 }
 
 const alone = (step: PlannedStep): PlannedStep => ({ ...step, alone: true });
@@ -94,6 +96,55 @@ test.each<[string, RequestRecord, number, Partial<Failure>, string, number]>([
   let verdict = await before(n);
   while (verdict.kind === 'again' && asked.length < 100) verdict = await before(n);
   expect([verdict, asked.length]).toEqual([{ kind, by: 'check', note: expect.stringMatching(/no room\nNext: try again$/) }, looks]);
+});
+
+describe('with a set time', () => {
+  const timed = ({ plan }: RequestRecord) => requestOf([], { ...plan, at: { epochMs: START, zone: 'UTC' } });
+  const restart = (guest: typeof CT | typeof VM) =>
+    requestOf([shutdownStep(guest, 60), startStep(guest)], { target: { kind: 'guest', id: '', ...guest } }).plan;
+  const list = timed(requestOf([], joinMembers([restart(CT), restart(VM)])));
+  const upTo = (n: number) => Array.from({ length: n }, (_, index) => row(index));
+  const stepOf = (name: RegExp) => update.plan.steps.findIndex((step) => name.test(step.name));
+  const reboot = goldenRequest('node-reboot');
+  const rebootWithGuest = timed(requestOf([], { ...reboot.plan, steps: [...reboot.plan.steps, startStep(CT)] }));
+
+  test('the last turn is half an hour and twice the estimate later, in whole minutes', () => {
+    expect(lastTurnOf(list.plan)?.epochMs).toBe(START + 33 * 60_000);
+    expect(lastTurnOf({ ...list.plan, expectedSeconds: 3600 })?.epochMs).toBe(START + 150 * 60_000);
+  });
+
+  // biome-ignore format: this is a table
+  test.each<[string, RequestRecord, number, number, boolean]>([
+    ['the first guest, after 15 minutes', list, 0, 15, false],
+    ['the first guest, after 16', list, 0, 16, true],
+    ['the next guest, at the last moment', list, 2, 33, false],
+    ['the next guest, a minute later', list, 2, 34, true],
+    ['the start of a guest that was shut down', list, 1, 600, false],
+    ['a request without a time', twoGuests(), 2, 600, false],
+    ['the end of access', timed(goldenRequest('ssh-revoke')), 0, 600, false],
+    ['the next move of a drain', timed(drain), 1, 600, true],
+    ['the note that a node is empty', timed(drain), 2, 600, false],
+    ['an installation', timed(update), stepOf(/^install/), 600, true],
+    ['the reboot of a node', timed(update), stepOf(/^reboot/), 600, true],
+    ['a move home', timed(update), stepOf(/^home/), 600, true],
+    ['the start of a guest that went down with its node', rebootWithGuest, reboot.plan.steps.length, 600, false],
+  ])('%s', async (_, request, n, minutes, isTooLate) => {
+    const { checks, clock } = await checksOf(request, upTo(n));
+    await clock.wait(minutes * 60_000);
+    expect(checks.whyTooLate(n) !== undefined).toBe(isTooLate);
+  });
+
+  test.each<[string, number, Failure['kind'], RegExp]>([
+    ['is sent again at once', 0, 'forbidden', /^none$/],
+    ['waits for the lock to go', 2, 'conflict', /^none$/],
+    ['is judged by the policies again', 2, 'forbidden', /no room/],
+    ['is given up after the last turn', 600, 'conflict', /approved time/],
+  ])('a move that a backup has refused %s', async (_, minutes, kind, objection) => {
+    const rows = [row(0), row(1, { state: 'intent', startedAt: START })];
+    const { checks, clock } = await checksOf(timed(drain), rows, () => ({ kind }));
+    await clock.wait(minutes * 60_000);
+    expect((await checks.objectionToRepeat(1)) ?? 'none').toMatch(objection);
+  });
 });
 
 test('once a check has stopped the run, no step beside it begins', async () => {

@@ -37,7 +37,7 @@ const STATE_LABELS: Readonly<Record<RequestState, string>> = {
 };
 
 /** The audit records of a run have this as `stoppedBy`, where it or one of its steps did not go on. */
-export type StoppedBy = 'person' | 'check';
+export type StoppedBy = 'person' | 'check' | 'time';
 
 export type RequestStanding = Pick<RequestRecord, 'state' | 'left'>;
 
