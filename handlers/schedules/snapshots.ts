@@ -1,13 +1,12 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { toMs } from '../../src/core/basics/time-units.ts';
+import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { SnapshotClass } from '../../src/core/site/defaults.ts';
-import { countOf, formatDate } from '../../src/core/text/format.ts';
+import { countOf, formatDate, formatDateAndTime } from '../../src/core/text/format.ts';
 import {
   findSnapshotWork,
   MAX_PLANS_PER_ROUND,
@@ -37,15 +36,16 @@ const LOCKING_STATES: readonly RequestState[] = ['running', 'undoing', 'in-doubt
 
 const MAX_LINES = 15;
 
-async function run(context: ScheduleContext): Promise<void> {
+async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   const { defaults, reader, requestCommand } = context;
-  if (defaults.snapshots.length === 0) return;
+  if (defaults.snapshots.length === 0) return undefined;
   const open = await context.requests(OPEN_STATES);
   const held = open.filter(({ state }) => LOCKING_STATES.includes(state)).flatMap(({ plan }) => strictLocks(plan));
   const reserved = new Set([...open.flatMap(({ plan }) => plan.reserves), ...held.map((lock) => `lock:${lock}`)]);
   const skipped: SkippedSnapshotWork[] = [];
   const guests = await reader.guests();
-  const spared = await askAboutShorter(guests, context);
+  const before = memorySchema.safeParse(await context.recall()).data ?? { promised: {} };
+  const { spared, memory } = await askAboutShorter(guests, before, context);
   for (let plans = 0; plans < MAX_PLANS_PER_ROUND; plans += 1) {
     const work: SnapshotWork = await findSnapshotWork(guests, {
       ...context,
@@ -61,7 +61,13 @@ async function run(context: ScheduleContext): Promise<void> {
     if (!request) break;
     for (const name of request.plan.reserves) reserved.add(name);
   }
+  const now = context.clock.now();
+  const busy = skipped.flatMap(({ isBusy, says }) => (isBusy ? [[says, before.busy?.[says] ?? now] as const] : []));
+  await context.remember(busy.length > 0 ? { ...memory, busy: Object.fromEntries(busy) } : memory);
+  for (const [says, since] of busy.filter(([, since]) => now - since >= toMs(45 * MINUTE)))
+    skipped.push({ says: `${says}. Overdue since ${formatDateAndTime(since, context.zone)}`, lasting: true });
   await postLastingProblems(skipped, context);
+  return busy.length > 0 ? 'postponed' : undefined;
 }
 
 const memorySchema = z.strictObject({
@@ -69,11 +75,13 @@ const memorySchema = z.strictObject({
   promised: previousRetentionSchema,
   /** The key of the notice that asks about a shorter retention, while nobody has decided. */
   asked: z.string().optional(),
+  /** Since when each busy guest has missed its snapshot. */
+  busy: z.record(z.string(), z.number()).optional(),
 });
+type Memory = z.infer<typeof memorySchema>;
 
-/** Asks before a shorter time in the config deletes what was kept so far. It returns the classes of which nothing is deleted yet. */
-async function askAboutShorter(guests: readonly Guest[], context: ScheduleContext): Promise<readonly SnapshotClass[]> {
-  const { promised, asked } = memorySchema.safeParse(await context.recall()).data ?? { promised: {} };
+/** Asks before a shorter time in the config deletes what was kept so far. Of the `spared` classes nothing is deleted yet. */
+async function askAboutShorter(guests: readonly Guest[], { promised, asked }: Memory, context: ScheduleContext) {
   const shortened = await findShortenedRetention(guests, promised, context);
   const lost = shortened.flatMap((entry) => entry.lost ?? []).length;
   const key = asked ?? `snapshots/shorter/${context.clock.now()}`;
@@ -83,10 +91,10 @@ async function askAboutShorter(guests: readonly Guest[], context: ScheduleContex
     await context.postNotice({ key, card: { title, tone: 'good' } });
   }
   const isUndecided = shortened.length > 0 && (asked || lost > 0);
-  const updated: z.infer<typeof memorySchema> = { promised: retentionToRemember(guests, promised, shortened, context) };
-  if (isUndecided) updated.asked = key;
-  await context.remember(updated);
-  return SNAPSHOT_CLASSES.filter((kind) => shortened.some((entry) => entry.kind === kind));
+  const memory: Memory = { promised: retentionToRemember(guests, promised, shortened, context) };
+  if (isUndecided) memory.asked = key;
+  await context.remember(memory);
+  return { memory, spared: SNAPSHOT_CLASSES.filter((kind) => shortened.some((entry) => entry.kind === kind)) };
 }
 
 function shorterNotice(shortened: readonly ShortenedRetention[], lost: number, { cluster, zone }: ScheduleContext) {

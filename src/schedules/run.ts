@@ -43,8 +43,9 @@ export async function runSchedule(
   if (mayWait && (await parts.store.incidents({ cluster, states: ['open'] })).some(isAboutSilentCluster))
     return 'postponed';
   const run = new ScheduleRun(schedule, cluster, parts);
+  let outcome: unknown;
   try {
-    await schedule.run({ ...run.context(), storeDoubt: await readStoreDoubt(parts.store) });
+    outcome = await schedule.run({ ...run.context(), storeDoubt: await readStoreDoubt(parts.store) });
   } catch (error) {
     if (error instanceof LostLead) throw error;
     // Monitoring takes some minutes to call a cluster silent.
@@ -53,7 +54,7 @@ export async function runSchedule(
     return 'ran';
   }
   await run.reportSuccess();
-  return 'ran';
+  return outcome === 'postponed' ? outcome : 'ran';
 }
 
 async function doesAnswer(cluster: string, { clusters }: ScheduleRunParts): Promise<boolean> {

@@ -22,7 +22,7 @@ export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'> {
 const TRUSTED_WITHIN_MS = toMs(HOUR);
 /** A due time is read from the store again after this time at the latest. */
 const CACHE_MS = toMs(MINUTE);
-/** A check that was postponed is due again after this time, so that a weekly one is not lost. */
+/** A schedule that was postponed is due again after this time, so that a weekly one is not lost. */
 const POSTPONED_BY_MS = toMs(10 * MINUTE);
 /** This setting names the last gap after which the schedules have run. */
 const CHECKED_GAP = 'automation/checked-gap';
@@ -94,7 +94,7 @@ export class Schedules {
     if (!schedule) throw new Error(`there is no schedule ${name}`);
     // Two runs at once would both ask for what is missing.
     while (this.#running) await this.#running;
-    const run = runSchedule(schedule, cluster, this.#parts).then(() => this.#parts.roundups.post());
+    const run = this.#runOnce(schedule, cluster, this.#parts.clock.now()).then(() => this.#parts.roundups.post());
     this.#running = run
       .catch(() => undefined)
       .finally(() => {
@@ -119,16 +119,15 @@ export class Schedules {
         if (this.#stopped) return;
         const isTriggered = this.#triggered.delete(`${cluster}/${schedule.name}`);
         const isDue = await this.#claimIfDue(schedule, cluster, now);
-        if (!isDue && !isTriggered) continue;
-        const outcome = await runSchedule(schedule, cluster, this.#parts);
-        if (outcome === 'postponed') await this.#postpone(schedule, cluster, now);
+        if (isDue || isTriggered) await this.#runOnce(schedule, cluster, now);
       }
       await roundups.post();
     }
     if (isNewGap) await store.saveSetting(CHECKED_GAP, gap);
   }
 
-  async #postpone(schedule: Schedule, cluster: string, now: number): Promise<void> {
+  async #runOnce(schedule: Schedule, cluster: string, now: number): Promise<void> {
+    if ((await runSchedule(schedule, cluster, this.#parts)) !== 'postponed') return;
     const { key, pattern, zone } = this.#timing(schedule, cluster);
     const nextAt = nextCronTime(pattern, zone, now);
     if (now + POSTPONED_BY_MS < nextAt) await this.#parts.store.advanceSchedule(key, nextAt, now + POSTPONED_BY_MS);

@@ -38,6 +38,8 @@ export interface SkippedSnapshotWork {
   readonly says: string;
   /** The reason does not pass by itself, as a lock or an outage does. */
   readonly lasting: boolean;
+  /** A snapshot is due, and waits only for other work on its guest. */
+  readonly isBusy?: boolean;
 }
 
 export type SnapshotWorkContext = Pick<
@@ -102,13 +104,9 @@ interface GuestResult {
 
 async function workOf(guest: Guest, keep: SnapshotRetention, context: SnapshotWorkContext): Promise<GuestResult> {
   const { reader, zone, clock } = context;
-  const skip = (why: string, { lasting = false } = {}): GuestResult => ({
-    left: [{ says: `${guestLabel(guest)}: ${why}`, lasting }],
+  const skip = (why: string, { lasting = false, isBusy = false } = {}): GuestResult => ({
+    left: [{ says: `${guestLabel(guest)}: ${why}`, lasting, isBusy }],
   });
-  if (guest.lock) return skip(`it is locked (${guest.lock})`);
-  // A plan waits for all of its guests, so one that another run holds would keep the others waiting.
-  if (context.reserved.has(lockOf(reader.name, guest.vmid)))
-    return skip('another run works on it, or its result is unknown');
   const node = (await context.everything.nodes()).find(({ name }) => name === guest.node);
   if (!node?.online) return skip(`its node ${guest.node} is offline`);
   const list = await attempt(() => reader.snapshots(guest));
@@ -118,6 +116,12 @@ async function workOf(guest: Guest, keep: SnapshotRetention, context: SnapshotWo
   const remove = expired.filter((snapshot) => !context.spared?.some((kind) => kind === scheduledClassOf(snapshot)));
   const skipped: SkippedSnapshotWork[] = [];
   if (make.length + remove.length === 0) return { left: [] };
+  // A plan waits for all of its guests, so one that another run holds would keep the others waiting.
+  if (guest.lock || context.reserved.has(lockOf(reader.name, guest.vmid))) {
+    const why = guest.lock ? `it is locked (${guest.lock})` : 'another run works on it, or its result is unknown';
+    const isBusy = make.some((kind) => !context.reserved.has(snapshotClassReservation(reader.name, guest.vmid, kind)));
+    return skip(why, { isBusy });
+  }
   const detail = await attempt(() => reader.guestDetail(guest));
   // Policies judge a plan as a whole, so one such guest would cost all others in it their snapshots.
   const forbiddenBy = context.heldBack?.('snapshot.keep', answerOf(detail) ?? guest);

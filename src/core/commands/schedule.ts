@@ -38,8 +38,8 @@ export interface Schedule {
   readonly after?: readonly string[];
   /** It also runs at once when the store may have lost records. */
   readonly runsAfterGap?: true;
-  /** Runs once for each cluster. It throws Failed if it could not check; that is posted once, until it works again. */
-  run(context: ScheduleContext): Promise<void>;
+  /** Runs once for each cluster. If it throws Failed, that is posted once. If it resolves `postponed`, it soon runs again. */
+  run(context: ScheduleContext): Promise<void> | Promise<'postponed' | undefined>;
 }
 
 export interface ScheduleContext {
