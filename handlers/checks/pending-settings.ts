@@ -1,5 +1,6 @@
-import type { ChangeOf } from '../../src/core/changes/change.ts';
+import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { GuestSetting, GuestSettings } from '../../src/core/cluster/guest-settings.ts';
 import type { PlanRisk } from '../../src/core/plans/plan.ts';
@@ -41,8 +42,9 @@ export const pendingSettingsCheck = defineCheck({
       pending: await tryReadPending(guest, context),
     }));
     const unread = read.filter(({ pending }) => !pending).map(({ guest }) => guest);
+    const earlier = ((await context.setEarlier?.()) ?? []).flatMap(({ plan }) => changesOfPlan(plan));
     return {
-      risks: read.flatMap(({ guest, pending }) => (pending?.size ? [pendingRisk(guest, pending, context)] : [])),
+      risks: read.flatMap(({ guest, pending }) => pendingRisks(guest, pending ?? new Map(), earlier, context)),
       // This is no risk, since a node that answers only now and then would void approvals.
       notes: unread.length > 0 ? [describeUnread(unread, context)] : [],
     };
@@ -73,14 +75,26 @@ async function tryReadPending(guest: Guest, context: CheckContext): Promise<Gues
   return answerOf(await attempt(() => context.everything.pendingSettings(guest)));
 }
 
-/** Each setting is an item, so one that becomes pending after the approval needs a new one. */
-function pendingRisk(guest: Guest, pending: GuestSettings, { label, sees }: CheckContext): PlanRisk {
-  const risk: Omit<PlanRisk, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
+/** Each setting is an item, so one that becomes pending after the approval needs a new one, unless it was set for earlier. */
+function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly PlanChange[], context: CheckContext) {
+  const { label, previous, sees } = context;
+  const sizes = guest.type === 'qemu' && guest.status !== 'stopped' ? sizesSetBy(earlier, guest) : [];
+  const coming = previous ? [] : sizes.map(([key, next]) => `${key} ${next}${SHOWN_NUMBERS.get(key)} (set earlier)`);
+  if (pending.size + coming.length === 0) return [];
+  const foreseen = previous ? sizes.filter(([key, next]) => pending.get(key)?.next === next).map(([key]) => key) : [];
+  const describe = (keys: string[]) => keys.map((key) => describeSetting(key, pending.get(key)!)).sort(naturalOrder);
+  const items = describe([...pending.keys()].filter((key) => !foreseen.includes(key)));
+  let risk: Omit<PlanRisk, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
+  if (previous && items.length === 0) risk = { ...risk, isForeseen: true };
   const says = `This also applies the pending settings of ${label(guest)}`;
-  if (!sees(guest.vmid)) return { ...risk, says: `${says}.` };
-  const items = [...pending].map(([key, setting]) => describeSetting(key, setting)).sort(naturalOrder);
-  return { ...risk, says: `${says}: ${items.join(', ')}.`, items };
+  if (!sees(guest.vmid)) return [{ ...risk, says: `${says}.` }];
+  return [{ ...risk, says: `${says}: ${[...describe([...pending.keys()]), ...coming].join(', ')}.`, items }];
 }
+
+const sizesSetBy = (changes: readonly PlanChange[], { vmid }: Guest): readonly (readonly [string, string])[] =>
+  changes
+    .flatMap((change) => (change.kind === 'configure' && change.vmid === vmid ? Object.entries(change.values) : []))
+    .filter(([key]) => SHOWN_NUMBERS.has(key));
 
 function describeSetting(key: string, { now, next }: GuestSetting): string {
   if (next === null || next === undefined) return `${key} removed`;

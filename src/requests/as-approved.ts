@@ -6,7 +6,7 @@ import { hasAnotherGuest } from './guest-changes.ts';
 
 export function risksNotApproved(plan: Plan, approved: Plan): readonly PlanRisk[] {
   const known = new Set(approved.risks.flatMap(riskKeys));
-  return plan.risks.filter((risk) => riskKeys(risk).some((key) => !known.has(key)));
+  return plan.risks.filter((risk) => !risk.isForeseen && riskKeys(risk).some((key) => !known.has(key)));
 }
 
 /** The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval. */

@@ -177,6 +177,10 @@ export class LastCheck {
       except: request.id,
       previous: request.plan,
     });
+    const hasForeseen = plan.risks.some(({ isForeseen }) => isForeseen);
+    const verdict = hasForeseen && planning.judge({ ...request, plan }, request.votes, person, request.place);
+    if (verdict && verdict.answer !== 'allowed')
+      return refuseRun('forbidden', request, verdict.why || describeMissingVotes(verdict.needs));
     if (isAsApproved(plan, request.plan)) return undefined;
     const newRisks = describeRisks(plan, risksNotApproved(plan, request.plan));
     // Only a command that has just made a plan is asked for a preview.

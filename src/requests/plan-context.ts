@@ -26,7 +26,7 @@ import { findZfsCopyReport } from '../core/systems/zfs-copies.ts';
 import type { OnLongWait } from '../core/waiting/deadline.ts';
 import { isServerOf } from '../monitoring/known-backups/backup-server.ts';
 import { readNodeOutage } from './outages.ts';
-import { readPlansUnderWay } from './under-way.ts';
+import { readPlansUnderWay, readSetEarlier } from './under-way.ts';
 
 export interface PlanningParts {
   readonly config: Config;
@@ -88,6 +88,8 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
   const everything = asking.reader ?? connection.reader();
   const kept = recordsWithCurrentIds(store, people);
   const visible = views.visibleClusters(asking.person, asking.place);
+  const at = asking.previous?.at ?? asking.at;
+  let setEarlier: ReturnType<typeof readSetEarlier> | undefined;
   let underWay: Promise<readonly PlanUnderWay[]> | undefined;
   return {
     asker: asking.person,
@@ -100,10 +102,11 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     bot: botHome(config),
     reserved: await store.reserved(asking.cluster, asking.except),
     underWay: () => (underWay ??= readPlansUnderWay(store, asking.cluster, asking.except, parts.clock.now())),
+    setEarlier: () => (setEarlier ??= readSetEarlier(store, asking.cluster, at, asking.previous !== undefined)),
     storeDoubt: await readStoreDoubt(store),
     showProgress: asking.showProgress,
     previous: asking.previous,
-    at: asking.previous?.at ?? asking.at,
+    at,
     heldBack: asking.person.automation ? views.heldBack(asking.person, asking.place, asking.cluster) : undefined,
     nodes: views.nodes(asking.cluster),
     copies: findZfsCopyReport(parts.systems?.(asking.cluster)),

@@ -1,8 +1,10 @@
+import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { PlanUnderWay } from '../core/commands/command-contexts.ts';
 import { currentPart, isNodeMaintenance } from '../core/plans/locks.ts';
 import { busyMembers, currentMember } from '../core/plans/members.ts';
-import type { PlannedStep } from '../core/plans/plan.ts';
+import type { Plan, PlannedStep } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { MAX_DAYS_AHEAD } from '../core/plans/set-time.ts';
 import type { Store } from '../core/store/store.ts';
 
 /** Reads the plans of the approved and running requests of a cluster, and how far each has got. Those for a later time are left out. */
@@ -16,6 +18,15 @@ export async function readPlansUnderWay(
   const others = requests.filter(({ id }) => id !== except);
   return Promise.all(
     others.map(async (other) => ({ ...other.plan, current: { steps: await readCurrentSteps(other, store) } })),
+  );
+}
+
+export async function readSetEarlier(store: Store, cluster: string, at: Plan['at'], haveBegun: boolean) {
+  if (!at) return [];
+  const filter = haveBegun ? { since: at.epochMs - toMs(2 * MAX_DAYS_AHEAD * DAY) } : { states: ['approved' as const] };
+  const requests = await store.requests({ ...filter, cluster, limit: 5000 });
+  return requests.filter(
+    ({ plan, startedAt }) => plan.at && plan.at.epochMs <= at.epochMs && (!haveBegun || startedAt),
   );
 }
 

@@ -185,5 +185,31 @@ export function describeSetRival(request: WithPlan, { command, id, plan }: Reque
   const approved = `Request ${id} (${command}) is approved for ${formatSetTime(plan.at)}`;
   if (plan.at.epochMs === request.plan.at?.epochMs)
     return [`${approved} too. One waits for the other, and does not run if that takes over 15 min.`];
-  return sharesGuest(request, { plan }) ? [`${approved} on the same guest.`] : [];
+  const isBefore = (request.plan.at?.epochMs ?? 0) < plan.at.epochMs;
+  const outdated = isBefore ? outdates(request, { plan }) : outdates({ plan }, request);
+  const warning = outdated ? ' The earlier one changes the plan of the later one, which then will not run.' : '';
+  return sharesGuest(request, { plan }) ? [`${approved} on the same guest.${warning}`] : [];
 }
+
+/** Plans are made from the cluster as it is. So `later` is not as approved once `earlier` has changed what it relies on. */
+export function outdates(earlier: WithPlan, later: WithPlan): boolean {
+  const changesByGuest = (one: WithPlan) => Map.groupBy(knownChanges(one).filter(isGuestChange), ({ vmid }) => vmid);
+  const [ofEarlier, ofLater] = [changesByGuest(earlier), changesByGuest(later)];
+  return (later.plan.guests ?? []).some(({ node, vmid }) => {
+    const [first, then] = [ofEarlier.get(vmid) ?? [], ofLater.get(vmid) ?? []];
+    const move = first.findLast((change) => change.kind === 'move');
+    if (move && move.target !== node) return true;
+    if (earlier.plan.guests?.some((guest) => guest.vmid === vmid && guest.becomes)) return true;
+    if (first.filter(switchesPower).length % 2 === 1 && then.some(reliesOnPower)) return true;
+    return !keysSetBy(first).isDisjointFrom(keysSetBy(then));
+  });
+}
+
+const switchesPower = (change: PlanChange): boolean =>
+  change.kind === 'start' || (change.kind === 'stop' && change.how !== 'reboot');
+
+const reliesOnPower = ({ does, kind }: PlanChange): boolean =>
+  kind === 'start' || kind === 'stop' || kind === 'move' || does.includes('adds-size');
+
+const keysSetBy = (changes: readonly PlanChange[]): ReadonlySet<string> =>
+  new Set(changes.flatMap((change) => (change.kind === 'configure' ? Object.keys(change.values) : [])));

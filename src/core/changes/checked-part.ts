@@ -94,7 +94,7 @@ function assertGuestsWereRead(changes: readonly PlanChange[], approved: Plan, co
 function wasApproved(risk: PlanRisk, { risks, target }: Plan, { node }: PlanPart): boolean {
   const keyOf = (one: PlanRisk) => riskKey({ ...one, vmid: one.vmid ?? target.vmid });
   const named = risks.find((other) => keyOf(other) === keyOf(risk));
-  if (!named) return false;
+  if (!named) return risk.isForeseen === true;
   const { items } = named;
   if (!items) return true;
   if (node !== undefined && items.some(isStageItem) && !items.includes(stageItem(node))) return false;
