@@ -24,6 +24,7 @@ import {
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
+import { planCancellations } from '../ssh/grants/requested.ts';
 import {
   type RevokeIntent,
   removalLines,
@@ -92,12 +93,14 @@ async function plan(
   const strays = unmanaged.flatMap((found) => found.strays);
   const perCluster = await Promise.all(clusters.map((place) => planOnCluster(id, place, strays, context, what)));
   const strayRemoval = planStrayRemoval(strays, 'ours');
-  const steps = [
+  const removals = [
     ...strayRemoval.steps,
     ...perCluster.flatMap(({ revocations }) => revocations.flatMap((revocation) => revocation.steps)),
     ...perCluster.flatMap(({ cluster, held }) => dropQueuedGrantSteps(held, `${cluster} `)),
     ...records.map((record) => deleteRecordStep(id, record)),
   ];
+  const requested = perCluster.flatMap(({ held }) => held.requested);
+  const { cancels, facts, steps } = planCancellations(requested, removals, context, what);
   const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
   const vms = await findKeysInVms({ id, login }, context);
@@ -131,13 +134,14 @@ async function plan(
     target: { kind: 'person', id, name },
     title: `Remove all access: ${name}, ${countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)))}${andLink}`,
     intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }) },
-    observations: [...unchecked, ...uncheckedSudoOfRevoked(revocations)],
+    observations: [...facts, ...unchecked, ...uncheckedSudoOfRevoked(revocations)],
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
       ...revocations.flatMap(({ risks }) => risks),
       ...strayRemoval.risks,
     ],
     steps,
+    ...(cancels && { cancels }),
     locks: removalLocks(id, perCluster, strays),
   };
 }
@@ -176,7 +180,8 @@ async function planOnCluster(
   { kept }: PlanContext,
   what: string,
 ): Promise<ClusterRevocation> {
-  const { held, hidden } = await filterVisibleAccess(await readHeldAccess(id, place.name, kept), place);
+  const all = await readHeldAccess(kept, { person: id, cluster: place.name });
+  const { held, hidden } = await filterVisibleAccess(all, place);
   const revocations = await Promise.all(
     held.grants.map((grant) =>
       planRevocation(grant, place, {

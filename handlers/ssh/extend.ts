@@ -85,7 +85,8 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const who = await findPerson(wanted.person);
   const name = who?.name ?? wanted.person;
   const what = `SSH access of ${name} to ${label} was not extended`;
-  const held = await readHeldAccess(who?.id ?? wanted.person.replace(/^@/, ''), reader.name, kept, guest.vmid);
+  const person = who?.id ?? wanted.person.replace(/^@/, '');
+  const held = await readHeldAccess(kept, { person, cluster: reader.name, vmid: guest.vmid });
   const grants = held.grants;
   const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
   const guards = [

@@ -54,7 +54,8 @@ async function plan(
       next: `nothing to do; ${root}ssh keys person:${holder.id} shows them`,
     });
   }
-  const { hidden } = await filterVisibleAccess({ grants: changes.map(({ grant }) => grant), queued: [] }, context);
+  const held = { grants: changes.map(({ grant }) => grant), queued: [], requested: [] };
+  const { hidden } = await filterVisibleAccess(held, context);
   if (hidden > 0)
     fail('forbidden', {
       what: NOT_CHANGED,

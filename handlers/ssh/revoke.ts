@@ -29,6 +29,7 @@ import {
 } from './grants/plan-revoke.ts';
 import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
+import { nameRequested, planCancellations } from './grants/requested.ts';
 import {
   type RevokeIntent,
   removalLines,
@@ -92,15 +93,17 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const id = who?.id ?? wanted.person.replace(/^@/, '');
   const name = who?.name ?? id;
   const what = `SSH access of ${name} was not removed`;
-  const vmid = wanted.vmid === undefined ? undefined : await resolveVmid(wanted.vmid, context);
-  const all = await readHeldAccess(id, reader.name, kept, vmid);
-  const { held, hidden } = await filterVisibleAccess(all, context);
-  // A schedule removes only what the records say.
+  let vmid = wanted.vmid === undefined ? undefined : Number(wanted.vmid);
+  // A number is not looked up, since access to a guest that is gone can be removed too.
+  if (wanted.vmid && !/^\d+$/.test(wanted.vmid)) vmid = (await reader.findGuest(wanted.vmid)).vmid;
+  const all = await readHeldAccess(kept, { person: id, cluster: reader.name, vmid });
+  // A schedule removes only what the records say, and a link to GitHub is for `person remove`.
+  const requested = asker.automation ? [] : all.requested.filter((one) => one.vmid !== undefined);
+  const { held, hidden } = await filterVisibleAccess({ ...all, requested }, context);
   const unmanaged = asker.automation
     ? NO_UNMANAGED_KEYS
     : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
   const { strays } = unmanaged;
-  if (allGrants(all).length + strays.length === 0) refuseWithoutAccess(name, vmid, unmanaged, context, what);
   const strayRemoval = planStrayRemoval(strays, wanted.account);
   const revocations = await Promise.all(
     held.grants.map((grant) => {
@@ -114,18 +117,22 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     }),
   );
   const dequeueSteps = dropQueuedGrantSteps(held);
+  // Keys can be removed only while their account is there.
+  const removals = [...strayRemoval.steps, ...revocations.flatMap(({ steps }) => steps), ...dequeueSteps];
+  const { cancels, facts, steps } = planCancellations(held.requested, removals, context, what);
+  if (steps.length === 0) {
+    // This fails alike for a hidden number and an unused one.
+    if (vmid !== undefined) await reader.findGuest(String(vmid));
+    const next = `see which containers you may see: ${root}ct list`;
+    if (hidden > 0) fail('not-found', { what, why: `${name} has no access that you may see`, next });
+    refuseWithoutAccess(name, vmid, unmanaged, context, what);
+  }
   const runsAt = timeOfRun(context, clock.now());
   // Cleaning up after access that has ended takes nothing from anybody.
   const takesAccess =
-    revocations.some(({ grant }) => isGrantActive(grant, runsAt)) || dequeueSteps.length + strays.length > 0;
+    revocations.some(({ grant }) => isGrantActive(grant, runsAt)) ||
+    dequeueSteps.length + strays.length + facts.length > 0;
   assertScheduleMayRevoke(revocations, held, takesAccess, asker.automation, what);
-  if (revocations.length + dequeueSteps.length + strays.length === 0) {
-    fail('not-found', {
-      what,
-      why: `${name} has no access that you may see`,
-      next: `see which containers you may see: ${root}ct list`,
-    });
-  }
   const risks = askerRisks(asker, { id, name }, takesAccess);
   risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk));
   risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
@@ -147,6 +154,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
       ...uncheckedFields(unmanaged),
     },
     observations: [
+      ...facts,
       ...uncheckedSudoOfRevoked(revocations),
       ...(unseen.length > 0
         ? [{ label: 'Not checked for old keys', value: unseen.join(', '), stands: 'among-dangers' as const }]
@@ -154,8 +162,8 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
       ...unreadKeyFacts(unmanaged.unread),
     ],
     risks,
-    // Keys can be removed only while their account is there.
-    steps: [...strayRemoval.steps, ...revocations.flatMap(({ steps }) => steps), ...dequeueSteps],
+    steps,
+    ...(cancels && { cancels }),
     locks: [...new Set(guests.map((guest) => guestLock(reader.name, guest.vmid)))],
   };
 }
@@ -184,12 +192,14 @@ function refuseWithoutAccess(
     fail('conflict', {
       what,
       why: `The bot removes only its own keys, and found only ${left.join('; ')}`,
+      sparesOthers: true,
       next: cardText`remove it by hand${aside`; or ${commandText('ssh import')}, then ask again`}`,
     });
   if (unread.length > 0)
     fail('unavailable', {
       what,
       why: `${name} has no access in the bot's records. The search for other keys could not read ${unread.join(', or ')}`,
+      sparesOthers: true,
       next: 'ask again later',
     });
   const unchecked = unseen.find(({ hadAccess }) => hadAccess || vmid !== undefined);
@@ -199,6 +209,7 @@ function refuseWithoutAccess(
     fail('not-found', {
       what,
       why: `${name} has no access in the bot's records. Not checked for old keys: ${describeUnseenGuest(unchecked)}`,
+      ...(unchecked.hadAccess ? { sparesOthers: true } : { needless: true }),
       next: guest.status === 'stopped' ? start : `ask again once ${root}ssh who vmid:${guest.vmid} can check it`,
     });
   }
@@ -264,20 +275,11 @@ function canRevokeMore({ when, unreachableJump }: Revocation, { queued }: HeldAc
   return queuedRevoke !== undefined && !unreachableJump && (when !== 'later' || queuedRevoke.grant.jump !== undefined);
 }
 
-/** Access to a container that is gone can be removed too. */
-async function resolveVmid(wanted: string, { reader, everything }: PlanContext): Promise<number> {
-  if (/^\d+$/.test(wanted)) {
-    const guests = await everything.guests();
-    const exists = guests.some(({ vmid }) => vmid === Number(wanted));
-    if (!exists) return Number(wanted);
-  }
-  return (await reader.findGuest(wanted)).vmid;
-}
-
-function listGuests(revocations: readonly Revocation[], strays: readonly StrayKeys[], { queued }: HeldAccess): string {
+function listGuests(revocations: readonly Revocation[], strays: readonly StrayKeys[], held: HeldAccess): string {
   const others = strays.map(({ guest }) => guest);
   const labels = [...new Set([...revocations.map(revokedGuestLabel), ...others.map((guest) => guestLabel(guest))])];
-  if (labels.length === 0) return queued.map(({ grant }) => `${kindAndVmid(grant)} ${grant.guest}`).join(', ');
+  const queued = held.queued.map(({ grant }) => `${kindAndVmid(grant)} ${grant.guest}`);
+  if (labels.length === 0) return queued.join(', ') || nameRequested(held.requested);
   return labels.length <= 3
     ? labels.join(', ')
     : `${labels.length} ${commonGuestNoun([...revocations.map(({ grant }) => grant), ...others])}s`;

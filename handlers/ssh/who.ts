@@ -2,8 +2,8 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import type { GuestAccounts } from '../../src/core/node-program/nodes.ts';
+import { describeRequestState } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/store/kept-records.ts';
 import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
@@ -16,7 +16,8 @@ import { readOwnerKeys } from './accounts/owner-keys.ts';
 import { describeStrayHome } from './accounts/stray-homes.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
-import { queuedAccessSchema, readQueuedAccess } from './grants/queue.ts';
+import { queuedForGrant, queuedWithoutGrant, readHeldAccess } from './grants/plan-revoke.ts';
+import { nameRequest } from './grants/requested.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',
@@ -34,9 +35,8 @@ export const sshWho = defineCommand({
 async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const { reader, kept, clock, zone, findPerson } = context;
   const guest = await reader.findGuest(wanted);
-  const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
-    ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
-  );
+  const held = await readHeldAccess(kept, { cluster: reader.name, vmid: guest.vmid });
+  const { grants } = held;
   const detail = await attempt(() => reader.guestDetail(guest));
   const container = await readAccounts(guest, grants[0]?.user, context);
   const addresses = 'value' in detail ? await readAddressesWithAgent(detail.value, context) : undefined;
@@ -54,19 +54,12 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
         isForEarlierGuest: grant !== undefined && 'value' in detail && !isGrantedGuest(detail.value, grant),
         addresses: addresses?.isWhole ? addresses.ips : undefined,
-        queuedKind: grant && (await readQueuedAccess(kept, grant))?.kind,
+        queuedKind: grant && queuedForGrant(held, grant)?.kind,
       };
       return describeAccount(name, facts, clock.now(), zone);
     }),
   );
   const shown = descriptions.filter((account) => account !== undefined);
-  const queuedGrants = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(
-    ({ kind, grant: { cluster, vmid, user } }) =>
-      kind === 'grant' &&
-      cluster === reader.name &&
-      vmid === guest.vmid &&
-      !grants.some((granted) => granted.user === user),
-  );
   const jumpKeys = await describeJumpKeys(addresses?.ips ?? [], context);
   const homes = (container.homes ?? []).map((home) => `! ${describeStrayHome(home)}`);
   const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length + homes.length;
@@ -80,10 +73,12 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
       `Homes of former accounts were not checked: the program on ${guest.node} is too old (bascule node update).`,
     );
   lines.push(...jumpKeys.unseen);
-  for (const { grant } of queuedGrants)
+  for (const { grant } of queuedWithoutGrant(held).filter(({ kind }) => kind === 'grant'))
     lines.push(
       `${grant.user} (${grant.person}) gets access once it runs, ${describeTimeLimit(grant, clock.now(), zone)}`,
     );
+  for (const one of held.requested)
+    lines.push(`${one.person} would get access by ${nameRequest(one)}, which is ${describeRequestState(one.request)}.`);
   if (warnings > 0)
     lines.push('Lines marked with ! differ from what Bascule granted, or need attention. Each says why.');
 

@@ -1,7 +1,9 @@
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Platform } from '../core/chat/chat.ts';
 import type { FindPerson } from '../core/commands/command.ts';
+import { unlessFailed } from '../core/failure.ts';
 import type { Json } from '../core/plans/plan.ts';
-import type { KeptRecord, KeptRecords } from '../core/store/kept-records.ts';
+import type { KeptRecord, KeptRecords, RequestedAccess } from '../core/store/kept-records.ts';
 import {
   GITHUB_LINK_RECORDS,
   githubLinkSchema,
@@ -16,7 +18,7 @@ const BY_PERSON: ReadonlySet<string> = new Set([GITHUB_LINK_RECORDS, IGNORED_KEY
 
 /** Reads the bot's records with each person under the id that they have now. The keys stay as they were written. */
 export function recordsWithCurrentIds(
-  store: Pick<Store, 'keptRecords' | 'keptRecord' | 'recordHistory'>,
+  store: Pick<Store, 'keptRecords' | 'keptRecord' | 'recordHistory' | 'requests'>,
   people: Pick<People, 'currentId'>,
 ): KeptRecords {
   const withCurrentIds = (entry: KeptRecord): KeptRecord => ({ ...entry, value: updatePersonIds(entry.value, people) });
@@ -24,6 +26,18 @@ export function recordsWithCurrentIds(
   return {
     entries,
     history: async (kind) => (await store.recordHistory(kind)).map(withCurrentIds),
+    async requested() {
+      const states = ['waiting', 'approved', 'running', 'undoing'] as const;
+      const found: RequestedAccess[] = [];
+      // A plan with a call that this version does not know cannot run.
+      for (const request of await store.requests({ states }))
+        for (const change of (await unlessFailed(async () => changesOfPlan(request.plan))) ?? []) {
+          if (!('givenTo' in change) || change.givenTo === undefined) continue;
+          const { cluster = request.cluster, vmid } = change.kind === 'access' ? change : {};
+          found.push({ request, person: people.currentId(change.givenTo), cluster, vmid });
+        }
+      return found;
+    },
     async entry(kind, key) {
       const found = await store.keptRecord(kind, key);
       if (found) return withCurrentIds(found);

@@ -64,6 +64,8 @@ export interface Failure extends ReasonCode {
   readonly status?: number;
   /** It was refused because there is nothing to do: the guest runs already, or what is to be removed is not there. */
   readonly needless?: true;
+  /** Something may be left to do for this guest, but that must not hold up the other guests of its request. */
+  readonly sparesOthers?: true;
   /** The cause ends by itself, as a backup does. A run that is under way waits for that, for at most so many seconds. */
   readonly passesWithin?: number;
   /** What Proxmox said about each parameter that it refused. */

@@ -1,3 +1,5 @@
+import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
 import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plans/plan.ts';
 import { hasAnotherGuest } from './guest-changes.ts';
@@ -14,6 +16,18 @@ export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   risksNotApproved(plan, approved).length === 0 &&
   !hasAnotherGuest(approved, plan) &&
   planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
+
+/**
+ * Nobody is asked again at a set time, and a guest that has stopped or started since must not save the access to the
+ * others. So the approved steps run. The result is not green, since they fail for that guest or leave it for later.
+ */
+export function stillEndsAccess(plan: Plan, approved: Plan): boolean {
+  const isStopped = ({ code }: PlanRisk) => code === 'stopped';
+  const labels = ({ guests }: Plan) => JSON.stringify(guests?.map(({ vmid, tags, pool }) => [vmid, tags, pool]));
+  if (!approved.at || ![...plan.risks, ...approved.risks].some(isStopped)) return false;
+  const isAlike = labels(plan) === labels(approved) && risksNotApproved(plan, approved).every(isStopped);
+  return isAlike && onlyEndsAccess(changesOfPlan(approved));
+}
 
 /** A slow answer must not void an approval. Before one, only a refusal for something missing is worth a longer wait. */
 export function mayLackAnAnswer(outcome: Plan | Failed, approved: Plan | undefined): boolean {

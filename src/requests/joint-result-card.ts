@@ -43,7 +43,7 @@ export function jointResultCard(
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
   const code = [...byHand, ...joinCode(done)];
-  const toneIfDone = warned.length > 0 ? 'warning' : 'good';
+  const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : 'good';
   const card: CardWithOffers = {
     title: `${resultInWords(request, scene, guests, warned.length)}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',
@@ -70,11 +70,12 @@ const inState = (guests: readonly MemberResult[], ...states: readonly MemberResu
   guests.filter(({ state }) => states.includes(state));
 
 function resultInWords(
-  { state }: RequestRecord,
+  { plan, state }: RequestRecord,
   scene: RequestCardContext,
   guests: readonly MemberResult[],
   warned: number,
 ): string {
+  if (state === 'done' && plan.isPartial) return 'Done, but NOT for all guests';
   if (state === 'done') return warned > 0 ? `Done, ${warned} with WARNINGS` : 'Done';
   const count = `${inState(guests, 'done').length} of ${guests.length} done`;
   if (state === 'in-doubt') return `Result UNKNOWN, ${count}`;

@@ -18,7 +18,7 @@ import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
 import { describeRisks } from '../core/text/say-once.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
-import { isAsApproved, risksNotApproved } from './as-approved.ts';
+import { isAsApproved, risksNotApproved, stillEndsAccess } from './as-approved.ts';
 import { describePlanChanges } from './plan-changes.ts';
 import { needsSecondFactorFor } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
@@ -97,7 +97,7 @@ export class LastCheck {
   }
 
   async #check(request: RequestRecord): Promise<LastCheckResult> {
-    const { clock, people, requests } = this.#parts;
+    const { clock, people, planning, registry, requests } = this.#parts;
     if (requests.isApprovalTooOld(request, clock.now())) {
       await requests.expireApproval(request);
       return { go: false, became: 'waiting' };
@@ -108,11 +108,22 @@ export class LastCheck {
     // If the account now belongs to another person, the requester could have approved their own request under that name.
     if (person.id !== request.requester) return refuseRun('changed', request, describeNewOwner(request, person));
     // Planning for somebody who has lost their role in the days since would only say that the guest is not found.
-    const verdict = request.plan.at && this.#parts.planning.judge(request, request.votes, person, request.place);
+    const verdict = request.plan.at && planning.judge(request, request.votes, person, request.place);
     if (verdict?.answer === 'denied')
       return refuseRun('forbidden', request, `it is no longer allowed for ${people.nameOf(person.id)}\n${verdict.why}`);
-    const replaced = await this.#replaceIfPlanChanged(request, command, person);
-    return replaced ?? this.#judgeAgain(request, person);
+    const values = checkOptions(parseStructuredCommand(request.command, request.options, registry, ''), '');
+    const plan = await planning.plan(command, values, {
+      person,
+      place: request.place,
+      cluster: request.cluster,
+      except: request.id,
+      previous: request.plan,
+    });
+    const replaced = await this.#replaceIfPlanChanged(request, plan, command, person);
+    const result = replaced ?? (await this.#judgeAgain(request, person));
+    // The new plan knows the requests that were made since. What one of them has done shows only in a later plan.
+    const begun = result.go && (await requests.cancelFor(request, plan));
+    return begun ? { go: false, waits: `waits for run ${begun} to stop, which gives the same access` } : result;
   }
 
   /** Nobody is asked again in the middle of a run: what the votes do not cover any more is refused. */
@@ -162,26 +173,19 @@ export class LastCheck {
     return command;
   }
 
-  /** Plans again. Where that gives another plan or a new danger, a new card asks for approval of it. */
+  /** Where planning again has given another plan or a new danger, a new card asks for approval of it. */
   async #replaceIfPlanChanged(
     request: RequestRecord,
+    plan: Plan,
     command: ChangeCommand,
     person: Person,
   ): Promise<LastCheckResult | undefined> {
     const { planning, registry, requests } = this.#parts;
-    const values = checkOptions(parseStructuredCommand(request.command, request.options, registry, ''), '');
-    const plan = await planning.plan(command, values, {
-      person,
-      place: request.place,
-      cluster: request.cluster,
-      except: request.id,
-      previous: request.plan,
-    });
     const hasForeseen = plan.risks.some(({ isForeseen }) => isForeseen);
     const verdict = hasForeseen && planning.judge({ ...request, plan }, request.votes, person, request.place);
     if (verdict && verdict.answer !== 'allowed')
       return refuseRun('forbidden', request, verdict.why || describeMissingVotes(verdict.needs));
-    if (isAsApproved(plan, request.plan)) return undefined;
+    if (isAsApproved(plan, request.plan) || stillEndsAccess(plan, request.plan)) return undefined;
     const newRisks = describeRisks(plan, risksNotApproved(plan, request.plan));
     // Only a command that has just made a plan is asked for a preview.
     const preview = (own: Plan) => (registry.commands.get(own.command) as ChangeCommand).preview(own);

@@ -85,6 +85,7 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
     },
     requests: {
       isApprovalTooOld: () => scene.isTooOld,
+      cancelFor: async () => undefined,
       expireApproval: async () => said.push('expired'),
       sendBack: async (_request: unknown, dropped: Vote[], note: string) =>
         said.push(`without [${dropped.map(({ person }) => person)}] ${note}`),

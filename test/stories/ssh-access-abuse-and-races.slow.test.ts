@@ -216,8 +216,7 @@ describe('an end of access', () => {
     await world.nina.says('ssh revoke person:@alice vmid:103');
     await world.oscar.clicks('Approve', 'remove SSH access: alice');
     await world.becomes('done', 'ssh revoke');
-    await world.nina.clicks('Approve', 'for 2 d');
-    await world.becomes('failed', 'ssh extend');
+    await world.becomes('withdrawn', 'ssh extend');
     await world.settled();
     expect([wayIn(), await book(), passwd(103).includes('alice-hub')]).toEqual(['', [], false]);
   });
@@ -260,7 +259,7 @@ describe('an end of access', () => {
     await approved('ssh grant person:@oscar vmid:104 expires:2h', 'CT 104').catch(() => undefined);
     expect(wayIn()).toContain('10.1.0.104');
     await world.nina.says('ssh revoke person:@oscar');
-    await world.oscar.clicks('Approve', 'remove SSH access: oscar');
+    await world.alice.clicks('Approve', 'remove SSH access: oscar');
     await world.becomes('done', 'ssh revoke');
     expect(wayIn()).toContain('10.1.0.103');
     expect(wayIn()).not.toContain('10.1.0.104');

@@ -2,7 +2,7 @@ import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts'
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser, NodeReader } from '../../../src/core/node-program/nodes.ts';
 import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
-import type { KeptRecords } from '../../../src/core/store/kept-records.ts';
+import type { KeptRecords, RequestedAccess } from '../../../src/core/store/kept-records.ts';
 import {
   GRANT_RECORDS,
   type Grant,
@@ -22,43 +22,42 @@ import { type RevokeStepOptions, revokeSteps } from './steps.ts';
 
 /** Grants are revoked as far as each container can be reached now. The rest is queued until it can be. */
 
-/** What one person was granted on one cluster, and what is queued for them there. */
+/** What people hold, and what they stand to get from the queue or from open requests. */
 export interface HeldAccess {
   readonly grants: readonly Grant[];
   readonly queued: readonly QueuedAccess[];
+  readonly requested: readonly RequestedAccess[];
 }
 
+/** What is not given means any person, cluster or guest. */
 export async function readHeldAccess(
-  person: string,
-  cluster: string,
   kept: KeptRecords,
-  vmid?: number,
+  { person, cluster, vmid }: Partial<Omit<RequestedAccess, 'request'>>,
 ): Promise<HeldAccess> {
-  const isTheirs = (grant: Grant) =>
-    grant.person === person && grant.cluster === cluster && (vmid === undefined || grant.vmid === vmid);
-  const byVmid = (a: Grant, b: Grant) => a.vmid - b.vmid;
+  const isMeant = (one: Omit<RequestedAccess, 'request'>) =>
+    one.person === (person ?? one.person) &&
+    one.cluster === (cluster ?? one.cluster) &&
+    one.vmid === (vmid ?? one.vmid);
   return {
-    grants: (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs).toSorted(byVmid),
-    queued: (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) => isTheirs(grant)),
+    // The requests come first: one that ends in between has written its records by then.
+    requested: ((await kept.requested?.()) ?? []).filter(isMeant),
+    grants: (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isMeant).toSorted((a, b) => a.vmid - b.vmid),
+    queued: (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) => isMeant(grant)),
   };
 }
 
-/** Counts a person's accounts, granted or queued, on all clusters but these. */
+/** Counts the guests on all clusters but these to which a person has access, or stands to get it. */
 export async function countAccessElsewhere(
   person: string,
   clusters: ReadonlySet<string>,
   kept: KeptRecords,
 ): Promise<number> {
-  const isTheirs = (grant: Grant) => grant.person === person && !clusters.has(grant.cluster);
-  const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs);
-  const queued = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) =>
-    isTheirs(grant),
-  );
-  const accounts = allGrants({ grants, queued }).map(({ cluster, vmid, user }) => `${cluster}/${vmid}/${user}`);
-  return new Set(accounts).size;
+  const held = await readHeldAccess(kept, { person });
+  const elsewhere = [...allGrants(held), ...held.requested].filter(({ cluster }) => !clusters.has(cluster));
+  return new Set(elsewhere.map(({ cluster, vmid }) => `${cluster}/${vmid}`)).size;
 }
 
-/** The asker may see access to containers that are shown to them, and to those that no longer exist. */
+/** The asker may see access to containers that are shown to them, and to those that do not exist. */
 export async function filterVisibleAccess(
   held: HeldAccess,
   { reader }: Pick<AccessReaders, 'reader'>,
@@ -68,10 +67,17 @@ export async function filterVisibleAccess(
   if ('failed' in guests) return { held, hidden: 0 };
   const isVisible = new Map(guests.value.map(({ vmid }) => [vmid, true]));
   // Without the right to see a guest, Proxmox answers as if there were none: only a free number surely has no guest.
-  for (const { vmid } of allGrants(held)) if (!isVisible.has(vmid)) isVisible.set(vmid, await reader.vmidFree(vmid));
+  for (const { vmid } of [...allGrants(held), ...held.requested])
+    if (vmid && !isVisible.has(vmid)) isVisible.set(vmid, await reader.vmidFree(vmid));
   const grants = held.grants.filter(({ vmid }) => isVisible.get(vmid));
   const queued = held.queued.filter(({ grant }) => isVisible.get(grant.vmid));
-  return { held: { grants, queued }, hidden: countAccounts(held) - countAccounts({ grants, queued }) };
+  // A guest that is being made has taken its number before it is listed.
+  const requested = held.requested.filter(
+    ({ request, vmid }) => !vmid || isVisible.get(vmid) || request.plan.guests?.some(({ isNew }) => isNew),
+  );
+  const staying = held.requested.filter((one) => !requested.some(({ request }) => request === one.request));
+  const visible = { grants, queued, requested };
+  return { held: visible, hidden: countAccounts(held) - countAccounts(visible) + staying.length };
 }
 
 /** Lists the recorded grants, and after them those in the queue. */

@@ -43,9 +43,14 @@ export const removalLines = ({ ends, left }: RevokeIntent): CardText[] => [
 
 type Titles = Readonly<Record<'left' | 'unchecked' | 'deferred' | 'whole', string>>;
 
-export function revocationResult({ intent, risks }: Plan<RevokeIntent>, run: RunRecord, titles: Titles): Card {
+export function revocationResult(
+  { intent, observations, risks }: Plan<RevokeIntent>,
+  run: RunRecord,
+  titles: Titles,
+): Card {
   const { name, left, unchecked, unread } = intent;
   const lines = removalLines(intent);
+  for (const { isInResult, value } of observations) if (isInResult) lines.push(`Also ended: ${value}.`);
   if (unchecked)
     lines.push(
       `Not checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,

@@ -114,9 +114,9 @@ function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): re
 }
 
 /** Policies are asked about the owner's keys as about `ssh grant`. */
-const withAccess = (step: PlannedStep, { vmid }: VmCreateIntent): PlannedStep => ({
+const withAccess = (step: PlannedStep, { vmid, owner }: VmCreateIntent): PlannedStep => ({
   ...step,
-  causes: [{ kind: 'access', how: 'give', vmid }],
+  causes: [{ kind: 'access', how: 'give', vmid, givenTo: owner.id }],
 });
 
 /** These are the only settings that a clone takes in its own call. */

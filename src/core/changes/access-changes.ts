@@ -21,6 +21,13 @@ const queuedSchema = z.object({ kind: z.string() });
 
 const isQueuedGrant = (record: unknown): boolean => queuedSchema.safeParse(record).data?.kind === 'grant';
 
+const namesPerson = z.object({ person: z.string() });
+const namesGrant = z.object({ grant: namesPerson });
+
+/** The person of a link or a grant, also of a queued one. */
+export const personOfRecord = ({ value }: RecordWrite): string | undefined =>
+  (namesPerson.safeParse(value).data ?? namesGrant.safeParse(value).data?.grant)?.person;
+
 /** The result is undefined if the record changes nobody's access. */
 export function accessChangeByRecord(
   { shelf, value }: RecordWrite,

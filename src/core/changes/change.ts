@@ -135,7 +135,8 @@ type SettingsChange =
     };
 
 type InsideChange =
-  | { readonly kind: 'access'; readonly how: 'give' | 'end' }
+  /** Of the steps that give somebody access, at least one names that person as `givenTo`. */
+  | { readonly kind: 'access'; readonly how: 'give' | 'end'; readonly givenTo?: string }
   /**
    * With `inPlace` the file is restored under its own name, and otherwise as a copy beside it. `from` is a snapshot on
    * the guest's own node, or an archive.
@@ -186,8 +187,8 @@ type OtherChange =
   | { readonly kind: 'download-template'; readonly node: string }
   /** The keys of the jump account change. The guest that they lead to has a change of its own. */
   | { readonly kind: 'jump-keys'; readonly node: string }
-  /** One of the bot's own records changes. `shelf` is the name of its collection. */
-  | { readonly kind: 'record'; readonly shelf: string }
+  /** One of the bot's own records changes. `shelf` is the name of its collection. A link to GitHub has `givenTo`. */
+  | { readonly kind: 'record'; readonly shelf: string; readonly givenTo?: string }
   /** The step only reads. */
   | { readonly kind: 'look' };
 

@@ -8,7 +8,14 @@ import type { PlanChange } from './change.ts';
 import type { PlanCheck } from './check.ts';
 import { makeCheckedPlan } from './checked-plan.ts';
 import { expectedSecondsOf } from './duration.ts';
-import { describeReasons, jointRefusal, jointTitle, type PlannedGuest, type RefusedGuest } from './joint-text.ts';
+import {
+  describeReasons,
+  isLeftOut,
+  jointRefusal,
+  jointTitle,
+  type PlannedGuest,
+  type RefusedGuest,
+} from './joint-text.ts';
 import { changesOfPlan } from './step-changes.ts';
 
 /** What would be requested for one guest alone. */
@@ -27,7 +34,7 @@ export async function makeJointPlan(
   const outcomes = await planMembers(members, context, checks);
   const planned = outcomes.filter((outcome) => 'plan' in outcome);
   const unplanned = outcomes.filter((outcome) => 'failure' in outcome);
-  if (planned.length === 0 || unplanned.some(({ failure }) => !failure.needless))
+  if (planned.length === 0 || unplanned.some(({ failure }) => !isLeftOut(failure)))
     throw jointRefusal(unplanned, planned);
 
   const ordered = planned.toSorted((a, b) => placeInRun(a.plan, context) - placeInRun(b.plan, context));
@@ -47,6 +54,7 @@ export async function makeJointPlan(
     reserves: union('reserves'),
     observations: [],
     notes: describeReasons(unplanned),
+    ...(unplanned.some(({ failure }) => !failure.needless) && { isPartial: true }),
     risks: plans.flatMap(({ risks, target }) => risks.map((risk) => ({ ...risk, vmid: risk.vmid ?? target.vmid }))),
     guests: plans.flatMap(({ guests = [] }) => guests),
     also: plans.flatMap(({ also = [] }) => also),

@@ -30,9 +30,11 @@ export function jointTitle(planned: readonly PlannedGuest[]): string {
   return `${beginning}${countOf(planned.length, 'guest')}${common.join('')}`;
 }
 
+export const isLeftOut = ({ needless, sparesOthers }: Failure): boolean => Boolean(needless ?? sparesOthers);
+
 /** Says each reason once, with all the guests that have it, in lines that no chat cuts. */
 export function describeReasons(unplanned: readonly RefusedGuest[]): readonly string[] {
-  const byState = Map.groupBy(unplanned, ({ failure }) => (failure.needless ? 'Left out' : 'Refused'));
+  const byState = Map.groupBy(unplanned, ({ failure }) => (isLeftOut(failure) ? 'Left out' : 'Refused'));
   return (['Refused', 'Left out'] as const).flatMap((state) => {
     const texts = (byState.get(state) ?? []).map(({ guest, failure }) => ({
       guest,

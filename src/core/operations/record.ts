@@ -1,8 +1,8 @@
-import { accessChangeByRecord } from '../changes/access-changes.ts';
+import { accessChangeByRecord, personOfRecord } from '../changes/access-changes.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { accessChange } from '../changes/common-changes.ts';
 import { canonicalJson, type Effect, type Json, type PlannedStep, type RecordWrite } from '../plans/plan.ts';
-import { DRAIN_RECORDS } from '../store/kept-records.ts';
+import { DRAIN_RECORDS, GITHUB_LINK_RECORDS } from '../store/kept-records.ts';
 import type { StepDetails } from './node-verb.ts';
 import type { Operation } from './operation.ts';
 
@@ -58,6 +58,7 @@ function recordChange(call: RecordWrite, undoCall: Effect | undefined): PlanChan
   if (shelf === DRAIN_RECORDS && value === null) return { kind: 'node-returned', node: nodeOrVmid, does: [] };
   if (shelf === DRAIN_RECORDS) return { kind: 'node-emptied', node: nodeOrVmid, does: ['interrupts'] };
   const how = accessChangeByRecord(call, undoCall);
-  if (how) return accessChange({ cluster, vmid: Number(nodeOrVmid), how });
-  return { kind: 'record', shelf, does: [], skips: { quorum: 'only the store of the bot changes' } };
+  const givenTo = how === 'give' || shelf === GITHUB_LINK_RECORDS ? personOfRecord(call) : undefined;
+  if (how) return accessChange({ cluster, vmid: Number(nodeOrVmid), how, givenTo });
+  return { kind: 'record', shelf, givenTo, does: [], skips: { quorum: 'only the store of the bot changes' } };
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { fail } from '../failure.ts';
 import { type Json, parseStamp } from '../plans/plan.ts';
+import type { RequestRecord } from '../plans/request.ts';
 
 /** An end that is not a valid time would never come: access would stay open, and a silence would last for ever. */
 export const endStampSchema = z.string().refine((text) => !Number.isNaN(parseStamp(text)), 'is not a time');
@@ -17,7 +18,12 @@ export interface KeptRecords {
   entry(collection: string, key: string): Promise<KeptRecord | undefined>;
   /** All that runs ever wrote into a collection, oldest first. A removal has the value null. */
   history?(collection: string): Promise<readonly KeptRecord[]>;
+  /** What the open requests of all clusters would give to people, whoever may see them. */
+  requested?(): Promise<readonly RequestedAccess[]>;
 }
+
+/** Without a vmid, it is a link to GitHub. */
+export type RequestedAccess = Readonly<{ request: RequestRecord; person: string; cluster: string; vmid?: number }>;
 
 export interface KeptRecord {
   /** The collection that the record belongs to, such as `grants`. */

@@ -1,0 +1,52 @@
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
+import type { PlannedStep } from '../../../src/core/plans/plan.ts';
+import { formatSetTime } from '../../../src/core/plans/set-time.ts';
+import { GITHUB_LINK_RECORDS, GRANT_RECORDS, type RequestedAccess } from '../../../src/core/store/kept-records.ts';
+import { listFirstNames } from '../../../src/core/text/format.ts';
+
+/** A removal also ends the open requests that would give that access. `Requests.cancelFor` does it before the first step. */
+
+const STEP = 'requested ';
+
+export const nameRequest = ({ request: { command, id, plan } }: RequestedAccess): string =>
+  `request ${id} (${command}${plan.at ? `, set for ${formatSetTime(plan.at)}` : ''})`;
+
+export const nameRequested = (requested: readonly RequestedAccess[]): string =>
+  listFirstNames([...new Set(requested.map(({ vmid }) => (vmid ? `guest ${vmid}` : 'a link to GitHub')))], 5);
+
+/** `others` are the steps that end what the person holds already. */
+export function planCancellations(
+  requested: readonly RequestedAccess[],
+  others: readonly PlannedStep[],
+  { at, previous, root }: PlanContext,
+  what: string,
+) {
+  const earlier = at && requested.find(({ request: { plan } }) => plan.at && plan.at.epochMs <= at.epochMs);
+  if (earlier && !previous) {
+    const why = `By then ${nameRequest(earlier)} has given access, which this plan cannot cover`;
+    fail('conflict', {
+      what,
+      why,
+      next: `ask again once it has run, or cancel it: ${root}cancel ${earlier.request.id}`,
+    });
+  }
+  const byId = Map.groupBy(requested, ({ request }) => request.id);
+  const facts = [...byId.values()].map((same): Fact => {
+    const value = `the whole ${nameRequest(same[0]!)}, which would give them ${nameRequested(same)}`;
+    return { label: 'Also cancels', value, stands: 'among-dangers', isInResult: true };
+  });
+  // The approval has cancelled the requests, and the plan must still be the same afterwards.
+  const approved = previous?.steps.filter(({ name }) => name.startsWith(STEP)) ?? [];
+  const steps = [others, approved].find((some) => some.length > 0) ?? requested.map(nothingRecordedStep);
+  return { facts, steps, cancels: byId.size > 0 ? [...byId.keys()] : undefined };
+}
+
+/** It deletes no real record. By it, policies judge a plan that only cancels like any other end of that access. */
+function nothingRecordedStep({ cluster, request, vmid }: RequestedAccess, n: number): PlannedStep {
+  const key = `${cluster}/${vmid ?? ''}/(request ${request.id})`;
+  const call = { shelf: vmid ? GRANT_RECORDS : GITHUB_LINK_RECORDS, key, value: null };
+  return { ...recordStep(call, null, { name: `${STEP}${n}`, says: `Ending request ${request.id}` }), alone: true };
+}
