@@ -10,9 +10,10 @@ const toIncident = ({ incident_json }: Tables['incidents']): Incident => readSto
 /** The newest incidents come first. */
 export async function listStoredIncidents(
   db: Kysely<Tables>,
-  { cluster, states, since, limit = 500 }: IncidentFilter,
+  { cluster, states, since, limit }: IncidentFilter,
 ): Promise<readonly Incident[]> {
-  let query = db.selectFrom('incidents').selectAll().orderBy('opened_at', 'desc').orderBy('id').limit(limit);
+  let query = db.selectFrom('incidents').selectAll().orderBy('opened_at', 'desc').orderBy('id');
+  if (limit !== undefined) query = query.limit(limit);
   if (cluster !== undefined) query = query.where('cluster', '=', storableText(cluster));
   if (states !== undefined) query = query.where('state', 'in', states);
   if (since !== undefined) query = query.where('changed_at', '>=', since);

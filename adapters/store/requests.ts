@@ -193,8 +193,10 @@ export async function listRequests(db: Kysely<Tables>, filter: RequestFilter): P
   let query = db
     .selectFrom('requests')
     .selectAll()
-    .orderBy(filter.endedSince === undefined ? 'created_at' : 'ended_at', 'desc')
-    .limit(filter.limit ?? 100);
+    .orderBy(filter.endedSince === undefined ? 'created_at' : 'ended_at', 'desc');
+  const isOpenOnly = filter.states?.every((state) => !FINAL_STATES.includes(state));
+  if (filter.limit !== undefined || !isOpenOnly) query = query.limit(filter.limit ?? 100);
+  if (filter.commands) query = query.where('command', 'in', [...filter.commands]);
   if (filter.states) query = query.where('state', 'in', [...filter.states]);
   if (filter.cluster !== undefined) query = query.where('cluster', '=', filter.cluster);
   if (filter.requester !== undefined) query = query.where('requester', '=', filter.requester);

@@ -40,7 +40,7 @@ export const alertList = defineCommand({
     const clusters = configured.filter((name) => named === undefined || name === named);
     const { open, keepOff } = await readOpenAlerts(alerts, clusters, filter);
     const resolved =
-      options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED }) : [];
+      options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED + 1 }) : [];
     const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
     const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
     const titled = await Promise.all(
@@ -68,6 +68,7 @@ export const alertList = defineCommand({
     if (isLong) lines.push(...next);
     lines.push(...listed.slice(1));
     if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
+    if (resolved.some((one) => !incidents.includes(one))) lines.push('Older resolved alerts are not shown.');
     lines.push(...(showsAllClusters ? clusterSummaryLines(judged, open) : judged.flatMap(({ doubts }) => doubts)));
     lines.push(...checkedLines(judged.map(({ counts }) => counts)));
     for (const silence of distinctSilences(silences)) lines.push(silenceLine(silence, clock.now(), zone, nameOf));

@@ -1,14 +1,16 @@
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import type { RequestRecord } from '../../src/core/plans/request.ts';
+import type { RequestRecord, RequestState } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
+import type { FoundRows } from '../../src/core/store/store.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { OPEN_REQUEST_STATES, requestStateText } from '../cards/requests.ts';
-import { choiceOption, optional } from '../options/index.ts';
+import { choiceOption, defineOption, optional, wholeNumber } from '../options/index.ts';
 
-const MAX_LISTED = 50;
-const STATE_FILTERS = { open: { states: OPEN_REQUEST_STATES }, waiting: { states: ['waiting'] }, all: {} } as const;
+/** So many lines with links fit into one message of Discord. */
+const PAGE_SIZE = 15;
+const URGENT_FIRST: readonly RequestState[] = ['in-doubt', 'waiting', 'undoing', 'running', 'approved'];
 
 export const approvalList = defineCommand({
   name: 'approval list',
@@ -21,27 +23,48 @@ export const approvalList = defineCommand({
         example: 'state:waiting',
       }),
     ),
+    page: optional(defineOption({ summary: 'Which page', example: 'page:2', ...wholeNumber('a page number', 1, 999) })),
   },
   action: 'approval.list',
   risk: 'read',
   needsCluster: false,
-  async answer({ state = 'open' }, { records, clock, people, root, zone }) {
-    const requests = await records.requests({ ...STATE_FILTERS[state], limit: MAX_LISTED });
-    const [first] = requests;
+  async answer({ state = 'open', page = 1 }, { records, clock, people, root, zone }) {
+    const end = page * PAGE_SIZE;
+    const open = await records.requests({ states: state === 'waiting' ? ['waiting'] : OPEN_REQUEST_STATES });
+    const limit = open.length + end + 1;
+    const latest: FoundRows<RequestRecord> = state === 'all' ? await records.requests({ limit }) : [];
+    const requests = [...mostUrgentFirst(open), ...latest.filter(({ id }) => !open.some((other) => other.id === id))];
+    const shown = requests.slice(end - PAGE_SIZE, end);
+    const older = latest.isCut ? [`Older requests were not searched: ${root}audit show until:…`] : [];
+    const [first] = shown;
+    if (!first && (page > 1 || latest.isCut)) return { title: 'No more requests found', tone: 'plain', lines: older };
     if (!first) return { title: 'No pending requests', tone: 'good' };
     const names = new Map((await people()).map(({ id, name }) => [id, name]));
     const waiting = requests.filter((request) => request.state === 'waiting').length;
+    const atLeast = latest.isCut || latest.length === limit ? 'At least ' : '';
     const ofThem = waiting === requests.length ? '' : `, ${waiting}`;
+    let footer = `${root}approval show ${first.id} shows the plan${waiting > 0 ? '; to approve it, use the buttons on its card' : ''}`;
+    if (requests.length > end) footer += `. The list goes on: ${root}approval list state:${state} page:${page + 1}`;
+    const lines = shown.map((one) => requestLine(one, names.get(one.requester) ?? one.requester, clock.now(), zone));
     return {
-      title: `${countOf(requests.length, 'request')}${ofThem} waiting for approval`,
+      title: `${atLeast}${countOf(requests.length, 'request')}${ofThem} waiting for approval${page > 1 ? `, page ${page}` : ''}`,
       tone: toneOf(requests),
-      lines: requests.map((request) =>
-        requestLine(request, names.get(request.requester) ?? request.requester, clock.now(), zone),
-      ),
-      footer: `${root}approval show ${first.id} shows the plan${waiting > 0 ? '; to approve it, use the buttons on its card' : ''}`,
+      lines: [...lines, ...older],
+      footer,
     };
   },
 });
+
+/** In each state, what expires or starts soonest comes first. The next to start is always on the first page. */
+function mostUrgentFirst(open: readonly RequestRecord[]): readonly RequestRecord[] {
+  const due = ({ state, expiresAt, plan }: RequestRecord) =>
+    state === 'waiting' ? expiresAt : (plan.at?.epochMs ?? 0);
+  const rank = ({ state }: RequestRecord) => URGENT_FIRST.indexOf(state);
+  const sorted = open.toReversed().sort((a, b) => rank(a) - rank(b) || due(a) - due(b));
+  const next = sorted.findIndex(({ state }) => state === 'approved');
+  if (next >= PAGE_SIZE) sorted.splice(PAGE_SIZE - 1, 0, ...sorted.splice(next, 1));
+  return sorted;
+}
 
 function toneOf(requests: readonly RequestRecord[]): Tone {
   if (requests.some(({ state }) => state === 'in-doubt')) return 'bad';

@@ -126,11 +126,14 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
   const lines = reads ? [] : [`To include commands that only read: ${root}audit show ${withReads}`];
   // The record beyond the page shows whether there are older ones.
   const found = await records.search({ ...filter, onePerId: true, limit: PAGE_SIZE + 1, skip: (page - 1) * PAGE_SIZE });
+  if (found.isCut)
+    lines.unshift('Older records were not searched. To reach them, leave out page and set an earlier until.');
+  const hasOlder = found.length > PAGE_SIZE || found.isCut;
   const shown = found.slice(0, PAGE_SIZE);
   const [newest] = shown;
   if (!newest)
     return {
-      title: page > 1 ? 'No more audit records' : 'No matching audit records',
+      title: `${page > 1 ? 'No more' : 'No matching'} audit records${found.isCut ? ' (list INCOMPLETE)' : ''}`,
       tone: 'plain',
       lines,
       private: true,
@@ -139,7 +142,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
   if (found.length > PAGE_SIZE) footer = `Older ones: ${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`;
   const pageNumber = page > 1 ? `, page ${page}` : '';
   return {
-    title: `${countOf(shown.length, 'request')} in the audit, newest first${pageNumber}`,
+    title: `${hasOlder ? 'At least ' : ''}${countOf(shown.length, 'request')} in the audit, newest first${pageNumber}`,
     tone: 'plain',
     lines,
     table: {

@@ -117,11 +117,9 @@ async function findInterruptedCreate(
   { records, reader, root }: PlanContext,
   what: string,
 ): Promise<InterruptedCreate | undefined> {
-  const requests = await records.requests({ states: ['failed', 'in-doubt', 'running', 'undoing'], limit: 500 });
-  const creates = requests.filter(
-    ({ cluster, command, plan, startedAt }) =>
-      cluster === reader.name && command === 'ct create' && plan.target.vmid === guest.vmid && startedAt !== undefined,
-  );
+  const filter = { cluster: reader.name, commands: ['ct create'], limit: 500 };
+  const requests = await records.requests({ ...filter, states: ['failed', 'in-doubt', 'running', 'undoing'] });
+  const creates = requests.filter(({ plan, startedAt }) => plan.target.vmid === guest.vmid && startedAt !== undefined);
   const request = creates.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
   if (!request) return undefined;
   if (request.state === 'running' || request.state === 'undoing')

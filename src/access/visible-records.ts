@@ -2,6 +2,7 @@ import type { RequestHistory } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
+import { firstVisibleRows } from './first-visible.ts';
 
 /** This matches the sequence number of an entry in the audit. */
 const ENTRY_NUMBER = /^[1-9]\d{0,14}$/;
@@ -13,17 +14,20 @@ export function visibleRecords(
   clusters: () => readonly string[],
   adminLoginAt?: (cluster: string) => string | undefined,
 ): RequestHistory {
-  /** Keeps the entries that are about a visible cluster, or about none. */
-  const visible = (entries: readonly AuditEntry[]): readonly AuditEntry[] => {
-    const seen = clusters();
-    return entries.filter(({ body: { cluster } }) => typeof cluster !== 'string' || seen.includes(cluster));
+  let seen: readonly string[] | undefined;
+  /** An entry must be about a visible cluster, or about none. */
+  const isVisible = ({ body: { cluster } }: AuditEntry) => {
+    seen ??= clusters();
+    return typeof cluster !== 'string' || seen.includes(cluster);
   };
+  const ifSeen = (found: RequestRecord) => (sees(found) ? found : undefined);
+  const ifVisible = (entry: AuditEntry) => (isVisible(entry) ? entry : undefined);
   const request = async (id: string): Promise<RequestRecord> => {
     const found = await store.request(id.trim().toLowerCase());
     return found && sees(found) ? found : failAsUnknownRequest(id);
   };
   return {
-    requests: async (filter) => (await store.requests(filter)).filter(sees),
+    requests: (filter) => firstVisibleRows(filter, (some) => store.requests(some), ifSeen),
     request,
     requestsOfTasks: (upids) => store.requestsOfTasks(upids),
     async run(id): Promise<RunRecord> {
@@ -56,16 +60,14 @@ export function visibleRecords(
       const found = await store.request(id.trim().toLowerCase());
       if (found) return sees(found) ? store.auditOf(found.id) : [];
       const withThisId = await store.auditOf(id.trim());
-      if (withThisId.length > 0 || !ENTRY_NUMBER.test(id.trim())) return visible(withThisId);
+      if (withThisId.length > 0 || !ENTRY_NUMBER.test(id.trim())) return withThisId.filter(isVisible);
       const [entry] = await store.auditFrom(Number(id) - 1, 1);
       if (!entry) return [];
       const itsRequest = await store.request(entry.id);
       if (itsRequest && !sees(itsRequest)) return [];
-      return visible(await store.auditOf(entry.id));
+      return (await store.auditOf(entry.id)).filter(isVisible);
     },
-    async search(filter) {
-      return visible(await store.searchAudit(filter));
-    },
+    search: (filter) => firstVisibleRows(filter, (some) => store.searchAudit(some), ifVisible),
   };
 }
 

@@ -70,8 +70,7 @@ export function withoutHiddenRequests(records: RequestHistory, viewer: RequestVi
     ...records,
     request,
     run: async (id) => records.run((await request(id)).id),
-    requests: ({ limit = 500, ...filter }) =>
-      firstVisibleRows(limit, (most) => records.requests({ ...filter, limit: most }), ifVisible),
+    requests: (filter) => firstVisibleRows(filter, records.requests, ifVisible),
   };
 }
 
@@ -96,7 +95,7 @@ export function redactedRecords(
   return {
     requestsOfTasks: all.requestsOfTasks,
     request: async (id) => redact(await records.request(id)),
-    requests: async (filter) => Promise.all((await records.requests(filter)).map(redact)),
+    requests: (filter) => firstVisibleRows(filter, records.requests, redact),
     async run(id) {
       const sight = await sightOfRequest(await records.request(id), viewer);
       return redactHiddenGuestsInJson(await all.run(id), sight);
@@ -105,10 +104,7 @@ export function redactedRecords(
       const entries = await Promise.all((await all.audit(id)).map(redactEntry));
       return entries.filter((entry) => entry !== undefined);
     },
-    async search({ skip = 0, limit, ...filter }) {
-      const found = await firstVisibleRows(skip + limit, (most) => all.search({ ...filter, limit: most }), redactEntry);
-      return found.slice(skip);
-    },
+    search: (filter) => firstVisibleRows(filter, all.search, redactEntry),
   } satisfies RequestHistory;
 }
 

@@ -192,14 +192,16 @@ const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<
     return known.map(({ id, name }) => ({ label: name, value: people.handleOf(id) }));
   },
   async request({ contexts, person, query }) {
-    const requests = await contexts.records(person, query.place).requests({ limit: 50 });
-    return requests.map(({ id, plan, left, state }) => ({
+    const records = contexts.records(person, query.place);
+    const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] });
+    const requests = new Map([...(await records.requests({ limit: 50 })), ...open].map((one) => [one.id, one]));
+    return [...requests.values()].map(({ id, plan, left, state }) => ({
       label: `${id} ${plan.title} (${describeRequestState({ state, left })})`,
       value: id,
     }));
   },
   async incident({ contexts, person, query }) {
-    const open = await contexts.alerts(person, query.place).list({ states: ['open'], limit: 50 });
+    const open = await contexts.alerts(person, query.place).list({ states: ['open'] });
     return open.map(({ id, severity, news }) => ({
       label: `${id} ${severity} ${news.at(-1)?.text.split('\n')[0] ?? ''}`.slice(0, 100),
       value: id,

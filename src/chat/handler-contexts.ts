@@ -87,10 +87,10 @@ export class HandlerContexts {
       return visibleIncident(incident, await viewer.sight(incident.cluster));
     };
     return {
-      list: ({ limit = 500, ...filter }) =>
+      list: (filter) =>
         firstVisibleRows(
-          limit,
-          (rows) => incidents.list({ ...filter, limit: rows }),
+          filter,
+          (some) => incidents.list(some),
           async (incident) => {
             const redacted = await redact(incident);
             if (!redacted) return undefined;

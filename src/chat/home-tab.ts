@@ -8,6 +8,7 @@ import { objectionsToClick } from './objections.ts';
 
 /** The home tab shows this many requests as whole cards. The others appear in the list below them. */
 const MAX_CARDS = 5;
+const MAX_TRIED = 50;
 
 export interface HomeTabRequests {
   readonly cards: readonly Card[];
@@ -23,11 +24,10 @@ export async function homeTabRequests(
   records: RequestHistory,
   parts: ChatParts,
 ): Promise<HomeTabRequests> {
-  const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'], limit: 50 });
+  const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] });
   const cards: Card[] = [];
-  for (const request of open) {
+  for (const request of open.filter(({ state }) => state === 'waiting').slice(0, MAX_TRIED)) {
     if (cards.length === MAX_CARDS) break;
-    if (request.state !== 'waiting') continue;
     const card = await cardWithUsableButtons(request, { actor, place }, clicker, parts);
     if (card) cards.push(card);
   }

@@ -3,7 +3,6 @@ import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { ALL_CLUSTERS, type ChangeCommand } from '../core/commands/command.ts';
 import { commandForKind } from '../core/commands/guest-selection.ts';
 import { Failed, fail } from '../core/failure.ts';
-import type { Person } from '../core/people/person.ts';
 import { plannedVmids } from '../requests/plan-for-guests.ts';
 import { refusalOfMembers } from '../requests/refused-part.ts';
 import { againIfReservationLost } from '../requests/reservation-lost.ts';
@@ -41,7 +40,7 @@ export async function runChangeCommand(
   const options = { ...asked.parsed.options };
   const isForAll = command.spansClusters && options[CLUSTER_OPTION]?.toLowerCase() === ALL_CLUSTERS;
   if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
-  await assertBelowWaitingLimit(person, tools.parts);
+  await assertBelowWaitingLimit(asked, tools.parts);
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };
   await againIfReservationLost(async () => {
@@ -72,14 +71,20 @@ export async function runChangeCommand(
   });
 }
 
-/** Waiting requests reserve vmids and addresses that others may want. */
-async function assertBelowWaitingLimit({ id }: Person, { config, store }: ChatParts): Promise<void> {
+/** What is approved for later counts only against a further set time, so that it never blocks urgent work. */
+async function assertBelowWaitingLimit({ person, at }: CommandInvocation, { config, store }: ChatParts): Promise<void> {
   const limit = config.limits.waiting;
-  const waiting = await store.requests({ states: ['waiting'], requester: id, limit });
+  const waiting = await store.requests({
+    states: at ? ['waiting', 'approved'] : ['waiting'],
+    requester: person.id,
+    limit,
+  });
   if (waiting.length >= limit)
     fail('conflict', {
       what: `Not planned: ${limit} of your requests are still waiting`,
-      why: 'Waiting requests reserve guest numbers and addresses, which others then cannot use',
+      why: at
+        ? 'That is the limit for one person (limits.waiting), with those that are approved for later'
+        : 'Waiting requests reserve guest numbers and addresses, which others then cannot use',
       next: 'cancel some of them: {root}approval list',
     });
 }

@@ -61,7 +61,7 @@ export async function readVisibleNames(
     suggestions('alert show', 'id'),
     suggestions('run show', 'id'),
     suggestions('replication run', 'job'),
-    contexts.records(person, place).requests({ states: ['waiting', 'approved', 'running'], limit: MAX_LISTED }),
+    contexts.records(person, place).requests({ states: ['waiting', 'approved', 'running'] }),
     Promise.all(clusters.map((cluster) => contexts.alerts(person, place).silences(cluster))),
     Promise.all(clusters.map((cluster) => visibleLastSeen(cluster, asker, parts))),
   ]);

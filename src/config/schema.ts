@@ -267,7 +267,9 @@ export const configSchema = z.strictObject({
         .int()
         .min(1)
         .default(20)
-        .describe('Requests of one person that may wait for approval at the same time.'),
+        .describe(
+          'Requests of one person that may wait for approval at the same time. For a request with a set time, approved ones count too.',
+        ),
     })
     .prefault({})
     .describe('What one account may do, so that a stolen one cannot block the bot for others.'),

@@ -47,7 +47,7 @@ export interface MemoryForMetrics {
 export async function metricsText(parts: MetricParts): Promise<string> {
   const { store, outbox, clock, leading, watch, hooks, commands = new Map() } = parts;
   const now = toSeconds(clock.now());
-  const [figures, open] = await Promise.all([store.counts(), store.incidents({ states: ['open'], limit: 5000 })]);
+  const [figures, open] = await Promise.all([store.counts(), store.incidents({ states: ['open'] })]);
   const { delivered, failed, elsewhere } = outbox.counts;
   const families = [
     family('leading', '1: this process is the active one. 0: it stands by.', [{ value: leading() ? 1 : 0 }]),

@@ -28,7 +28,7 @@ export async function loadAlertsOfNotes(
   const notes = news.filter(isNoteOnCopies);
   if (notes.length === 0) return [];
   const since = toMs(Math.min(...notes.map(({ startedAt = 0 }) => startedAt)));
-  const resolved = await store.incidents({ cluster, states: ['resolved'], since, limit: 5000 });
+  const resolved = await store.incidents({ cluster, states: ['resolved'], since });
   return resolved.filter(
     ({ id, key }) => notes.some(({ incident }) => incident === key) && !loaded.some((other) => other.id === id),
   );

@@ -202,15 +202,14 @@ export class DailyReport {
   }
 
   async #backupTests(cluster: string, since: number): Promise<readonly BackupTestResult[]> {
-    const ended = await this.#parts.store.requests({ cluster, since, states: ['done', 'failed'], limit: 1000 });
-    return ended
-      .filter(({ command }) => command === 'backup test')
-      .map(({ createdAt, endedAt = createdAt, plan, state }) => ({
-        guest: `${plan.target.id} ${plan.target.name}`,
-        passed: state === 'done',
-        checked: changesOfPlan(plan).some(({ kind }) => kind === 'run-script'),
-        at: endedAt,
-      }));
+    const tests = { cluster, since, commands: ['backup test'], limit: 1000 };
+    const ended = await this.#parts.store.requests({ ...tests, states: ['done', 'failed'] });
+    return ended.map(({ createdAt, endedAt = createdAt, plan, state }) => ({
+      guest: `${plan.target.id} ${plan.target.name}`,
+      passed: state === 'done',
+      checked: changesOfPlan(plan).some(({ kind }) => kind === 'run-script'),
+      at: endedAt,
+    }));
   }
 
   async #post([first, ...others]: readonly ReportPart[]): Promise<void> {

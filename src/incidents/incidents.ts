@@ -106,8 +106,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   async #handleNews(cluster: string, news: readonly News[], at: number): Promise<void> {
     const { store } = this.#parts;
     const baseline = await this.#monitoringStarted.baseline(cluster, at);
-    const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
-    const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY), limit: 5000 });
+    const open = await store.incidents({ cluster, states: ['open'] });
+    const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
     const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
@@ -171,7 +171,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   async #tickCluster(cluster: string): Promise<void> {
     const { clock, store } = this.#parts;
     const at = clock.now();
-    const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
+    const open = await store.incidents({ cluster, states: ['open'] });
     this.#orders.update(cluster, open);
     const excuses = open.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
     const overdue = overdueRebootNews(cluster, open, excuses.downtimes, at);
@@ -341,7 +341,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   }
 
   async outcomes(cluster: string) {
-    return currentOutcomes(this.#parts, cluster, await this.list({ cluster, states: ['open'], limit: 5000 }));
+    return currentOutcomes(this.#parts, cluster, await this.list({ cluster, states: ['open'] }));
   }
 
   backupNights(cluster: string) {
@@ -356,7 +356,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */
   async resume(): Promise<void> {
     const { store } = this.#parts;
-    const open = await store.incidents({ states: ['open'], limit: 5000 });
+    const open = await store.incidents({ states: ['open'] });
     const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
     this.#catchUp.begin(open);
     this.#shared.load([...open, ...resolved], this.#parts.clock.now());

@@ -14,7 +14,7 @@ interface Parts {
 
 /** Reads the orders anew from the store, since only the leader learns when one is given or lifted. */
 export const loadKeepOffOrders = async ({ store }: Parts, cluster: string): Promise<NodeOrders> =>
-  ordersOfAlerts(await store.incidents({ cluster, states: ['open'], limit: 5000 }));
+  ordersOfAlerts(await store.incidents({ cluster, states: ['open'] }));
 
 export class KeepOffOrders {
   readonly #parts: Parts;

@@ -101,7 +101,7 @@ export class Pagers {
   /** The services are called side by side. Each hears first what has ended, then the worst, and then the oldest. */
   async #updateAll(): Promise<void> {
     const { clock, store } = this.#parts;
-    const open = await store.incidents({ states: ['open'], limit: 5000 });
+    const open = await store.incidents({ states: ['open'] });
     const resolved = await store.incidents({ states: ['resolved'], since: clock.now() - RESOLVE_WITHIN_MS });
     const worstFirst = open
       .toReversed()

@@ -34,9 +34,9 @@ export async function hasResultEnded(request: RequestRecord, parts: Parts): Prom
   const until = endingCommandOf(request.command, parts);
   if (until === undefined || request.state !== 'done') return false;
   const { cluster, createdAt, endedAt = createdAt } = request;
-  const later = await parts.store.requests({ cluster, since: createdAt, limit: MAX_REQUESTS });
+  const later = await parts.store.requests({ cluster, commands: [until], since: createdAt, limit: MAX_REQUESTS });
   for (const other of later) {
-    if (other.command !== until || !haveSameTarget(other, request) || (other.startedAt ?? 0) < endedAt) continue;
+    if (!haveSameTarget(other, request) || (other.startedAt ?? 0) < endedAt) continue;
     const steps = await parts.store.steps(other.id);
     const mayHaveTakenEffect = steps.some(
       (step) => !isUndoStep(step) && ['intent', 'done', 'in-doubt'].includes(step.state),
@@ -48,27 +48,25 @@ export async function hasResultEnded(request: RequestRecord, parts: Parts): Prom
 
 /** Lists the ids of the requests whose results this run ends, so that their cards can be redrawn. */
 export async function resultsEndedBy(request: RequestRecord, parts: Parts): Promise<readonly string[]> {
-  const endsResults = [...parts.registry.commands.keys()].some(
+  const commands = [...parts.registry.commands.keys()].filter(
     (name) => endingCommandOf(name, parts) === request.command,
   );
-  if (!endsResults || request.startedAt === undefined) return [];
+  if (commands.length === 0 || request.startedAt === undefined) return [];
   const done = await parts.store.requests({
     cluster: request.cluster,
+    commands,
     states: ['done'],
     endedSince: 0,
     limit: MAX_REQUESTS,
   });
-  return done
-    .filter((other) => endingCommandOf(other.command, parts) === request.command && haveSameTarget(other, request))
-    .map(({ id }) => id);
+  return done.filter((other) => haveSameTarget(other, request)).map(({ id }) => id);
 }
 
 /** Lists the results of the same command about the same target that no later run has ended. */
 export async function standingResultsLike(request: RequestRecord, parts: Parts): Promise<readonly RequestRecord[]> {
-  const done = await parts.store.requests({ cluster: request.cluster, states: ['done'], limit: MAX_REQUESTS });
-  const earlier = done.filter(
-    (other) => other.id !== request.id && other.command === request.command && haveSameTarget(other, request),
-  );
+  const { cluster, command } = request;
+  const done = await parts.store.requests({ cluster, commands: [command], states: ['done'], limit: MAX_REQUESTS });
+  const earlier = done.filter((other) => other.id !== request.id && haveSameTarget(other, request));
   const alike = request.state === 'done' ? [request, ...earlier] : earlier;
   const ended = await Promise.all(alike.map((other) => hasResultEnded(other, parts)));
   return alike.filter((_, index) => !ended[index]);

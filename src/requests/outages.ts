@@ -13,7 +13,7 @@ export async function readNodeOutage(
   node: string,
 ): Promise<NodeOutage | undefined> {
   const outageInIncidents = async (state: 'open' | 'resolved') => {
-    const incidents = await store.incidents({ cluster, states: [state] });
+    const incidents = await store.incidents({ cluster, states: [state], limit: state === 'open' ? undefined : 500 });
     return lastOutageOfNode(
       incidents.filter(({ key }) => key === ALERT_KEYS.node.of({ node })).flatMap(({ news }) => news),
     );

@@ -42,7 +42,7 @@ export class Reminders {
   }
 
   async tick(): Promise<void> {
-    const waiting = await this.#parts.store.requests({ states: ['waiting'], limit: 500 });
+    const waiting = await this.#parts.store.requests({ states: ['waiting'] });
     const reached = new Map<string, Stage>();
     for (const request of waiting) {
       let stage = this.#reached.get(request.id);

@@ -14,7 +14,7 @@ export async function readPlansUnderWay(
   except: string | undefined,
   now: number,
 ): Promise<readonly PlanUnderWay[]> {
-  const requests = await store.requests({ cluster, states: ['approved', 'running'], dueBy: now, limit: 1000 });
+  const requests = await store.requests({ cluster, states: ['approved', 'running'], dueBy: now });
   const others = requests.filter(({ id }) => id !== except);
   return Promise.all(
     others.map(async (other) => ({ ...other.plan, current: { steps: await readCurrentSteps(other, store) } })),

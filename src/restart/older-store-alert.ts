@@ -19,7 +19,7 @@ export async function showOlderStoreAlert(
   const groups = Map.groupBy(Object.keys(config.clusters), (name) => noticePlaces(config, name).map(placeKey).join());
   for (const clusters of groups.values()) {
     const [cluster = ''] = clusters;
-    const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
+    const open = await store.incidents({ cluster, states: ['open'] });
     const shown = open.flatMap(({ news }) => news).findLast(({ incident }) => incident === KEY);
     const time = (ms: number) => formatDateAndTime(ms, config.clusters[cluster]?.zone ?? 'UTC');
     const forgotten = `Decisions from ${time(older.from)} to ${time(older.until)} may be forgotten: denials, revoked access, silences and read-only mode.`;

@@ -67,7 +67,7 @@ export async function withoutJournaledTasks(
   if (unknown.length === 0) return [];
 
   const requests = [
-    ...(await store.requests({ states: ['running', 'undoing', 'in-doubt'], limit: 500 })),
+    ...(await store.requests({ states: ['running', 'undoing', 'in-doubt'] })),
     ...(await store.requests({ states: ['done', 'failed'], endedSince: 0 })),
   ];
   for (const { id, plan } of requests) {

@@ -112,7 +112,7 @@ export class RunLocks {
 
   async #take(locks: readonly string[], overtaken: readonly string[]): Promise<string | undefined> {
     const { id } = this.#request;
-    const begun = await this.#store.requests({ states: LOCK_HOLDING_STATES, limit: 500 });
+    const begun = await this.#store.requests({ states: LOCK_HOLDING_STATES });
     const maintenances = requestsSharingLocks(this.#request, begun).filter(({ plan }) => isNodeMaintenance(plan));
     // Up to 0.3.0 they stored all their locks.
     for (const other of maintenances) await this.#store.unlock(other.id, locks.filter(isOfGuestOrNode));

@@ -65,7 +65,7 @@ export class Runner {
     const { store, clock, cluster, leaves } = this.#parts;
     const now = clock.now();
     for (const [id, at] of this.#postponedAt) if (hasElapsed(RETRY_MS, at, now)) this.#postponedAt.delete(id);
-    const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, dueBy: now, limit: 200 });
+    const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, dueBy: now });
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id) || this.#postponedAt.has(request.id)) continue;
       if (await this.#parts.isUnchecked?.(request.id)) continue;
@@ -128,7 +128,7 @@ export class Runner {
     const { clock, store } = this.#parts;
     return requestsSharingLocks(
       request,
-      await store.requests({ states: ['approved', ...LOCK_HOLDING_STATES], dueBy: clock.now(), limit: 500 }),
+      await store.requests({ states: ['approved', ...LOCK_HOLDING_STATES], dueBy: clock.now() }),
     );
   }
 

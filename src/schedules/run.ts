@@ -123,7 +123,7 @@ class ScheduleRun {
       bot: botHome(config),
       systems: this.#parts.incidents.systems(cluster),
       requests: async (states) =>
-        withHeldLocksOnly(await store.requests({ states, cluster, dueBy: clock.now(), limit: 500 }), store),
+        withHeldLocksOnly(await store.requests({ states, cluster, dueBy: clock.now() }), store),
       people: () => listKnownPeople(people, kept),
       requestCommand: (command, options) => this.#ask(command, options),
       heldBack: planning.heldBack(this.#person, this.#place, cluster),

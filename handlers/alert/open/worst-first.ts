@@ -2,16 +2,13 @@ import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts
 import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
 import type { Severity } from '../../../src/core/alerts/news.ts';
 
-/** So many open problems are read, so that the worst is found however old it is. */
-const MAX_READ = 5000;
-
 /** Reads the open alerts that the asker may see, the worst first, and the orders to keep a node of `clusters` off. */
 export async function readOpenAlerts(
   alerts: AlertReader,
   clusters: readonly string[],
   filter: { readonly cluster?: string } = {},
 ): Promise<{ readonly open: readonly Incident[]; readonly keepOff: readonly KeepOffOrder[] }> {
-  const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
+  const unsorted = await alerts.list({ ...filter, states: ['open'] });
   const orders = await Promise.all(clusters.map((name) => alerts.orders(name)));
   const keepOff = orders.flatMap((ofCluster) => ofCluster.keepOff);
   return { open: worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert))), keepOff };

@@ -34,9 +34,10 @@ export interface LastDrain {
 const SAME_WORK_MS = toMs(DAY);
 
 export async function readLastDrain(node: string, { reader, records }: PlanContext): Promise<LastDrain> {
-  const ended = await records.requests({ states: ['done', 'failed', 'in-doubt'], endedSince: 0, limit: 500 });
+  const filter = { cluster: reader.name, commands: [...EMPTYING_COMMANDS, 'node return'], endedSince: 0, limit: 500 };
+  const ended = await records.requests({ ...filter, states: ['done', 'failed', 'in-doubt'] });
   const newestFirst = ended
-    .filter(({ cluster, startedAt }) => cluster === reader.name && startedAt)
+    .filter(({ startedAt }) => startedAt)
     .map((request) => narrowToStage(request, node))
     .filter(({ plan }) => plan.target.id === node)
     .toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))

@@ -14,7 +14,7 @@ export const guestsDownOption = yesNoOption('down', 'Shut down guests that canno
 
 /** A run whose result is unknown still holds the lock of the nodes, and would keep this one waiting. */
 export async function assertNoNodeRunInDoubt({ reader, records }: PlanContext, what: string): Promise<void> {
-  const inDoubt = await records.requests({ states: ['in-doubt'], limit: 500 });
+  const inDoubt = await records.requests({ states: ['in-doubt'] });
   const run = inDoubt.find(
     ({ plan, state }) => state === 'in-doubt' && plan.locks.includes(nodeMaintenanceLock(reader.name)),
   );

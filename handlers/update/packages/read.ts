@@ -15,6 +15,6 @@ export async function readFreshUpdates(node: string, nodes: NodeUpdateReader, no
 
 /** Newer lists would change what a node is to install, and it would then refuse the update that people approved. */
 export async function isUpdateOpen(cluster: string, records: Pick<RequestHistory, 'requests'>): Promise<boolean> {
-  const open = await records.requests({ states: ['waiting', 'approved', 'running'], limit: 500 });
+  const open = await records.requests({ states: ['waiting', 'approved', 'running'] });
   return open.some((request) => request.cluster === cluster && request.command === 'node update');
 }

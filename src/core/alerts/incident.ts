@@ -188,7 +188,7 @@ export interface IncidentFilter {
   readonly states?: readonly Incident['state'][];
   /** Only incidents that changed at this time or later match. It is in epoch milliseconds. */
   readonly since?: number;
-  /** The default is 500. */
+  /** Without it, all that match are listed. */
   readonly limit?: number;
 }
 

@@ -18,6 +18,7 @@ import type { Defaults } from '../site/defaults.ts';
 import type { BotLocation, ClusterSite } from '../site/locations.ts';
 import type { AuditFilter } from '../store/audit-chain.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
+import type { FoundRows, RequestFilter } from '../store/store.ts';
 import type { StoreDoubt } from '../store/store-doubt.ts';
 import type { SystemName } from '../systems/systems.ts';
 import type { ZfsCopyReport } from '../systems/zfs-copies.ts';
@@ -122,6 +123,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
    * The plans of the other approved or running requests in this cluster, no matter who asked. They must never be shown.
    */
   underWay(): Promise<readonly PlanUnderWay[]>;
+  /** The requests that are set for no later than `at`: the approved ones, and with `previous` those that have begun. */
+  setEarlier?(): Promise<readonly RequestRecord[]>;
   /**
    * When the command plans again right before its run, this is the approved plan. Keep its choices where they still
    * hold.
@@ -236,12 +239,7 @@ export interface AlertContext extends CommandContext {
 
 /** Reads past and present requests, their runs and the audit. It shows only what the asker may see. */
 export interface RequestHistory {
-  requests(filter: {
-    readonly states?: readonly RequestRecord['state'][];
-    /** With this, the last to end comes first, instead of the last that was asked for. */
-    readonly endedSince?: number;
-    readonly limit?: number;
-  }): Promise<readonly RequestRecord[]>;
+  requests(filter: RequestFilter): Promise<FoundRows<RequestRecord>>;
   /** It throws `not-found` with a hint. */
   request(id: string): Promise<RequestRecord>;
   run(id: string): Promise<RunRecord>;
@@ -253,7 +251,7 @@ export interface RequestHistory {
    */
   audit(id: string): Promise<readonly AuditEntry[]>;
   /** The newest record comes first. */
-  search(filter: AuditFilter): Promise<readonly AuditEntry[]>;
+  search(filter: AuditFilter): Promise<FoundRows<AuditEntry>>;
 }
 
 /** What an option knows when it decides which values are suggested. */

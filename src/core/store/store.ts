@@ -180,9 +180,14 @@ export interface RequestFilter {
   readonly endedSince?: number;
   /** Leaves out the approved requests whose set time is later than this. */
   readonly dueBy?: number;
-  /** The default is 100. */
+  /** Only requests of these commands match, so that others do not use up the limit. */
+  readonly commands?: readonly string[];
+  /** Without it, all open requests are listed, but only 100 where ended ones match too. */
   readonly limit?: number;
 }
+
+/** `isCut` says that the search gave up before it had as many rows as were asked for: older ones may match too. */
+export type FoundRows<T> = readonly T[] & { readonly isCut?: true };
 
 export class LostLead extends Error {
   override readonly name = 'LostLead';
