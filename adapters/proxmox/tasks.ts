@@ -216,8 +216,10 @@ export async function listGuestTasks(
   who?: string,
 ): Promise<readonly string[]> {
   const since = Math.max(0, Math.floor(toSeconds(sinceMs)));
-  const read = apiReads.tasks(node, vmid, since);
-  const rows = await fetchAnswer(client, read, TasksAnswer);
+  const fetchRows = (limit: number) => fetchAnswer(client, apiReads.tasks(node, vmid, since, limit), TasksAnswer);
+  let rows = await fetchRows(100);
+  // Callers take a task that is not listed for one that never ran, so a full list is read again with more room.
+  for (let limit = 100; rows.length === limit; limit *= 10) rows = await fetchRows(limit * 10);
   const tasks: { upid: string; start: number }[] = [];
   for (const { upid } of rows) {
     const task = readUpid(upid);

@@ -1,6 +1,7 @@
 import type { Card } from '../../src/core/chat/card.ts';
 import { Failed, isLastingRefusal } from '../../src/core/failure.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { linesAtMost } from '../../src/core/text/format.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { slackErrorCode } from './api.ts';
 import { FOOTER_MAX } from './limits.ts';
@@ -64,7 +65,7 @@ export async function sendCard<T>(
 function renderTextOnly(card: Card): SlackMessageBody {
   const { title, tone, lines = [], code = [], footer = '', tip = '' } = card;
   const shown = truncate(
-    [title, ...lines.slice(0, 10), tip]
+    [title, ...linesAtMost(lines, 10), tip]
       .filter((line) => line !== '')
       .map((line) => visibleLine(cardTextAsString(line)))
       .join('\n'),

@@ -3,7 +3,7 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { formatIsoDateTime } from '../../src/core/text/format.ts';
+import { formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { alertIdOption } from '../options/index.ts';
 
 const MAX_NEWS = 30;
@@ -21,7 +21,7 @@ export const alertShow = defineCommand({
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
-    const posted = news.slice(-MAX_NEWS).map((item) => newsLine(item, zone));
+    const posted = linesAtMost(news.map((item) => newsLine(item, zone)).reverse(), MAX_NEWS).reverse();
     const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
     if (held !== undefined) facts.push({ label: 'Not posted', value: held });
     if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });

@@ -14,7 +14,7 @@ import { defineCommand, type ReadContext } from '../../src/core/commands/command
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatAge, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatDayNear, formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
@@ -66,9 +66,10 @@ function toneOf(rows: readonly GuestBackupState[], { unread }: BackupInventory):
 function excuseLines(rows: readonly GuestBackupState[], { clock, zone }: ReadContext): string[] {
   const describe = ({ excuse }: GuestBackupState) =>
     excuse && `Waiting for ${excuse.by} until ${formatDayNear(toMs(excuse.until), clock.now(), zone)}`;
-  return [...Map.groupBy(rows, describe)]
-    .flatMap(([says, some]) => (says ? `${says}: ${nameGuests(some)}` : []))
-    .slice(0, MAX_NAMED);
+  const lines = [...Map.groupBy(rows, describe)].flatMap(([says, some]) =>
+    says ? `${says}: ${nameGuests(some)}` : [],
+  );
+  return linesAtMost(lines, MAX_NAMED);
 }
 
 function lostChunksLines(rows: readonly GuestBackupState[], { backups }: BackupInventory): string[] {

@@ -6,7 +6,7 @@ import type { FilePath } from '../../src/core/node-program/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
-import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { countOf, formatDayNear, formatFileSize, formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { displayPath, typedPath } from '../guest/file-paths.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
@@ -139,10 +139,8 @@ function searchLines(found: FoundVersions): readonly CardText[] {
   if (found.isDeleted) lines.push('There is no current version.');
   if (found.isDeleted && found.versions.every(isUnopened)) lines.push('If it was not deleted, check the spelling.');
   lines.push(...obstacleLines(found.obstacle), ...fileInBindMountLines(found));
-  for (const { from, why, real } of found.troubles.slice(0, 3)) {
-    const realPath = real ? `, real path ${real}` : '';
-    lines.push(`${from}: ${why}${realPath}`);
-  }
+  const troubles = found.troubles.map(({ from, why, real }) => `${from}: ${why}${real ? `, real path ${real}` : ''}`);
+  lines.push(...linesAtMost(troubles, 3));
   for (const source of found.missing) lines.push(cardText`Not checked: ${source}`);
   return lines;
 }

@@ -7,8 +7,7 @@ import type { JumpKey } from '../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { type Grant, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/store/kept-records.ts';
-import { countOf } from '../../src/core/text/format.ts';
-import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { readAccountsAndHomes, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
 import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { describeStrayHome } from '../ssh/accounts/stray-homes.ts';
@@ -288,9 +287,8 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
   const container = news.find(({ place }) => typeof place === 'number')?.place;
   const lines: string[] = [];
   for (const kind of kinds) {
-    const ofKind = news.filter((found) => found.kind === kind);
-    lines.push(`${HEADINGS[kind]}:`, ...ofKind.slice(0, MAX_LINES).map(({ says }) => says));
-    if (ofKind.length > MAX_LINES) lines.push(moreItemsNote(ofKind.length - MAX_LINES, 'line'));
+    const ofKind = news.filter((found) => found.kind === kind).map(({ says }) => says);
+    lines.push(`${HEADINGS[kind]}:`, ...linesAtMost(ofKind, MAX_LINES));
   }
   lines.push(...(await perhapsRevokedLines(news, context)));
   const vmidOption = container === undefined ? '' : ` vmid:${container}`;

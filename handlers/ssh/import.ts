@@ -7,8 +7,7 @@ import { type Json, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } fro
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf } from '../../src/core/text/format.ts';
-import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
@@ -86,12 +85,7 @@ export const sshAdopt = defineCommand({
 const MAX_LINES = 12;
 
 /** These lines say whose the accounts are. The keys are in the details of the card. */
-const ownerLines = ({ intent }: Plan<ImportIntent>): readonly string[] => shortened(intent.accounts ?? intent.matches);
-
-function shortened(lines: readonly string[]): readonly string[] {
-  if (lines.length <= MAX_LINES) return lines;
-  return [...lines.slice(0, MAX_LINES), moreItemsNote(lines.length - MAX_LINES, 'line')];
-}
+const ownerLines = ({ intent }: Plan<ImportIntent>) => linesAtMost(intent.accounts ?? intent.matches, MAX_LINES);
 
 async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBody<ImportIntent>> {
   const { kept, nodes, reader } = context;

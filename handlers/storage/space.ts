@@ -4,7 +4,7 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import { Failed, fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
-import { formatBytes, formatPercent } from '../../src/core/text/format.ts';
+import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
@@ -157,7 +157,7 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
     tone: isTight ? 'warning' : 'plain',
     lines,
     table: tableOf(holders),
-    code: commands.length > 0 ? [commands.slice(0, MAX_COMMANDS).join('\n')] : undefined,
+    code: commands.length > 0 ? [linesAtMost(commands, MAX_COMMANDS, (more) => `# ${more}`).join('\n')] : undefined,
     offers: deletable.flatMap(({ go }) => go?.offer ?? []).slice(0, MAX_BUTTONS),
     footer,
   };

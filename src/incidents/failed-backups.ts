@@ -4,6 +4,7 @@ import { asText } from '../core/basics/json.ts';
 import type { CardText, CommandOffer } from '../core/chat/card.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { BACKUP_FAILED } from '../core/text/common-words.ts';
+import { linesAtMost } from '../core/text/format.ts';
 import { quoted, vmidsIn } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { distinctOffers } from './distinct-offers.ts';
@@ -48,11 +49,12 @@ const MAX_JOB_LINES = 3;
 export function failedJobLines(open: readonly News[]): readonly CardText[] {
   const failures = open.filter(({ kind }) => isFailedBackup(kind));
   const distinct = new Map(failures.map((news) => [[news.jobId, news.facts?.storage].join(), news]));
-  return [...distinct.values()].slice(0, MAX_JOB_LINES).flatMap(({ jobId, facts }): CardText[] => {
+  const lines = [...distinct.values()].flatMap(({ jobId, facts }): CardText[] => {
     const storage = facts?.storage;
     if (!jobId) return storage ? [`Storage: ${storage}`] : [];
     return [cardText`Job: ${quoted(facts?.jobName ?? jobId)}${storage ? `, to storage ${storage}` : ''}`];
   });
+  return linesAtMost(lines, MAX_JOB_LINES);
 }
 
 const MAX_BUTTONS = 3;

@@ -7,7 +7,7 @@ import { severityRank } from '../core/alerts/severity.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../core/text/common-words.ts';
-import { countOf } from '../core/text/format.ts';
+import { countOf, linesAtMost } from '../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
 import type { IncidentParts } from './parts.ts';
@@ -127,7 +127,7 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   const lines = looks.flatMap(keepOffLines);
   const doubtful = known.filter(({ outcomes }) => outcomes.doubts.length > 0);
   for (const { cluster, outcomes } of doubtful.slice(0, MAX_DOUBTS))
-    lines.push(...outcomes.doubts.slice(0, MAX_DOUBTS).map((line) => cardText`${cluster}: ${line}`));
+    lines.push(...linesAtMost(outcomes.doubts, MAX_DOUBTS).map((line) => cardText`${cluster}: ${line}`));
   if (doubtful.length > MAX_DOUBTS) lines.push(`Also not confirmed OK: ${names(doubtful.slice(MAX_DOUBTS))}`);
   if (unknown.length > 0) lines.push(`State unknown so far: ${names(unknown)}`);
   if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);

@@ -6,6 +6,7 @@ import { isAboutWholeQuestion, outcomeId, type Question, type ShownOutcome } fro
 import { doubtLines, listOutcomes } from '../core/alerts/outcome-text.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { cardText } from '../core/text/card-text.ts';
+import { linesAtMost } from '../core/text/format.ts';
 import { alertKeyOf, currentOutcomes } from './current-outcomes.ts';
 import { describeNewsSubject } from './group-card.ts';
 import { openMembers } from './grouping.ts';
@@ -75,7 +76,7 @@ export class UncoveredOutcomes {
     const [first] = bad;
     if (!first) return [];
     const { bad: kind, next } = ALERTS[first.question];
-    const lines = doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC').slice(0, MAX_LINES);
+    const lines = linesAtMost(doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC'), MAX_LINES);
     const guests = [...new Map(bad.flatMap(({ guest }) => (guest ? [[guest.vmid, guest]] : []))).values()];
     const seconds = Math.floor(toSeconds(at));
     return [

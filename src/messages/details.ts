@@ -7,7 +7,7 @@ import { fail } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { CardReaders, Store, StoredDetails } from '../core/store/store.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
-import { moreItemsNote } from '../core/text/untrusted.ts';
+import { linesAtMost } from '../core/text/format.ts';
 import { escalatedCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
 import { placeKey } from './places.ts';
 
@@ -60,8 +60,7 @@ const shortHash = (value: unknown): string =>
 function foldedPartOf(card: Card): FoldedPart {
   // The answer to a click has no files.
   const { actions = [], details: all = [], title } = withoutPlanFile(card);
-  const details = all.slice(0, MAX_STORED_LINES).filter((line) => line !== '');
-  if (all.length > MAX_STORED_LINES) details.push(moreItemsNote(all.length - MAX_STORED_LINES, 'line'));
+  const details = linesAtMost(all, MAX_STORED_LINES).filter((line) => line !== '');
   return { title, details, actions: actions.flatMap(({ isInDetails, ...button }) => (isInDetails ? [button] : [])) };
 }
 

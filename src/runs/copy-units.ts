@@ -48,7 +48,8 @@ async function readFailedUnits(
     if (ctunits?.state !== 'ok') return { unknown: ctunits?.why ?? `${node} gave no answer` };
     const container = factsSchema.safeParse(ctunits.facts).data?.containers[0];
     if (!container?.facts) return { unknown: container?.why ?? `the answer of ${node} cannot be read` };
-    return { failed: container.facts.filter(({ active }) => active === 'failed').map(({ name }) => name) };
+    const unknown = units.length < names.length ? `only ${units.length} of these services were looked up` : undefined;
+    return { unknown, failed: container.facts.filter(({ active }) => active === 'failed').map(({ name }) => name) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { unknown: error.failure.why };

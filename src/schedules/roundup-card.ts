@@ -1,8 +1,7 @@
 import type { Card, CardFile, Tone } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ShortNotice } from '../core/commands/schedule.ts';
-import { countOf } from '../core/text/format.ts';
-import { moreItemsNote } from '../core/text/untrusted.ts';
+import { countOf, linesAtMost } from '../core/text/format.ts';
 
 /** These cards stand for the notices of several clusters. */
 
@@ -28,12 +27,11 @@ const countClusters = (parts: readonly RoundupPart[]): string =>
 export function threadRoundupCard(parts: readonly RoundupPart[]): Card {
   const sorted = worstFirst(parts);
   const { title = '', tone = 'plain' } = sorted[0]?.card ?? {};
-  const lines = sorted.slice(0, MAX_TITLES).map(({ cluster, card }) => `${cluster}: ${card.title}`);
-  if (parts.length > MAX_TITLES) lines.push(moreItemsNote(parts.length - MAX_TITLES, 'line'));
+  const lines = sorted.map(({ cluster, card }) => `${cluster}: ${card.title}`);
   return {
     title: `${title}, and ${parts.length - 1} more`,
     tone,
-    lines: [...lines, 'Each has its whole card in the thread.'],
+    lines: [...linesAtMost(lines, MAX_TITLES), 'Each has its whole card in the thread.'],
     footer: countClusters(parts),
   };
 }

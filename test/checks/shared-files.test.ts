@@ -36,6 +36,12 @@ describe('the search for keys under other names', () => {
     expect(patterns).toEqual([]);
   });
 
+  test('finds the linked keys of the last of many accounts', async () => {
+    const text = Array.from({ length: 30 }, (_, n) => `u${n}:x:5:5::/u${n}:/bin/sh`).join('\n');
+    const { finds } = await search({ '/etc/passwd': { text }, '/u29/.ssh/authorized_keys': { target: '/srv/keys' } });
+    expect(finds('/srv/keys')).toBe(true);
+  });
+
   test('takes neither blanks nor the equals sign for a path', async () => {
     expect((await sshd('AuthorizedKeysFile  =  /srv/a  /srv/b ')).patterns).toHaveLength(2);
   });

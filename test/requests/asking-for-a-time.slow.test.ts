@@ -69,6 +69,17 @@ test.each([
   expect(world.writes().at(-1)).toBe('POST /nodes/ovh1/lxc/102/status/reboot');
 });
 
+test('what is approved for later counts against the limit of waiting requests, but blocks no work now', async () => {
+  await open({ config: { limits: { waiting: 1 } } });
+  await world.oscar.says('backup run 102 at:22:00');
+  await world.oscar.clicks('Confirm');
+  await world.becomes('approved');
+  await world.oscar.says('backup run 101 at:23:00');
+  await world.oscar.reads('Not planned: 1 of your requests', 'limits.waiting');
+  await world.oscar.says('backup run 117');
+  await world.oscar.reads('back up CT 117');
+});
+
 test('other requests and the list show what is approved for tonight', async () => {
   await open();
   await world.oscar.says('backup run 102 at:22:00');

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
+import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { unlessRefused } from '../../cluster/reading/attempt.ts';
 
 /** This file knows which files of a container decide who gets in, or run as root. */
@@ -37,9 +38,6 @@ export const isAccessFile = (path: string): boolean => WELL_KNOWN.some((pattern)
 export const isAboveAccessFiles = (path: string): boolean =>
   /^\/(?:etc(?:\/systemd)?|root|home(?:\/[^/]+)?|lib|usr(?:\/lib|\/local)?|var(?:\/spool)?)$/.test(path);
 
-/** Each home costs its node a question. */
-const MOST_HOMES = 20;
-
 /**
  * Finds files that decide on access under a name that does not show it: a link below /etc or among somebody's keys leads
  * to them, or sshd is told to read keys there. A path that the node refuses adds nothing. Without an answer it throws.
@@ -66,13 +64,13 @@ async function linkedKeys(guest: Guest, nodes: NodeReader): Promise<readonly str
     const [home, shell = ''] = line.split(':').slice(5);
     if (home && /sh(?:ell)?$/.test(shell)) homes.add(home);
   }
-  const pending = [...homes].slice(0, MOST_HOMES).map(async (home) => {
+  const pending = mapWithLimit([...homes], async (home) => {
     const keys = posix.join(home, '.ssh/authorized_keys');
     const target = (await readIfPossible(keys, guest, nodes))?.target;
     if (target === undefined) return [];
     return [resolveLink(keys, target)];
   });
-  return (await Promise.all(pending)).flat();
+  return (await pending).flat();
 }
 
 async function keysOfSshd(guest: Guest, nodes: NodeReader): Promise<readonly string[]> {

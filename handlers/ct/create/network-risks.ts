@@ -11,6 +11,7 @@ import {
   parseIpInNetwork,
 } from '../../../src/core/network/ip-addresses.ts';
 import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import { listAtMost } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
 import { type TakenAddresses, withoutReadForApproval } from '../../guest/taken-addresses.ts';
@@ -139,7 +140,7 @@ function withoutOwnMistakes(neighbours: readonly NeighbourCard[], isDefault: boo
 
 function describeMisfit({ cidr }: GuestAddress, link: NodeLink, subnets: readonly Subnet[]): string {
   const networks = new Set(subnets.flatMap((subnet) => parseIpInNetwork(subnet.cidr) ?? []).map(formatIpNetwork));
-  const there = networks.size > 0 ? `, which has ${[...networks].slice(0, 3).join(', ')}` : '';
+  const there = networks.size > 0 ? `, which has ${listAtMost([...networks], 3)}` : '';
   return `${cidr} fits no known network on ${describeLink(link)}${there}, so the guest may be unreachable.`;
 }
 

@@ -3,8 +3,7 @@ import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
-import { countOf } from '../../../src/core/text/format.ts';
-import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
+import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle, SINGLE_NODE_ADVICE } from './page.ts';
@@ -23,8 +22,8 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     lines.push(
       cardText`Away now: ${away}.${aside` While the bot works, start its guests with ${commandText('ct recover')}.`}`,
     );
-  for (const change of changes.slice(0, MAX_CHANGES)) lines.push(`Changed since ${since}: ${change}`);
-  if (changes.length > MAX_CHANGES) lines.push(moreItemsNote(changes.length - MAX_CHANGES, 'line'));
+  const changed = changes.map((change) => `Changed since ${since}: ${change}`);
+  lines.push(...linesAtMost(changed, MAX_CHANGES));
   const guests = state.members.map(({ detail }) => detail);
   const files: Card['files'] = [
     { name: `${name}.html`, type: 'text/html', text: await toHtml(recoveryPlanTitle(plan), page) },

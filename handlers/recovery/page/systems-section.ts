@@ -1,8 +1,7 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { SystemReport } from '../../../src/core/systems/systems.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { formatDateAndTime } from '../../../src/core/text/format.ts';
-import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
+import { formatDateAndTime, linesAtMost } from '../../../src/core/text/format.ts';
 import type { RecoveryState } from '../forecast/cluster-state.ts';
 import { type DocumentBlock, type DocumentText, strong } from './document.ts';
 
@@ -26,16 +25,12 @@ export function systemsSection({ systems, zone }: RecoveryState): readonly Docum
 }
 
 function problemTexts({ troubles, unknown = [] }: SystemReport, zone: string): readonly DocumentText[] {
-  const texts: DocumentText[] = [];
-  for (const { title, since, next } of troubles.slice(0, MAX_LINES))
-    texts.push([
-      strong('Not OK when this plan was made:'),
-      ` ${cardTextAsString(title)}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${cardTextAsString(next.says)}`,
-    ]);
-  if (troubles.length > MAX_LINES) texts.push(moreItemsNote(troubles.length - MAX_LINES, 'line'));
-  for (const why of unknown.slice(0, MAX_LINES))
-    texts.push([strong('Unknown when this plan was made:'), ` ${cardTextAsString(why)}`]);
-  return texts;
+  const notOk = troubles.map(({ title, since, next }) => [
+    strong('Not OK when this plan was made:'),
+    ` ${cardTextAsString(title)}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${cardTextAsString(next.says)}`,
+  ]);
+  const unread = unknown.map((why) => [strong('Unknown when this plan was made:'), ` ${cardTextAsString(why)}`]);
+  return [...linesAtMost(notOk, MAX_LINES), ...linesAtMost(unread, MAX_LINES)];
 }
 
 /** These notes say how the systems are built, so they do not change with today's state. */

@@ -6,7 +6,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { ReportTable, SystemTrouble } from '../../../src/core/systems/systems.ts';
 import { improvementText } from '../../../src/core/systems/systems.ts';
 import { cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
-import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
 
@@ -34,22 +34,22 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   }
   lines.push(...troubleLines(troubles, visible, context));
   const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`Unknown: ${why}`);
-  lines.push(...firstOf(unknown, MAX.unknown));
+  lines.push(...linesAtMost(unknown, MAX.unknown));
   for (const status of statuses) {
     const { report } = status;
     if (report !== worst.report) lines.push(statusLine(status));
-    lines.push(...firstOf(report.lines ?? [], MAX.lines));
+    lines.push(...linesAtMost(report.lines ?? [], MAX.lines));
   }
 
   // A card has room for one table, so the others become lines.
   const withTable = reports.find(({ table }) => table?.rows.length);
   const background: CardText[] = [];
   for (const report of reports) {
-    if (report.table && report !== withTable) background.push(...firstOf(asLines(report.table), MAX.lines));
+    if (report.table && report !== withTable) background.push(...linesAtMost(asLines(report.table), MAX.lines));
   }
   const advice = reports.flatMap((report) => report.advice ?? []);
   const improvements = advice.map((item) => cardText`To improve: ${improvementText(item)}`);
-  background.push(...firstOf(improvements, MAX.advice));
+  background.push(...linesAtMost(improvements, MAX.advice));
 
   const details = others.map((trouble) =>
     joinText([cardText`${trouble.title}.`, ...meaningLines(trouble, visible), nextStep(trouble.next)], ' '),
@@ -71,7 +71,9 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     nodes: troubles.flatMap(({ nodes = [] }) => nodes),
     lines,
     table: withTable?.table && shortenTable(withTable.table),
-    code: commands.filter((block) => block.length > 0).map((block) => firstOf(block, MAX.commands, '# ').join('\n')),
+    code: commands
+      .filter((block) => block.length > 0)
+      .map((block) => linesAtMost(block, MAX.commands, (more) => `# ${more}`).join('\n')),
     details,
     footer: statuses.map(({ report, age }) => `${report.title} checked ${formatAge(age)} ago`).join(' · '),
   };
@@ -100,13 +102,7 @@ function meaningLines({ means, guests }: SystemTrouble, visible: Visible): reado
     .filter(({ vmid }) => visible.has(vmid))
     .map(({ vmid, name = '' }) => `${vmid} ${name}`.trim());
   if (names.length === 0) return means;
-  return [...means, `${guests.says}: ${firstOf(names, MAX.guests).join(', ')}.`];
-}
-
-/** Cuts a list to its limit, and says in one more item how many are left out. */
-function firstOf<T>(items: readonly T[], limit: number, prefix = ''): readonly (T | string)[] {
-  if (items.length <= limit) return items;
-  return [...items.slice(0, limit), `${prefix}… ${items.length - limit} more`];
+  return [...means, `${guests.says}: ${listAtMost(names, MAX.guests)}.`];
 }
 
 function asLines({ columns, rows }: ReportTable): readonly string[] {

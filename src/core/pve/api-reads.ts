@@ -168,8 +168,8 @@ export const apiReads = {
       feature: 'snapshot',
     }),
   /** Without `source=all` Proxmox shows no running task. `since` is in seconds of the node's clock. */
-  tasks: (node: string, vmid: number, since: number) =>
-    read(`the tasks of ${vmid} on ${node}`, ['nodes', node, 'tasks'], { source: 'all', vmid, since, limit: 100 }),
+  tasks: (node: string, vmid: number, since: number, limit = 100) =>
+    read(`the tasks of ${vmid} on ${node}`, ['nodes', node, 'tasks'], { source: 'all', vmid, since, limit }),
   tasksOfType: (node: string, since: number, type: string) =>
     read(`the tasks of ${node}`, ['nodes', node, 'tasks'], {
       source: 'all',

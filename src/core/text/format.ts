@@ -1,6 +1,7 @@
 import { DateTime } from 'luxon';
 import { GIB, MIB } from '../basics/byte-units.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../basics/time-units.ts';
+import { moreItemsNote } from './untrusted.ts';
 
 /** These functions write sizes and times with their units, as cards and the command line show them. */
 
@@ -166,6 +167,12 @@ export function formatFileSize(bytes: number): string {
 export function listAtMost(names: readonly string[], most: number): string {
   const first = names.slice(0, most).join(', ');
   return names.length > most ? `${first} and ${names.length - most} more` : first;
+}
+
+/** Keeps the first lines, and ends with `… 3 more lines` if it left some out. `note` can add where to find them. */
+export function linesAtMost<T>(lines: readonly T[], most: number, note = (more: string) => more): (T | string)[] {
+  if (lines.length <= most) return [...lines];
+  return [...lines.slice(0, most), note(moreItemsNote(lines.length - most, 'line'))];
 }
 
 /** This is {@link listAtMost}, but it shows a single name that is left: "and 1 more" is hardly shorter. */

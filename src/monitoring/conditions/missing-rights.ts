@@ -9,6 +9,7 @@ import {
   PERMISSIONS_ENDPOINT,
   type RightsTable,
 } from '../../core/site/monitoring-rights.ts';
+import { linesAtMost } from '../../core/text/format.ts';
 import { missingRightsKey, rightsSourceOf } from '../detectors/rights/sight.ts';
 import type { Trouble } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
@@ -70,7 +71,7 @@ function describeGaps(source: string, gaps: readonly MonitoringGap[]): Trouble<T
   const advice = {
     id: 'grant-rights',
     says: 'remove any role NoAccess from the token and its user, and give both the missing rights as root.',
-    shell: [...shell].slice(0, MAX_SHELL_LINES),
+    shell: linesAtMost([...shell], MAX_SHELL_LINES, (more) => `# ${more}: see bascule doctor`),
     further: [`If that is meant to be so, add ${key} to systems.ignore in the config.`],
     needs: [],
   };

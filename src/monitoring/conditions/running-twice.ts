@@ -156,7 +156,7 @@ function secondCopies(memory: RunningTwiceMemory, node: string, listed: ListedGu
     .map(({ id }) => id);
   const words = describeCopies(node, listed, howToStop(node, listed, jobs));
   const owners = listed.map((guest) => [guest.node, guest.status === 'stopped'] as const);
-  const commands = listed.slice(0, MAX_NAMED).map(stopSecondCopyCommand);
+  const commands = listed.map(stopSecondCopyCommand);
   return {
     key: `twice/${node}`,
     told: { node, guests, owners, enabledJobs: jobs, jobs: [...new Set([...(posted?.jobs ?? []), ...jobs])] },
@@ -202,7 +202,7 @@ function describeCopies(node: string, guests: readonly ListedGuest[], advice: Ad
 function howToStop(node: string, guests: readonly ListedGuest[], jobs: readonly string[]): Advice {
   const stop = `stop the copy on ${node}, with the ${guests.length === 1 ? 'line' : 'lines'} below, as root there.`;
   const compare = 'Afterwards compare the data of both copies, before replication runs again.';
-  const shell = guests.slice(0, MAX_NAMED).map((guest) => [guestPart(guest, stopSecondCopyCommand(guest))]);
+  const shell = guests.map((guest) => [guestPart(guest, stopSecondCopyCommand(guest))]);
   if (jobs.length === 0) return { id: 'stop-second-copy', says: stop, needs: [], further: [compare], shell };
   const says = cardText`disable replication ${jobList(jobs, MAX_NAMED)}, or it deletes what ${node} has written.`;
   return { id: 'disable-replication', says, needs: [], further: [`Then ${stop}`, compare], shell };

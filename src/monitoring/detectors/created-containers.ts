@@ -5,6 +5,7 @@ import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
 import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
+import { linesAtMost } from '../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
 import { numberedLogLines, TASK_PATH } from './task-rows.ts';
@@ -56,7 +57,7 @@ function followTask(memory: CreatedContainersMemory, upid: string, data: unknown
   const state = TaskStatus.safeParse(data).data;
   if (state?.status === 'stopped' && state.exitstatus) creation.exit = state.exitstatus;
   const warnings = numberedLogLines(data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
-  if (warnings.length > 0) creation.warnings = warnings.slice(0, 10);
+  if (warnings.length > 0) creation.warnings = linesAtMost(warnings, 10);
 }
 
 function seeConfig(memory: CreatedContainersMemory, path: string, data: unknown, at: number, world: DetectorWorld) {

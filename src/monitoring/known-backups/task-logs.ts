@@ -84,9 +84,10 @@ export class BackupTaskLogs {
     const [nodes, rights] = await Promise.all([reader.nodes(), reader.permissions()]);
     const since = Math.floor(toSeconds(this.#clock.now())) - HISTORY;
     const online = nodes.filter((node) => node.online).map(({ name }) => name);
+    const cut: string[] = [];
     // Without Sys.Audit a node lists only the token's own tasks, and does not say so.
     const lists = await mapWithLimit(online, async (node) =>
-      hasPrivilegeOnPath(rights, `/nodes/${node}`, 'Sys.Audit') ? this.#listEndedTasks(node, since) : undefined,
+      hasPrivilegeOnPath(rights, `/nodes/${node}`, 'Sys.Audit') ? this.#listEndedTasks(node, since, cut) : undefined,
     );
     for (const [upid, { start }] of this.#runs) if (start < since) this.#runs.delete(upid);
 
@@ -99,12 +100,12 @@ export class BackupTaskLogs {
     return {
       runs: [...this.#runs.values()],
       offline: nodes.filter((node) => !node.online).map(({ name }) => name),
-      unread: [...new Set([...unlisted, ...withUnreadLogs])],
+      unread: [...new Set([...unlisted, ...cut, ...withUnreadLogs])],
       answered: online.length - unlisted.length,
     };
   }
 
-  async #listEndedTasks(node: string, since: number): Promise<readonly BackupTask[] | undefined> {
+  async #listEndedTasks(node: string, since: number, cut: string[]): Promise<readonly BackupTask[] | undefined> {
     const query = `typefilter=vzdump&source=all&since=${since}&limit=${MAX_TASKS_PER_NODE}`;
     const ask = () => this.#connection.observe(`/nodes/${node}/tasks?${query}`);
     // Only a command's deadline makes this fail, and then the node counts as one that does not list its tasks.
@@ -113,6 +114,7 @@ export class BackupTaskLogs {
     );
     const data = answer?.data;
     if (!Array.isArray(data)) return undefined;
+    if (data.length >= MAX_TASKS_PER_NODE) cut.push(node);
     return tasksWithUpid(data).flatMap(({ upid, status }) => {
       const id = readUpid(upid);
       return id && status && status !== 'RUNNING' ? [{ upid, node, start: id.start }] : [];

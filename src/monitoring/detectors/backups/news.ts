@@ -13,7 +13,7 @@ import {
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { BACKUP_FAILED } from '../../../core/text/common-words.ts';
-import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
+import { capitalize, countOf, formatDuration, linesAtMost } from '../../../core/text/format.ts';
 import { guestPart, guestsPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { truncate } from '../../../core/text/untrusted.ts';
 import { guestList } from '../guest-names.ts';
@@ -212,7 +212,8 @@ function detailLines(
   if (failed.length > MAX_ERROR_LINES) lines.push([guestsPart(failed, `and ${failed.length - MAX_ERROR_LINES} more`)]);
   if (neverTried.length > 0) lines.push(cardText`Never tried: ${guestList(neverTried, 12)}`);
   if (verdict.kind === 'backup-succeeded-with-warnings') {
-    lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => [quoted(words)]));
+    const all = remarks.map(({ words }) => [quoted(words)]);
+    lines.push(...linesAtMost(all, MAX_REMARK_LINES, () => 'The task log has more warnings.'));
   } else {
     // The failure of one guest must not hide that the backup of another lacks files.
     for (const { words, guests: names } of remarks.filter((one) => one.guests.length > 0).slice(0, MAX_REMARK_LINES)) {

@@ -2,7 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectedNews, type DetectorWorld, endFields, endsAs } from '../../../core/alerts/news.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { listFirstNames } from '../../../core/text/format.ts';
+import { linesAtMost, listFirstNames } from '../../../core/text/format.ts';
 import { agePart, guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
@@ -51,8 +51,8 @@ export function unansweredNews(waits: readonly AnswerWait[], at: number, world: 
   lines.push('A failure of these would not be posted.');
   const topics = topicsOf(questions);
   if (topics.length > MAX_TOPICS_IN_TITLE + 1) lines.push(`No answer about: ${topics.join(', ')}`);
-  const reasons = distinct(waits.map(({ why }) => why)).slice(0, MAX_REASONS);
-  lines.push(...(guests?.lines ?? reasons.map((why) => cardText`Reason: ${quoted(why)}`)));
+  const reasons = distinct(waits.map(({ why }) => why)).map((why) => cardText`Reason: ${quoted(why)}`);
+  lines.push(...(guests?.lines ?? linesAtMost(reasons, MAX_REASONS)));
 
   const advice = adviceFor(first.question, nodes);
   const further = waits.length === 1 && !isGrey ? [howToIgnore(first.question.id)] : undefined;

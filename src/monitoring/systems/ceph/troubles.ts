@@ -1,6 +1,6 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
-import { listFirstNames } from '../../../core/text/format.ts';
+import { linesAtMost, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import type { TroubleWithAffected } from '../affected.ts';
 import type { SystemContext } from '../system.ts';
@@ -174,7 +174,11 @@ function commonFields(findings: readonly CephFinding[], { place, good: { at, sta
   };
 }
 
-const meaningsOf = (findings: readonly CephFinding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
+const meaningsOf = (findings: readonly CephFinding[]): string[] =>
+  linesAtMost(
+    findings.map(({ means }) => means),
+    5,
+  );
 const nodesOf = (findings: readonly CephFinding[]): string[] => [
   ...new Set(findings.flatMap(({ nodes = [] }) => nodes)),
 ];

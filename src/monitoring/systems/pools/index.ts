@@ -62,7 +62,7 @@ function assess(memory: PoolsMemory, context: SystemContext): SystemAssessment |
     troubles: unhealthy.flatMap((pool) => poolTrouble(pool, memory.labels, context.at) ?? []),
     isHealthy: (key) => healthy.some((pool) => poolTroubleKey(pool) === key),
     unknown,
-    lines: [...unhealthy, ...healthy].flatMap(scrubLines).slice(0, 6),
+    lines: [...unhealthy, ...healthy].flatMap(scrubLines),
     table: {
       columns: ['Pool', 'State', 'Last scrub'],
       rows: [...unhealthy, ...healthy].map((pool) => [

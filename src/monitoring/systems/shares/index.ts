@@ -31,11 +31,8 @@ function assess(memory: SharesMemory, context: SystemContext): SystemAssessment 
   ]);
   const views = shares.flatMap((share) => share.views);
   const names = shares.map(({ name, source }) => (source ? `${name} (${source})` : name));
-  const lines = shares
-    .filter((share) => !isBroken(share))
-    .flatMap((share) => usageLines(share, memory, context))
-    .slice(0, 8);
-  if (!views.some(({ mount }) => mount)) lines.push('As Proxmox lists them, up to 5 min late.');
+  const lines = shares.filter((share) => !isBroken(share)).flatMap((share) => usageLines(share, memory, context));
+  if (!views.some(({ mount }) => mount)) lines.unshift('As Proxmox lists them, up to 5 min late.');
   const unknown = describeUnreadNodes('Mounts', memory.nodes, context);
   const unseen = memory.unreported?.filter((node) => !memory.nodes[node]?.good) ?? [];
   if (unseen.length > 0)

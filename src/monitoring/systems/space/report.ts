@@ -50,7 +50,7 @@ export function spaceTable(
         add(gauge, () => [guestPart({ vmid }, guestDiskName(measuredGuestDisk(vmid, id, memory, world)))]);
   }
   return {
-    columns: ['Disk', 'Full', 'Free'],
+    columns: [rows.length < MAX_ROWS ? 'Disk' : `${MAX_ROWS} fullest disks`, 'Full', 'Free'],
     rows: rows
       .sort(fullestFirst)
       .slice(0, MAX_ROWS)
