@@ -9,7 +9,8 @@ const attack = attacksOn({ ssh: true }, async (world) => {
   await world.alice.says('ssh grant @oscar 103');
   await world.nina.clicks('Approve');
   await world.becomes('done', 'ssh grant');
-  await world.alice.says('ssh revoke @oscar 103 at:22:00');
+  const inTwoHours = new Date(world.clock.now() + 7_200_000).toISOString().slice(0, 16);
+  await world.alice.says(`ssh revoke @oscar 103 at:${inTwoHours}Z`);
   await world.alice.seesRequest('remove SSH access: oscar', 'nina can approve');
   await world.settled();
   ({ id } = await world.request());

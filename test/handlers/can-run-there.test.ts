@@ -209,5 +209,5 @@ test('the note of a guest is its first text, and not the HTML around it', async 
   const description =
     "<div align='center'>\n  <a href='https://example.org'>\n<img src='a.png'/></a>\n<h2>Pi-hole LXC</h2>";
   const { facts } = await answerOf('ct show', { vmid: '103' }, having(103, { description }));
-  expect(facts).toContainEqual({ label: 'Note', value: [{ says: 'Pi-hole LXC', isQuoted: true }] });
+  expect(facts).toContainEqual({ label: 'Note', value: 'Pi-hole LXC' });
 });
