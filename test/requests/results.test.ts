@@ -26,8 +26,10 @@ const back = (more: Partial<RequestRecord> = {}, plan = about('ovh1')) =>
 function partsWith(requests: RequestRecord[], steps: StoredStep[] = [row(0)], recheck?: object) {
   const settings = new Map<string, string>();
   const store = {
-    requests: async ({ states }: { states?: string[] }) =>
-      requests.filter(({ state }) => states?.includes(state) ?? true),
+    requests: async ({ states, commands }: { states?: string[]; commands?: string[] }) =>
+      requests.filter(
+        ({ state, command }) => (states?.includes(state) ?? true) && (commands?.includes(command) ?? true),
+      ),
     request: async (id: string) => requests.find((request) => request.id === id),
     steps: async () => steps,
     message: async (key: string) =>

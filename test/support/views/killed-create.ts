@@ -32,7 +32,10 @@ export function killed(vmid: number, more: Partial<RequestRecord> = {}): Around 
   return {
     records: {
       ...noRecords,
-      requests: async ({ states }) => [request].filter(({ state }) => !states || states.includes(state)),
+      requests: async ({ states = [request.state], commands = [request.command], cluster = request.cluster }) =>
+        states.includes(request.state) && commands.includes(request.command) && cluster === request.cluster
+          ? [request]
+          : [],
       run: async (id) => ({ id, state: 'failed', steps, left: [] }),
     },
     nodes: fakeNodes(['ovh1'], { dryRun: async () => ({ would: [] }) }),
