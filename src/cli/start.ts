@@ -112,7 +112,7 @@ function openLog(config: Config, isTerminal: boolean): Log {
 /** `bascule init` waits for one of these lines in the journal of the service. */
 export const READY_LINES = {
   connected: 'bascule is ready',
-  withoutChat: 'bascule monitors the clusters; a chat platform cannot be reached yet and is tried again',
+  withoutChat: 'bascule monitors the clusters; a chat platform is not connected',
   standby: STANDBY_LINE,
 } as const;
 
