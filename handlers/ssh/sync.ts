@@ -165,9 +165,15 @@ async function planEachGrant(
       continue;
     }
     const detail = guest.status === 'unknown' ? undefined : await reader.guestDetail(guest);
-    if (detail && !isGrantedGuest(detail, grant)) {
+    const isDoubtful = detail !== undefined && !isGrantedGuest(detail, grant);
+    // With the same MAC address it may only have got another uid, so its old keys must go all the same.
+    if (isDoubtful && (detail.mac !== grant.identity || change.removed.length === 0)) {
       left.push(`${guestLabel(guest)} is another ${containerOrVm(guest)} now: its number was given again`);
       continue;
+    }
+    if (isDoubtful) {
+      left.push(`${guestLabel(guest)} has another identity now, so it gets no new keys: grant the access again`);
+      change = { ...change, added: [] };
     }
     let obstacle = await whyUnreachable(guest, nodes);
     const isRevoked = !obstacle && (await unlessFailed(() => isPerhapsRevoked(grant, guest, { nodes, storeDoubt })));
@@ -186,7 +192,7 @@ async function planEachGrant(
       if (change.removed.length === 0) continue;
       change = { ...change, added: [] };
     }
-    const keys = keysToWrite(change, seen, reachable && !only && !refusal);
+    const keys = keysToWrite(change, seen, reachable && !only && !refusal && !isDoubtful);
     const queued = reachable ? undefined : await readQueuedAccess(kept, grant);
     syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
     if (obstacle !== undefined) left.push(describeUnreachable(guest, change, obstacle, queued));

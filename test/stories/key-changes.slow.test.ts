@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
+import { setIdentity } from '../../adapters/simulator/cluster/identity.ts';
 import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/store/kept-records.ts';
 import { OPS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../support/platforms/github-keys.ts';
@@ -126,6 +127,18 @@ test('Apply writes GitHub’s keys after approval, in every container, and forei
   expect(keysOf(104)).toBe(`${NEW} bascule:${two}\n`);
   expect((await grants()).map(({ fingerprints }) => fingerprints)).toEqual([[fingerprint(NEW)], [fingerprint(NEW)]]);
   await world.alice.reads('Resolved: GitHub keys', 'The new keys were applied');
+});
+
+test('a guest that has another uid and the same MAC address loses old keys, and gets no new ones', async () => {
+  await open({ pve: '9.3' });
+  await granted(103);
+  setIdentity(world.simulator.world, world.guest(103)!);
+  world.github.change('alice-hub', NEW);
+  await world.oscar.says('ssh sync person:@alice');
+  await world.oscar.reads('has another identity now');
+  await world.nina.clicks('Approve');
+  await world.becomes('done', 'ssh sync');
+  expect(keysOf(103, 'alice-hub')).not.toContain('ssh-ed25519');
 });
 
 test('a key taken away ends by itself where the house rule says so: once, as the automation, and nothing is added', async () => {
