@@ -68,7 +68,7 @@ export class GuestReader extends StorageReader {
     for (const row of await this.resources()) {
       if (row.type !== 'other' || row.unknownGuest?.node !== node) continue;
       const why = `${node} has a guest of a type that Bascule does not know (${row.unknownGuest.type})`;
-      fail('conflict', { what: `the guests of ${node} could not be listed`, why, next: 'do this in Proxmox' });
+      fail('conflict', { what: `The guests of ${node} could not be listed`, why, next: 'do this in Proxmox' });
     }
     const runningRows = [...containers, ...machines].filter(({ status = 'stopped' }) => status !== 'stopped');
     const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));

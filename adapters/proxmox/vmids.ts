@@ -36,7 +36,7 @@ export async function findFreeVmid(wanted: VmidSearch, refusalOf: AskRefusal): P
     // Thousands of numbers may be below the range or used before, and one call passes them all.
     if (rule) vmid = Math.max(vmid, (await wanted.lowest()) - 1);
   }
-  const what = 'no vmid was found';
+  const what = 'No free vmid was found';
   const next = 'an admin checks Next Free VMID Range under Datacenter → Options against the range in the config';
   if (byRule) return fail('conflict', { what, why: byRule, next });
   let why = `every number from ${wanted.first} to ${last} is taken or reserved`;

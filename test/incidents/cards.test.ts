@@ -11,12 +11,21 @@ import type { Card } from '../../src/core/chat/card.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { agePart, guestPart, quoted } from '../../src/core/text/parts.ts';
 import { incidentOffers } from '../../src/incidents/card.ts';
+import { groupCard } from '../../src/incidents/group-card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { buildPagerMessage } from '../../src/incidents/pager-message.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
 import { failover, moved, news, of, scene, T } from './failover-samples.ts';
 
 /** What the cards of incidents say, and how they look on each platform. */
+
+test('a shared card names ended alerts about all backups in words, not by their keys', () => {
+  const { table } = groupCard({ state: 'resolved' }, [
+    news({ kind: 'backup-recent', incident: 'backup-age', phase: 'ends' }),
+    news({ kind: 'backup-covered', incident: 'backup-coverage', phase: 'ends' }),
+  ]);
+  expect(table?.rows.map(([name]) => name)).toEqual(['age of backups', 'coverage by backup jobs']);
+});
 
 test('a backup run keeps its own words and shows the errors they leave out', () => {
   const run = news({

@@ -5,6 +5,7 @@ import { HaStatusAnswer, ResourcesAnswer, TaskStatus } from '../../../src/core/p
 import { remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
 import { failedBackupsIn } from '../../../src/monitoring/detectors/backup-server/damage.ts';
 import { hasDiskFailed, readPoolDisks } from '../../../src/monitoring/systems/pools/disks.ts';
+import { gravestPoolFinding } from '../../../src/monitoring/systems/pools/findings.ts';
 import { gistOf, Living } from '../../monitoring/detector-driver.ts';
 import { planOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
@@ -49,6 +50,8 @@ test('a stopped guest in an unknown state of HA keeps its node from counting as 
 test('a disk of a pool in an unknown state is not sound', () => {
   const disks = ['ONLINE', 'AVAIL', 'DRAINING'].map((state) => ({ name: '/dev/sda', state }));
   expect(readPoolDisks(disks, '').map(hasDiskFailed)).toEqual([false, false, true]);
+  const pool = { node: 'ovh1', name: 'tank', health: 'DEGRADED', scan: '', disks: readPoolDisks(disks.slice(2), '') };
+  expect(gravestPoolFinding(pool)?.title).toBe('ZFS pool DEGRADED: tank on ovh1, sda is DRAINING');
 });
 
 test('an unknown result of a verification does not clear a backup', () => {

@@ -105,7 +105,10 @@ function failedDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   const { name, node, health, scan } = pool;
   const isRoleKnown = disks.some(({ role }) => role !== undefined);
   let title = `ZFS disk ${disks.at(-1)!.state}: ${nameDisksInPool(pool, disks)}`;
-  if (health === 'DEGRADED') title = `ZFS pool DEGRADED: ${name} on ${node}, ${namesOf(disks)} failed`;
+  const unknown = disks.find(({ state }) => !/^(FAULTED|DEGRADED|REMOVED|UNAVAIL)$/.test(state));
+  const how =
+    unknown && disks.length === 1 ? `is ${unknown.state}` : `failed${unknown ? ' or in an unknown state' : ''}`;
+  if (health === 'DEGRADED') title = `ZFS pool DEGRADED: ${name} on ${node}, ${namesOf(disks)} ${how}`;
   return {
     word: 'DEGRADED',
     severity: 'error',
