@@ -2,6 +2,7 @@ import {
   type APIChannel,
   type APIGuildMember,
   type APIMessage,
+  type APIThreadChannel,
   type APIUser,
   type BaseInteraction,
   DiscordAPIError,
@@ -18,6 +19,8 @@ import { closeRest, logRateLimits, newRest } from './rest.ts';
 
 /** What is needed of an interaction to send and edit its answers, once it has been acknowledged. */
 export type InteractionHandle = Pick<BaseInteraction, 'id' | 'token' | 'applicationId'>;
+
+type ThreadList = { readonly threads: readonly APIThreadChannel[]; readonly has_more?: boolean };
 
 /** The calls of Discord's HTTP API that the running bot makes. All reject with what discord.js throws. */
 export type DiscordApi = ReturnType<typeof createDiscordApi>;
@@ -90,6 +93,12 @@ export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordL
       const query = new URLSearchParams({ limit: String(limit) });
       if (before) query.set('before', before);
       return asBot(rest.get(Routes.channelMessages(checkSnowflake(channel)), { query }));
+    },
+    activeThreads: (guild: string) => asBot<ThreadList>(rest.get(Routes.guildActiveThreads(checkSnowflake(guild)))),
+    /** Lists the public threads that were archived last; `before` is a time. */
+    archivedThreads(channel: string, before?: string): Promise<ThreadList> {
+      const query = new URLSearchParams(before ? { before } : {});
+      return asBot(rest.get(Routes.channelThreads(checkSnowflake(channel), 'public'), { query }));
     },
     /** The new thread gets the id of the message that it starts from. */
     startThread: (channel: string, message: string, name: string) =>

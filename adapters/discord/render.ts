@@ -2,6 +2,7 @@ import { type APIEmbed, type APIMessage, ButtonStyle, ComponentType, type Messag
 import {
   type Card,
   type CardButton,
+  type CardDecision,
   type CardFact,
   type CardFile,
   type CardProgress,
@@ -70,6 +71,8 @@ export const PLACEHOLDER = '…';
 
 const BUTTON_PREFIX = 'b:';
 export const FORM_PREFIX = 'f:';
+/** A message has no metadata, so the custom id of its last button ends with the card's decision. */
+const DECISION = /\|(\w+)\|(waiting|approved|running|ended)\|(\d*)\|(\d*)\|([^|]*)$/;
 
 /** A message as Discord's API takes it; only `files` and `picture` are ours. */
 export interface DiscordMessageBody {
@@ -119,7 +122,7 @@ export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBo
   if (footer) embed.footer = { text: footer };
   return {
     embeds: [embed],
-    components: renderButtonRows(limitButtons(card).shown),
+    components: renderButtonRows(limitButtons(card).shown, card.decision),
     ...renderMentions(card),
     ...renderAttachments(card),
     picture: card.picture,
@@ -245,21 +248,23 @@ function renderProgress({ done, total, says }: CardProgress): string {
   return `${'▰'.repeat(filledWidth)}${'▱'.repeat(BAR_WIDTH - filledWidth)} ${done}/${total} ${escapeForDiscordWithin(says, LINE_MAX)}`;
 }
 
-function renderButtonRows(actions: readonly CardButton[]): Row[] {
+function renderButtonRows(actions: readonly CardButton[], decision: CardDecision | undefined): Row[] {
+  const buttons = actions.map((action) => renderButton(action, action === actions.at(-1) ? decision : undefined));
   const rows: Row[] = [];
-  for (let start = 0; start < actions.length; start += BUTTONS_PER_ROW) {
-    const components = actions.slice(start, start + BUTTONS_PER_ROW).map(renderButton);
-    rows.push({ type: ComponentType.ActionRow, components });
-  }
+  for (let start = 0; start < actions.length; start += BUTTONS_PER_ROW)
+    rows.push({ type: ComponentType.ActionRow, components: buttons.slice(start, start + BUTTONS_PER_ROW) });
   return rows;
 }
 
-function renderButton(action: CardButton): Button {
+function renderButton(action: CardButton, decision: CardDecision | undefined): Button {
+  const id = customId(BUTTON_PREFIX, action.ref);
+  const whole =
+    decision && [id, decision.id, decision.stage, decision.count, decision.account, decision.cluster].join('|');
   return {
     type: ComponentType.Button,
     style: BUTTON_STYLES[action.style ?? 'plain'],
     label: unformattedText(action.label, BUTTON_LABEL_MAX) || PLACEHOLDER,
-    custom_id: customId(BUTTON_PREFIX, action.ref),
+    custom_id: whole && whole.length <= CUSTOM_ID_MAX ? whole : id,
   };
 }
 
@@ -277,5 +282,11 @@ export function customId(prefix: string, ref: string): string {
 export function refInCustomId(id: string): string | undefined {
   const prefix = [BUTTON_PREFIX, FORM_PREFIX].find((candidate) => id.startsWith(candidate));
   if (prefix === undefined || id === prefix) return undefined;
-  return id.slice(prefix.length);
+  return id.slice(prefix.length).replace(DECISION, '');
+}
+
+export function decisionInCustomId(text: string): CardDecision | undefined {
+  const [, id, stage, count, account, cluster] = DECISION.exec(text) ?? [];
+  if (id === undefined) return undefined;
+  return { id, stage: stage as CardDecision['stage'], count: Number(count), account: account || undefined, cluster };
 }

@@ -6,7 +6,7 @@ import { within } from '../../src/core/waiting/within.ts';
 import { retryAfterMs, type SlackApi, slackErrorCode } from './api.ts';
 import type { SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
-import { NO_MARKUP } from './posting.ts';
+import { metadataOf, NO_MARKUP } from './posting.ts';
 import type { SlackMessageBody } from './render.ts';
 import { sendCard } from './sending.ts';
 
@@ -64,7 +64,7 @@ export function createMessageEditor(
   async function send({ card, waiters }: PendingEdit, edits: MessageEdits, posted: PostedMessage): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
-        await sendCard(card, (message) => replaceMessage(api, posted, message), log, pictures);
+        await sendCard(card, (message) => replaceMessage(api, posted, card, message), log, pictures);
         for (const waiter of waiters) waiter.resolve();
         return;
       } catch (error) {
@@ -114,8 +114,8 @@ export function createMessageEditor(
 }
 
 /** Slack may refuse to replace rich text by blocks that have none. A blank line of it satisfies that rule. */
-function replaceMessage(api: SlackApi, { channel, message: ts }: PostedMessage, body: SlackMessageBody) {
-  const args = { channel, ts, ...body, ...NO_MARKUP };
+function replaceMessage(api: SlackApi, { channel, message, key }: PostedMessage, card: Card, body: SlackMessageBody) {
+  const args = { channel, ts: message, ...body, metadata: card.decision && metadataOf(key, card), ...NO_MARKUP };
   return api.call('chat.update', args).catch((error: unknown) => {
     if (slackErrorCode(error) !== 'block_mismatch') throw error;
     const blank = { type: 'rich_text_section', elements: [{ type: 'text', text: '\u00a0' }] };

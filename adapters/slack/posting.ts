@@ -12,6 +12,10 @@ import { sendCard } from './sending.ts';
 
 /** Every message of ours carries its key as metadata, so that it can be found after its answer was lost. */
 const METADATA_TYPE = 'bascule';
+export const metadataOf = (key: string | undefined, { decision }: Card) => ({
+  event_type: METADATA_TYPE,
+  event_payload: { key, ...decision },
+});
 
 interface PostAnswer {
   readonly ts: string;
@@ -67,7 +71,7 @@ export function createSlackPoster(api: SlackApi, log: SlackLog, { attach, edit }
           thread_ts: thread,
           text,
           blocks,
-          metadata: { event_type: METADATA_TYPE, event_payload: { key } },
+          metadata: metadataOf(key, card),
           ...NO_MARKUP,
           unfurl_links: false,
           unfurl_media: false,
@@ -111,12 +115,12 @@ export function createSlackPoster(api: SlackApi, log: SlackLog, { attach, edit }
       });
       // The card may have changed since that try. A message that can never be edited is still posted.
       if (isEarlierTry)
-        await edit(posted, card).catch((error: unknown) => {
+        await edit({ ...posted, key }, card).catch((error: unknown) => {
           if (!(error instanceof Failed && isLastingRefusal(error.failure))) throw error;
           log({ level: 'warn', says: 'a message still shows an earlier card', reason: redactedReason(error) });
         });
       // Nobody else's message waits for an upload.
-      await attach(posted, card);
+      await attach({ ...posted, key }, card);
       return posted;
     },
   };

@@ -327,7 +327,7 @@ export class Outbox {
     let current = posted;
     if (posted.message !== NEVER_POSTED) {
       try {
-        await chat.update(posted, message.card);
+        await chat.update({ ...posted, key: message.key }, message.card);
       } catch (error) {
         current = (await this.#replaceUneditable(message, error)) ?? posted;
       }

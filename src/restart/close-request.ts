@@ -25,10 +25,10 @@ export async function closeAsUnknown(
   request: RequestRecord,
   card: CardEvidence,
   why: string,
-  { store, outbox, messages, clock }: ClosingParts,
+  { store, messages, clock }: ClosingParts,
 ): Promise<void> {
   const { id, plan } = request;
-  const keepsCard = card === 'ended' || card === 'unreadable' || (card === 'no-answer' && plan.at !== undefined);
+  const keepsCard = card === 'ended' || card === 'unreadable';
   for (const { key, place, posted, version } of await store.undelivered())
     if (isKeyOfRequest(key, id) && (keepsCard || key !== requestCardKey(id)))
       await store.markDelivered(key, posted ?? { ...place, message: NEVER_POSTED }, version);
@@ -44,15 +44,15 @@ export async function closeAsUnknown(
     left.push(...plan.steps.filter(({ temporary }) => temporary).flatMap((step) => manualCleanupLines(step, id)));
   }
   let note = `${why}, so ${card === 'ended' ? 'only its card shows' : 'the bot does not know'} what became of this request`;
-  if (cannotHaveRun) note = `${why}, so it may have forgotten a cancellation`;
+  if (cannotHaveRun) note = `${why}, so it may have forgotten ${card === 'voted' ? 'an approval' : 'a cancellation'}`;
   await store.changeRequestState(id, [request.state], state, { endedAt: at, note, left }, [
     { at, id, kind: 'outcome', who: 'bot', body: { state, note, left, isUnknown: true, keepsCard } },
   ]);
 
-  // The old card may show a result, so a new one says this. The end of a request with a set time always gets one.
-  const closed = card === 'unreadable' && !plan.at && (await store.request(id));
-  if (closed)
-    await outbox.show(`${requestCardKey(id)}/closed`, closed.place, await messages.cardFor(closed, closed.place));
+  // An edit notifies nobody, and an unreadable card gets none. One that shows the end has said all there is to say.
+  const isNews = card === 'unreadable' || (card !== 'ended' && request.actor.platform !== 'bot');
+  const closed = isNews && (await store.request(id));
+  if (closed) await messages.showOutcome(closed, await store.steps(id), true);
 }
 
 const CARD_AWAITED_MS = toMs(10);

@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
+import type { CardDecision } from '../core/chat/card.ts';
 import type { Chat, ChatHistory, ChatPlace, ShownCard } from '../core/chat/chat.ts';
 import { platformOfChannel } from '../core/chat/platforms.ts';
 import { Failed } from '../core/failure.ts';
@@ -9,7 +10,6 @@ import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { readDecisionFooter } from '../messages/decision-footer.ts';
 import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
 import { approvalPlaces, escalationPlaces, placeKey, sharedPlaces } from '../messages/places.ts';
-import { buttonRef } from '../requests/plan-card.ts';
 
 /** The store is written before the chat, so a card that is ahead of the store proves that the store is an older copy. */
 
@@ -22,12 +22,13 @@ export interface CardReadingParts {
 /**
  * - `ended`: the card shows a result or a decision that the store lacks.
  * - `further`: it shows a run that has got further than the journal.
+ * - `voted`: it shows a vote or an approval that the store lacks, but no run.
  * - `agrees`: it shows nothing that the store lacks.
  * - `unreadable`: it was deleted, or the bot may not read it.
  * - `no-answer`: the chat cannot be reached.
  */
 export type CardEvidence = (typeof STRONGEST_FIRST)[number];
-const STRONGEST_FIRST = ['ended', 'further', 'agrees', 'no-answer', 'unreadable'] as const;
+const STRONGEST_FIRST = ['ended', 'further', 'voted', 'agrees', 'no-answer', 'unreadable'] as const;
 /** A cancellation may have reached only the copy that cannot be read. */
 const MOST_DOUBTFUL_FIRST = ['ended', 'further', 'unreadable', 'no-answer', 'agrees'] as const;
 
@@ -97,32 +98,44 @@ async function readShownCard(
   const cards = await askChat(chats, place, (history) => history.cardsAfter(place, { at: at - CLOCK_ERROR_MS }));
   if (cards === 'no-answer') return cards;
   // A channel that refuses to be read may well have refused the post.
-  return cards === 'unreadable' ? undefined : cards.findLast(({ footer }) => readDecisionFooter(footer)?.id === id);
+  return cards === 'unreadable' ? undefined : cards.findLast((card) => subjectOf(card)?.id === id);
+}
+
+export const subjectOf = ({ decision, footer }: ShownCard) => decision ?? readDecisionFooter(footer);
+
+/** Without typed data, the stage is told from how the card looks. A card as plain text may not show it. */
+export function stageOf({ decision, refs, isBusy, stepsDone }: ShownCard): CardDecision['stage'] | undefined {
+  if (decision) return decision.stage;
+  if (stepsDone !== undefined && isBusy !== false) return 'running';
+  if (isBusy) return 'approved';
+  if (refs.some((ref) => /^\w+\.(approve|confirm|deny|withdraw)\./.test(ref))) return 'waiting';
+  return isBusy === false ? 'ended' : undefined;
 }
 
 /** A card may also be behind the store, since a process can die before it has edited it. That proves nothing. */
 export async function compareCard(
-  { refs, isBusy, stepsDone }: ShownCard,
+  shown: ShownCard,
   id: string,
   store: Pick<Store, 'auditOf' | 'request' | 'steps'>,
   message?: OutboxMessage,
 ): Promise<CardEvidence> {
   const request = await store.request(id);
   if (!request || request.endedAt !== undefined) return 'agrees';
-  const votes = (['approve', 'confirm', 'deny', 'withdraw'] as const).map((verb) =>
-    buttonRef(id, verb, request.fingerprint),
-  );
-  if (refs.some((ref) => votes.includes(ref))) return 'agrees';
-  // Policies can leave a waiting card without any button.
-  if (message && message.card.tone !== 'busy' && !message.card.actions?.length) return 'unreadable';
-  if (isBusy === false) return 'ended';
-
-  if (stepsDone !== undefined) {
+  const stage = stageOf(shown);
+  const count = shown.decision?.count ?? shown.stepsDone ?? 0;
+  if (stage === 'running') {
     const ended = (await store.steps(id)).filter(({ state }) => state !== 'pending' && state !== 'intent');
-    return request.startedAt === undefined || stepsDone > ended.length ? 'further' : 'agrees';
+    return request.startedAt === undefined || count > ended.length ? 'further' : 'agrees';
   }
-  const wasApproved =
-    request.state !== 'waiting' || (await store.auditOf(id)).some(({ kind }) => kind === 'asks-again');
-  if (isBusy) return wasApproved ? 'agrees' : 'further';
-  return wasApproved ? 'unreadable' : 'ended';
+  // A request that was sent back has lost its votes, which its card shows until it is edited.
+  const isEdited = message?.card.decision?.stage === 'waiting' && message.shows >= message.version;
+  const wasSentBack = !isEdited && (await store.auditOf(id)).some(({ kind }) => kind === 'asks-again');
+  const mayShowVotes = request.state !== 'waiting' || wasSentBack;
+  if (stage === 'waiting') return mayShowVotes || count <= request.votes.length ? 'agrees' : 'voted';
+  if (stage === 'approved' && mayShowVotes) return 'agrees';
+  // Without a set time, its run has begun a moment later.
+  if (stage === 'approved') return request.plan.at ? 'voted' : 'further';
+  // Policies can leave a waiting card without any button.
+  if (!shown.decision && message && message.card.tone !== 'busy' && !message.card.actions?.length) return 'unreadable';
+  return stage === 'ended' || !mayShowVotes ? 'ended' : 'unreadable';
 }

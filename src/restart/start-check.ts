@@ -15,14 +15,14 @@ import { within } from '../core/waiting/within.ts';
 import type { AuditAnchors } from '../health/audit-anchors.ts';
 import type { Incidents } from '../incidents/incidents.ts';
 import { postMonitoringGap } from '../incidents/monitoring-gap.ts';
-import { readDecisionFooter } from '../messages/decision-footer.ts';
 import { isKeyOfRequest } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import type { ChangeHold, OlderStore } from '../runs/change-hold.ts';
 import type { DowntimeTracker, MonitoringGap } from '../runs/downtime.ts';
 import { knownChanges } from '../runs/queue.ts';
 import { readUnchecked, saveUnchecked, type Unchecked } from '../runs/unchecked.ts';
-import { type ClosingParts, closeAsUnknown } from './close-request.ts';
+import { closeAsUnknown } from './close-request.ts';
+import { closeForgottenCard, type ForgottenCardParts } from './forgotten-card.ts';
 import { showOlderStoreAlert } from './older-store-alert.ts';
 import {
   judgeOpenRequest,
@@ -33,14 +33,14 @@ import {
 import {
   askChat,
   type CardEvidence,
-  type CardReadingParts,
   channelsWithDecisions,
   compareCard,
   readPostedCards,
+  subjectOf,
 } from './shown-cards.ts';
 import { readOwnTasks, withoutJournaledTasks } from './unknown-tasks.ts';
 
-export interface StartCheckParts extends CardReadingParts, ClosingParts {
+export interface StartCheckParts extends ForgottenCardParts {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly downtime: DowntimeTracker;
   readonly anchors: AuditAnchors;
@@ -77,8 +77,8 @@ export class StartCheck {
   #alerted: OlderStore | undefined;
   /** By request. The value is undefined if the store knows of no card of it. */
   readonly #postedCards = new Map<string, CardEvidence | undefined>();
-  /** The cards that were posted after the last message that the store knows, by the id in their footer. */
-  readonly #laterCards = new Map<string, ShownCard>();
+  /** The cards that were posted after the last message that the store knows, by the id of their request. */
+  readonly #laterCards = new Map<string, readonly ShownCard[]>();
   readonly #unreadableChannels = new Set<string>();
   readonly #questions = new Map<string, Promise<void>>();
   readonly #writes = new KeyedQueue();
@@ -226,17 +226,19 @@ export class StartCheck {
     await this.#write(async () => {
       if (cards === 'unreadable' && this.#unchecked.hasCrashed) await this.#recordDoubt();
       for (const card of cards === 'unreadable' ? [] : cards) {
-        const { id, cluster } = readDecisionFooter(card.footer) ?? {};
+        const { id, cluster } = subjectOf(card) ?? {};
         if (id === undefined || (cluster !== undefined && !clusters.has(cluster))) continue;
-        this.#laterCards.set(id, card);
+        this.#laterCards.set(id, [...(this.#laterCards.get(id) ?? []), card]);
         // The end of a request with a set time is a new message, which counts even if its card was never edited.
         const request = await store.request(id);
         if (request && isApprovedForSetTime(request) && (await compareCard(card, id, store)) !== 'agrees')
           await this.#proveByCard(id);
-        if ((await store.auditOf(id)).length > 0) continue;
-        await this.#prove(`The chat has a card of the bot (${id}) that the store lacks.`, place.after.at);
-        const body = { why: 'only its card in the chat is left of it', channel: placeKey(place) };
-        await store.audit([{ at: clock.now(), id, kind: 'forgotten', who: 'bot', body }]);
+        if ((await store.auditOf(id)).length === 0) {
+          await this.#prove(`The chat has a card of the bot (${id}) that the store lacks.`, place.after.at);
+          const body = { why: 'only its card in the chat is left of it', channel: placeKey(place) };
+          await store.audit([{ at: clock.now(), id, kind: 'forgotten', who: 'bot', body }]);
+        }
+        if (!request || this.#unchecked.isProvenOlder) await closeForgottenCard(card, id, this.#parts);
       }
       this.#unchecked.channels = this.#unchecked.channels.filter((other) => other !== place);
     });
@@ -291,6 +293,8 @@ export class StartCheck {
         const verdict = this.#judge(request, card);
         if (verdict === 'waits') continue;
         if (verdict !== 'goes-on') await closeAsUnknown(request, card, verdict.closedBecause, this.#parts);
+        for (const shown of this.#laterCards.get(request.id) ?? [])
+          await closeForgottenCard(shown, request.id, this.#parts);
         judged.push(request.id);
       }
       this.#unchecked.requests = this.#unchecked.requests.filter((id) => !judged.includes(id));
@@ -304,17 +308,19 @@ export class StartCheck {
     const { channels, hasCrashed = false, until } = this.#unchecked;
     const channel = placeKey(request.place);
     const wasFound = this.#postedCards.get(request.id) !== undefined || this.#laterCards.has(request.id);
+    const isChannelAway = channels.some((one) => placeKey(one) === channel);
     let chat = card;
-    if (card === 'agrees' && channels.some((one) => placeKey(one) === channel)) chat = 'no-answer';
+    if (card === 'agrees' && isChannelAway) chat = 'no-answer';
     else if (card === 'agrees' && (!wasFound || this.#unreadableChannels.has(channel))) chat = 'unreadable';
     const now = this.#parts.clock.now();
-    const isOutOfTime = hasMissedSetTime(request.plan, now) && now - until > LATE_ANSWERS_MS;
+    // While its own channel is away nobody could be notified, and its card will show whether it has run.
+    const isOutOfTime = !isChannelAway && hasMissedSetTime(request.plan, now) && now - until > LATE_ANSWERS_MS;
     return judgeRequestWithSetTime({ ...evidence, card: chat }, { hasCrashed, isOutOfTime });
   }
 
   /** A copy of the store may have been made between a request and the posting of its card. */
   async #findLaterCard({ id, place }: RequestRecord): Promise<CardEvidence> {
-    const shown = this.#laterCards.get(id);
+    const shown = this.#laterCards.get(id)?.at(-1);
     if (!shown)
       return this.#unchecked.channels.some((one) => placeKey(one) === placeKey(place)) ? 'no-answer' : 'agrees';
     const card = await compareCard(shown, id, this.#parts.store);
@@ -348,4 +354,4 @@ export class StartCheck {
   }
 }
 
-const isAhead = (card: CardEvidence | undefined): boolean => card === 'ended' || card === 'further';
+const isAhead = (card: CardEvidence | undefined): boolean => card === 'ended' || card === 'further' || card === 'voted';

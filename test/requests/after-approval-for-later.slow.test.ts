@@ -327,7 +327,7 @@ describe('a copy of the store', () => {
   test('that came back without a start is noticed by the card', async () => {
     await approve();
     const card = world.slack.world.messages.find(({ ts }) => ts === request.posted?.message)!;
-    Object.assign(card, { blocks: [{ type: 'header', text: { type: 'plain_text', text: 'Cancelled' } }] });
+    Object.assign(card.metadata!.event_payload, { stage: 'ended' });
     timeComes();
     await world.oscar.reads('Closed, result unknown', 'older than the chat');
     expect(world.writes()).toEqual([]);

@@ -1,12 +1,14 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import type { ShownCard } from '../../src/core/chat/chat.ts';
 import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
-import type { Store } from '../../src/core/store/store.ts';
+import type { TaskFilter } from '../../src/core/cluster/tasks.ts';
+import type { OutboxMessage, Store } from '../../src/core/store/store.ts';
 import { judgeOpenRequest } from '../../src/restart/request-verdict.ts';
 import { compareCard } from '../../src/restart/shown-cards.ts';
 import { readOwnTasks, withoutJournaledTasks } from '../../src/restart/unknown-tasks.ts';
 
 function storeWith(request: object, steps: readonly object[] = [], audit: readonly object[] = []): Store {
-  const record = { id: 'r', state: 'running', fingerprint: 'f', plan: { steps: [] }, ...request };
+  const record = { id: 'r', state: 'running', fingerprint: 'f', votes: [], plan: { steps: [] }, ...request };
   return {
     request: async () => record,
     requests: async ({ states }: { states: string[] }) => (states.includes(record.state) ? [record] : []),
@@ -34,6 +36,7 @@ test.each([
 test.each([
   ['on a node that is away', 'away', 'bot@pve!a', 1010, 0, 1],
   ['of another token', 'up', 'bot@pve!b', 1010, 0, 0],
+  ['of the token before a rotation', 'up', 'bot@pve!a-gen2', 1010, 0, 1],
   ['from before the gap', 'up', 'bot@pve!a', 990, 0, 0],
   ['that only a fast clock puts into the gap', 'up', 'bot@pve!a', 1050, 60_000, 0],
   ['that only a slow clock puts before the gap', 'up', 'bot@pve!a', 950, -60_000, 1],
@@ -47,6 +50,30 @@ test.each([
   expect(await readOwnTasks(cluster, { from: 1_000_000, notBefore: 0 })).toHaveLength(count);
 });
 
+test('a change is found behind any number of downloads and of other users’ tasks', async () => {
+  const task = (n: number, type: string, who: string) => ({
+    upid: `UPID:up:${n.toString(16).padStart(8, '0')}:00000001:000003F2:${type}:120:${who}:`,
+    who,
+  });
+  const many = (type: string, who: string) => Array.from({ length: 600 }, (_, n) => task(n, type, who));
+  const change = task(0, 'vzstop', 'bot@pve!a');
+  const all = [...many('vzsnapshot', 'root@pam'), ...many('pbs-download', 'bot@pve!a-gen2'), change];
+  const tasks = vi.fn(async (_node: string, { user = '', skip = 0 }: TaskFilter) => {
+    const page = all.filter(({ who }) => who.includes(user)).slice(skip, skip + 500);
+    return { tasks: page, cutAt: page.length < 500 ? undefined : 1010 };
+  });
+  const nodes = async () => [{ name: 'up', online: true }];
+  const cluster = {
+    reader: () => ({ tokenId: 'bot@pve!a-gen2', nodes, tasks, clockAheadMs: async () => 0 }),
+    observe: async () => ({ via: 'up', data: [] }),
+  } as unknown as ClusterConnection;
+  expect(await readOwnTasks(cluster, { from: 1_000_000, notBefore: 0 })).toEqual([
+    { upid: change.upid, at: 1_010_000 },
+  ]);
+  expect(tasks).toHaveBeenCalledTimes(2);
+});
+
+const typed = (stage: string, count?: number) => ({ decision: { id: 'r', stage, count } });
 const WAITING = { state: 'waiting' };
 const RUNNING = { startedAt: 1 };
 // biome-ignore format: this is a table
@@ -54,6 +81,12 @@ test.each([
   ['a waiting request with its buttons', WAITING, { refs: ['r.deny.f'] }, [], 'agrees'],
   ['a waiting request with only Details', WAITING, { refs: ['r.details'] }, [], 'ended'],
   ['a waiting request that starts', WAITING, { isBusy: true }, [], 'further'],
+  ['a waiting request that can only be cancelled since its approval', WAITING, { isBusy: true, refs: ['r.withdraw.f'] }, [], 'further'],
+  ['a waiting request that is approved for later', { ...WAITING, plan: { at: {} } }, typed('approved'), [], 'voted'],
+  ['a waiting request with one vote more', WAITING, typed('waiting', 1), [], 'voted'],
+  ['a waiting request with the same votes', { ...WAITING, votes: [{}] }, typed('waiting', 1), [], 'agrees'],
+  ['a waiting request that has ended, whatever its buttons', WAITING, { ...typed('ended'), refs: ['r.deny.f'] }, [], 'ended'],
+  ['a run whose data show a later step', RUNNING, typed('running', 2), [], 'further'],
   ['a request that was just sent back', WAITING, { isBusy: true }, [{ kind: 'asks-again' }], 'agrees'],
   ['a run that still asks for approval', RUNNING, { refs: ['r.approve.f'] }, [], 'agrees'],
   ['a run at the same step', RUNNING, { isBusy: true, stepsDone: 1 }, [], 'agrees'],
@@ -61,9 +94,21 @@ test.each([
   ['a run with a result', RUNNING, {}, [], 'ended'],
   ['a run, without tone or progress', RUNNING, { isBusy: undefined }, [], 'unreadable'],
 ])('the card of %s is compared with the store', async (_, request, card, audit, evidence) => {
-  const shown = { footer: '', refs: [], isBusy: false, stepsDone: undefined, ...card };
+  const shown = { footer: '', refs: [], isBusy: false, stepsDone: undefined, ...card } as unknown as ShownCard;
   expect(await compareCard(shown, 'r', storeWith(request, [{ state: 'done' }, { state: 'intent' }], audit))).toBe(evidence);
 });
+
+test.each([
+  [1, 'agrees'],
+  [2, 'further'],
+])(
+  'an approval on the card of a request that was sent back, with %i of 2 versions delivered: %s',
+  async (shows, evidence) => {
+    const message = { card: typed('waiting'), shows, version: 2 } as OutboxMessage;
+    const store = storeWith(WAITING, [], [{ kind: 'asks-again' }]);
+    expect(await compareCard(typed('approved') as ShownCard, 'r', store, message)).toBe(evidence);
+  },
+);
 
 // biome-ignore format: this is a table
 test.each([

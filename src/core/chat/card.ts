@@ -50,6 +50,19 @@ export interface Card {
   readonly isPassing?: true;
   /** The unreachable nodes that its title or table is about. If one must stay off, the card says so. */
   readonly nodes?: NeededNodes;
+  /** The chat keeps it unseen with the message, so that a start can compare it with the store. */
+  readonly decision?: CardDecision;
+}
+
+/** A request or a switch of read-only mode, and how far it has got. The audit has a record with its id. */
+export interface CardDecision {
+  readonly id: string;
+  readonly cluster?: string | undefined;
+  readonly stage: 'waiting' | 'approved' | 'running' | 'ended';
+  /** The votes while it waits, and the finished steps while it runs. */
+  readonly count?: number | undefined;
+  /** The requester's id, if they asked on the platform of this card. */
+  readonly account?: string | undefined;
 }
 
 /** Plain words, or words with typed parts between them. The template tag in core/text builds one. */

@@ -2,7 +2,7 @@ import { toMs, WEEK } from '../basics/time-units.ts';
 import type { Failure } from '../failure.ts';
 import type { DoctorFinding } from '../site/doctor-finding.ts';
 import type { SetupStep } from '../site/init-steps.ts';
-import type { ButtonForm, Card } from './card.ts';
+import type { ButtonForm, Card, CardDecision } from './card.ts';
 import type { PeoplePicker } from './form-inputs.ts';
 import type { Platform } from './platforms.ts';
 
@@ -33,6 +33,8 @@ export interface PostedMessage {
   readonly thread?: string;
   /** It tells people which part of the card the platform did not accept: `@here is missing: …`. */
   readonly note?: string;
+  /** An edit gives the key again, since Slack replaces the metadata as a whole. It is not stored. */
+  readonly key?: string;
 }
 
 /** A command that a person has sent. The adapter has already acknowledged it to the platform; `reply` answers it. */
@@ -78,6 +80,10 @@ export const GROUP_MEMORY_MS = toMs(WEEK);
 
 /** What a message of the bot shows now. */
 export interface ShownCard {
+  readonly posted: PostedMessage;
+  readonly title: string;
+  /** Cards of version 0.4.0 and earlier lack it, as do those without a button on Discord. The fields below stand in. */
+  readonly decision: CardDecision | undefined;
   readonly footer: string;
   /** The references of its buttons. */
   readonly refs: readonly string[];
@@ -96,7 +102,7 @@ export interface ChatPosition {
 /** Reads the bot's own messages back. Both methods throw Failed, and work without `start`. */
 export interface ChatHistory {
   card(posted: PostedMessage): Promise<ShownCard | undefined>;
-  /** Lists the newest first. It searches a thousand messages at most, and no threads but the one that is named. */
+  /** Searches a thread, or a channel and then its threads. The cards of each are listed from the newest. */
   cardsAfter(place: ChatPlace, position: ChatPosition): Promise<readonly ShownCard[]>;
 }
 

@@ -161,7 +161,32 @@ function openThread(call: Call, world: DiscordWorld): DiscordAnswer {
   return { status: 200, json: wireChannel(channel, world) };
 }
 
+function activeThreads(_: Call, world: DiscordWorld): DiscordAnswer {
+  const open = [...world.channels.values()].filter(
+    ({ archived, id, type }) => type === THREAD_TYPE && !archived && !barred(world, id),
+  );
+  return { status: 200, json: { threads: open.map((one) => wireChannel(one, world)), members: [] } };
+}
+
+function archivedThreads(call: Call, world: DiscordWorld): DiscordAnswer {
+  const channel = world.channels.get(call.at[0]!);
+  if (!channel) return unknownChannel;
+  const refusal = barred(world, channel.id, 'ReadMessageHistory');
+  if (refusal) return refusal;
+  if (![0, 5, ...FORUMS].includes(channel.type))
+    return refuse(400, 50024, 'Cannot execute action on this channel type');
+  const found = [...world.channels.values()].filter(({ archived, parentId }) => archived && parentId === channel.id);
+  return { status: 200, json: { threads: found.map((one) => wireChannel(one, world)), members: [], has_more: false } };
+}
+
 export const messageRoutes: Route[] = [
+  { operation: 'active-threads', method: 'GET', path: /^\/guilds\/(\d+)\/threads\/active$/, run: activeThreads },
+  {
+    operation: 'archived-threads',
+    method: 'GET',
+    path: /^\/channels\/(\d+)\/threads\/archived\/public$/,
+    run: archivedThreads,
+  },
   { operation: 'create-message', method: 'POST', path: MANY, run: create },
   { operation: 'list-messages', method: 'GET', path: MANY, run: listing },
   { operation: 'get-message', method: 'GET', path: ONE, run: get },

@@ -51,7 +51,7 @@ export function openedOnSlack<T extends { blocks: Json[] } | { body: Json }>(on:
 }
 
 export function openedOnDiscord<T extends { components: Json[] }>(message: T): T {
-  const behind = ({ custom_id }: Json) => byRef.get(String(custom_id).slice('b:'.length));
+  const behind = ({ custom_id }: Json) => byRef.get(String(custom_id).slice('b:'.length).split('|')[0]);
   const components = message.components.flatMap((row) => {
     const buttons = (row.components ?? []) as Json[];
     const button = buttons.find(behind);

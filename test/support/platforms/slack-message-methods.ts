@@ -142,9 +142,13 @@ function page(found: SlackMessage[], args: Json, world: SlackWorld): Json {
     const after = Number(ts) > Number(oldest) || (inclusive && ts === oldest);
     return after && (latest === undefined || Number(ts) < Number(latest) || (inclusive && ts === latest));
   });
-  const messages = inside
-    .slice(start, start + limit)
-    .map((one) => wireMessage(one, world, truthy(args.include_all_metadata)));
+  // A thread is listed with its first message, whatever the range.
+  const first = found.filter((one) => one.ts === args.ts && start === 0 && !inside.includes(one));
+  const latestReplies = new Map(shared(world, args.channel).map(({ threadTs, ts }) => [threadTs, ts]));
+  const messages = [...first, ...inside.slice(start, start + limit)].map((one) => ({
+    ...wireMessage(one, world, truthy(args.include_all_metadata)),
+    ...(latestReplies.has(one.ts) && { thread_ts: one.ts, latest_reply: latestReplies.get(one.ts) }),
+  }));
   const more = inside.length > start + limit;
   return {
     ok: true,

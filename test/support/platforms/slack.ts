@@ -159,7 +159,7 @@ export async function startSlack(): Promise<FakeSlack> {
       const counts = new Map<string, number>();
       for (const { metadata, channel } of world.messages) {
         if (!metadata) continue;
-        const key = `${channel} ${metadata.event_type} ${JSON.stringify(metadata.event_payload)}`;
+        const key = `${channel} ${metadata.event_type} ${JSON.stringify({ key: metadata.event_payload['key'] })}`;
         counts.set(key, (counts.get(key) ?? 0) + 1);
       }
       return counts;
