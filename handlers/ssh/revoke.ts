@@ -279,7 +279,7 @@ function listGuests(revocations: readonly Revocation[], strays: readonly StrayKe
   const others = strays.map(({ guest }) => guest);
   const labels = [...new Set([...revocations.map(revokedGuestLabel), ...others.map((guest) => guestLabel(guest))])];
   const queued = held.queued.map(({ grant }) => `${kindAndVmid(grant)} ${grant.guest}`);
-  if (labels.length === 0) return queued.join(', ') || nameRequested(held.requested);
+  if (labels.length === 0) return queued.join(', ') || nameRequested(held.requested) || 'no further guest';
   return labels.length <= 3
     ? labels.join(', ')
     : `${labels.length} ${commonGuestNoun([...revocations.map(({ grant }) => grant), ...others])}s`;

@@ -17,10 +17,7 @@ export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   !hasAnotherGuest(approved, plan) &&
   planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
 
-/**
- * Nobody is asked again at a set time, and a guest that has stopped or started since must not save the access to the
- * others. So the approved steps run. The result is not green, since they fail for that guest or leave it for later.
- */
+/** A guest that stops or starts before the set time must not save access to the others. Its own steps fail or only queue. */
 export function stillEndsAccess(plan: Plan, approved: Plan): boolean {
   const isStopped = ({ code }: PlanRisk) => code === 'stopped';
   const labels = ({ guests }: Plan) => JSON.stringify(guests?.map(({ vmid, tags, pool }) => [vmid, tags, pool]));

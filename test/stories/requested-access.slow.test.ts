@@ -107,14 +107,14 @@ test('a container that is being made with their keys is stopped and undone', asy
   world.tasks.release();
   await reaches(create, 'failed');
   world.clock.passes(15_000);
-  await world.slack.waitFor(async () => (await stateOf(removal)) === 'done', 'the removal');
+  await reaches(removal, 'done');
   expect([world.guest(130), await world.store.keptRecords('grants')]).toEqual([undefined, []]);
 });
 
 test('a stopped guest keeps no access to the others, and the result is green only if none can remain', async () => {
   await open();
   await approve(await ask('ssh grant @oscar 102,104,110,120 expires:2d'));
-  await card(await approve(await ask('ssh revoke @oscar 102,115')), 'Done: ', 'Left out: 115');
+  await card(await approve(await ask('ssh revoke @oscar 102,115')), 'Done: ', 'Left out: ', 'CT 115');
   stops(102);
   await card(await approve(await ask('ssh revoke @oscar 102,104')), 'NOT for all', 'Not checked for old keys');
   expect(hasKey(104)).toBe(false);

@@ -47,6 +47,8 @@ export function planCancellations(
 /** It deletes no real record. By it, policies judge a plan that only cancels like any other end of that access. */
 function nothingRecordedStep({ cluster, request, vmid }: RequestedAccess, n: number): PlannedStep {
   const key = `${cluster}/${vmid ?? ''}/(request ${request.id})`;
-  const call = { shelf: vmid ? GRANT_RECORDS : GITHUB_LINK_RECORDS, key, value: null };
+  // A guest that is being made is gone again by the last check, which would change the plan.
+  const isOfGuest = vmid !== undefined && !request.plan.guests?.some(({ isNew }) => isNew);
+  const call = { shelf: isOfGuest ? GRANT_RECORDS : GITHUB_LINK_RECORDS, key, value: null };
   return { ...recordStep(call, null, { name: `${STEP}${n}`, says: `Ending request ${request.id}` }), alone: true };
 }
