@@ -21,7 +21,8 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
       name: row.node,
       // `unknown` says that its statistics are missing (pvestatd hangs), `offline` that the cluster does not see it (PVE 9.2, source).
       online: row.status !== 'offline',
-      isUnreported: row.status === 'unknown' || undefined,
+      isUnreported: !/^(online|offline)$/.test(row.status) || undefined,
+      unknownStatus: /^(online|offline|unknown)$/.test(row.status) ? undefined : row.status,
       unknownGuestTypes: typesByNode.get(row.node),
       cpu: row.cpu,
       cores: row.maxcpu,

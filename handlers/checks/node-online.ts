@@ -1,5 +1,6 @@
 import { isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
+import { describeUnknownNodeStatus } from '../../src/core/cluster/membership.ts';
 import { fail } from '../../src/core/failure.ts';
 import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
@@ -20,7 +21,11 @@ export const nodeOnlineCheck = defineCheck({
       if (current?.unknownStatus) assertStatusKnown(current, refusalTitleFor(guest, context));
     }
     const named = new Set(changes.flatMap((change) => ('node' in change ? change.node : [])));
-    const offline = (await context.everything.nodes()).find(({ name, online }) => !online && named.has(name));
+    const nodes = await context.everything.nodes();
+    const targets = new Set(changes.map((change) => change.kind === 'move' && change.target));
+    const [why] = nodes.filter(({ name }) => named.has(name) || targets.has(name)).flatMap(describeUnknownNodeStatus);
+    if (why) fail('conflict', { what: context.what, why, next: 'check the node in Proxmox' });
+    const offline = nodes.find(({ name, online }) => !online && named.has(name));
     if (offline)
       fail('unavailable', {
         what: context.what,

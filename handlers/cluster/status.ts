@@ -2,7 +2,7 @@ import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-t
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
-import { describeUnknownGuests, isSingleNode } from '../../src/core/cluster/membership.ts';
+import { describeUnknownGuests, describeUnknownNodeStatus, isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { describeUnknownHaState } from '../../src/core/ha/ha.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
@@ -54,8 +54,8 @@ export const clusterStatus = defineCommand({
     );
     const waiting = jobsOfNewGuests.map(({ id }) => `${id} is new, and waits for its first run`);
     const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
-    troubles.push(...nodes.flatMap(describeUnknownGuests));
-    const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
+    troubles.push(...nodes.flatMap(describeUnknownNodeStatus), ...nodes.flatMap(describeUnknownGuests));
+    const unreported = nodes.filter((node) => node.isUnreported && !node.unknownStatus).map(({ name }) => name);
     const unknown = unreported.length > 0 ? `, ${unreported.length} NOT REPORTING` : '';
     if (unknown)
       troubles.unshift(
@@ -119,6 +119,7 @@ export const clusterStatus = defineCommand({
 
 function nodeFact(node: Node): Fact {
   if (!node.online) return { label: node.name, value: 'UNREACHABLE' };
+  if (node.unknownStatus) return { label: node.name, value: `unknown (${node.unknownStatus})` };
   if (node.isUnreported) return { label: node.name, value: 'up, but not reporting' };
   return { label: node.name, value: `up, memory ${formatUsedOfTotal(node.memoryUsed, node.memoryTotal)}` };
 }

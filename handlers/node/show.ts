@@ -1,7 +1,7 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
 import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
-import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
+import { describeUnknownGuests, describeUnknownNodeStatus } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
@@ -35,7 +35,8 @@ export const nodeShow = defineCommand({
     ]);
     let title = `Node ${found.name} is up`;
     if (found.uptime !== undefined) title += ` (uptime ${formatAge(found.uptime)})`;
-    if (found.isUnreported) title += ', but its pvestatd is NOT REPORTING';
+    if (found.unknownStatus) title = `Node ${describeUnknownNodeStatus(found).join()}`;
+    else if (found.isUnreported) title += ', but its pvestatd is NOT REPORTING';
     return {
       title,
       tone: found.isUnreported || found.unknownGuestTypes ? 'warning' : 'good',

@@ -2,12 +2,13 @@ import type { Backup } from '../core/backups/backups.ts';
 import { cachePerObject } from '../core/basics/cache-per-object.ts';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster/cluster.ts';
 import { findNodeByName } from '../core/cluster/find-node.ts';
+import { describeUnknownGuests } from '../core/cluster/membership.ts';
 import { fail } from '../core/failure.ts';
 import { readStorageUse } from '../core/pve/volume-use.ts';
 import { involve } from '../core/waiting/bystanders.ts';
 import { inSlices } from '../core/waiting/slices.ts';
 import { type FormerLocations, findDestroyedGuests } from './destroyed-guests.ts';
-import { failAsAmbiguous, pickGuest } from './pick-guest.ts';
+import { describeNotFound, failAsAmbiguous, pickGuest } from './pick-guest.ts';
 import { visibleTaskReads } from './visible-tasks.ts';
 
 type SeesDestroyed = (guest: Guest, where: Pick<FormerLocations, 'nodes' | 'pools'>) => boolean;
@@ -186,7 +187,13 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
     guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
     async findGuest(wanted, type) {
-      const guest = pickGuest(await scope.guests(), wanted, type);
+      const guests = await scope.guests();
+      if (/^\d+$/.test(wanted) && !guests.some(({ vmid }) => vmid === Number(wanted))) {
+        const why = (await scope.nodes()).flatMap(describeUnknownGuests).join('\n');
+        const what = describeNotFound('container or VM', wanted);
+        if (why) fail('not-found', { what, why, next: 'look for it in Proxmox' });
+      }
+      const guest = pickGuest(guests, wanted, type);
       involve([guest.node]);
       return guest;
     },

@@ -162,12 +162,15 @@ const CASES: Readonly<Record<string, Case>> = {
   'the type of a guest': {
     change: (row, type) => row['id'] === 'lxc/120' && { type },
     warns: ['cluster status', 'node list', 'node show ovh4'],
+    shows: { 'ct show 120': /ovh4 has guests of a type that Bascule does not know/ },
     refuses: ['ct shutdown 120', 'node reboot ovh4 down:yes'],
     spares: ['ct shutdown 117', 'node show ovh1'],
   },
   'the state of a node': {
     change: (row, status) => row['id'] === 'node/ovh4' && 'status' in row && { status },
     warns: ['cluster status', 'node list', 'node show ovh4'],
+    shows: { 'node show ovh4': /is in the state/, 'cluster status': /^(?!.*pvestatd).*ovh4 is in the state/ },
+    refuses: ['ct migrate 117 target:ovh4', 'ct create hostname:later node:ovh4'],
     spares: ['node show ovh1'],
   },
   'the state of a storage': {

@@ -63,6 +63,8 @@ export interface Node {
   readonly online: boolean;
   /** It is a member, but its pvestatd reports nothing about it, its guests and its storages. */
   readonly isUnreported?: true;
+  /** A word for its state that Bascule does not know. Such a node also counts as unreported. */
+  readonly unknownStatus?: string | undefined;
   /** It has guests of these types, which are neither containers nor VMs and so are in no list of guests. */
   readonly unknownGuestTypes?: readonly string[] | undefined;
   /** The load, as a fraction from 0 to 1. */
@@ -80,6 +82,10 @@ export interface Node {
 /** Returns a sentence without a full stop, or nothing if Bascule knows all guests of the node. */
 export const describeUnknownGuests = ({ name, unknownGuestTypes: types }: Node): readonly string[] =>
   types ? [`${name} has guests of a type that Bascule does not know (${types.join(', ')})`] : [];
+
+/** Returns a sentence without a full stop, or nothing if Bascule knows the state of the node. */
+export const describeUnknownNodeStatus = ({ name, unknownStatus }: Node): readonly string[] =>
+  unknownStatus ? [`${name} is in the state "${unknownStatus}", which Bascule does not know`] : [];
 
 export interface NodeDetail extends Node {
   readonly cpuModel?: string;

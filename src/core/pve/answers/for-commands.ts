@@ -63,8 +63,11 @@ function describeBadResource({ input }: { readonly input?: unknown }): string {
   return type === 'node' ? 'a node without name' : 'a guest without vmid';
 }
 
+/** Commands show a state that is not known, and must not take it for Proxmox's own `unknown`. */
+const NodeWithAnyStatus = NodeResource.extend({ status: orElse(name, 'unknown') });
+
 export const ResourcesAnswer = z.array(
-  z.union([GuestResource, NodeResource, StorageResource, OtherResource], { error: describeBadResource }),
+  z.union([GuestResource, NodeWithAnyStatus, StorageResource, OtherResource], { error: describeBadResource }),
 );
 export type ResourceRow = z.output<typeof ResourcesAnswer>[number];
 
