@@ -88,7 +88,7 @@ export async function pickBackup(
       (await newestToRestore(ofType, confirm)) ??
       fail('conflict', {
         what,
-        why: 'All backups of this guest are damaged',
+        why: 'All backups of this guest are damaged, or may be',
         next: `to use one anyway, name it: from:${first.volid}`,
       })
     );
