@@ -73,12 +73,6 @@ async function contextOf(manager: WebSocketManager, ended: AbortSignal, relay?: 
 
 function createShard(manager: WebSocketManager, context: Context, ended: AbortSignal, shardId: number): WebSocketShard {
   const shard = new WebSocketShard(context, shardId);
-  // Nobody awaits this private method (@discordjs/ws 1.2), so a frame that lacks a field would end the process.
-  const readFrame: (...frame: unknown[]) => Promise<void> = shard['onMessage'].bind(shard);
-  shard['onMessage'] = (...frame: unknown[]) =>
-    readFrame(...frame).catch((cause: unknown) => {
-      shard.emit(WebSocketShardEvents.Error, { error: new Error('the gateway sent an unusable frame', { cause }) });
-    });
   for (const event of Object.values(WebSocketShardEvents)) {
     shard.on(event, (facts?: object) => {
       // The manager's events are those of a shard with its id, which the types cannot say for a list of events.

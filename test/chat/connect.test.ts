@@ -107,24 +107,6 @@ test('a gateway that answers its handshake with an HTTP error stops nothing, and
   }
 });
 
-test('a gateway frame that lacks its data is logged, and ends nothing', async () => {
-  const discord = await startDiscord();
-  const { token: botToken, guildId, apiUrl } = discord;
-  const logged: unknown[] = [];
-  const chat = createDiscord({ botToken, guildId, apiUrl, log: (event) => logged.push(event) });
-  try {
-    await chat.start(scriptedDesk());
-    logged.length = 0;
-    const frames = [{ op: 10 }, ...['READY', 'GUILD_DELETE', 'INTERACTION_CREATE'].map((t) => ({ op: 0, t }))];
-    for (const frame of frames) discord.gateway.live()[0]?.socket?.send(JSON.stringify(frame));
-    await expect.poll(() => logged.length).toBeGreaterThan(0);
-    expect(chat.connectionFailure?.()).toBeUndefined();
-  } finally {
-    await chat.stop();
-    await discord.stop();
-  }
-});
-
 test('whatever the only platform answers, it is tried until it connects', async () => {
   const world = await openWorld({ simulator: { speed: 0 } });
   try {
