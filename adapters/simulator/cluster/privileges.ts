@@ -36,7 +36,10 @@ export class AccessControl {
   }
 
   has(state: ClusterState, caller: ApiCaller, path: string, priv: string): boolean {
-    return this.privileges(state, caller, path).has(priv);
+    const holds = (ugid: string) =>
+      [...this.#roles(state, ugid, path).keys()].some((role) => state.roles.get(role)?.privs.includes(priv));
+    const token = caller.tokenid === undefined ? undefined : state.tokens.get(caller.full);
+    return holds(caller.user) && (!token?.privsep || holds(caller.full));
   }
 
   /** Maps each privilege of the caller at that path to whether it propagates. */
@@ -65,8 +68,7 @@ export class AccessControl {
 
   #privilegesOf(state: ClusterState, ugid: string, path: string): Map<string, boolean> {
     const privileges = new Map<string, boolean>();
-    const roles = ugid === 'root@pam' ? new Map([['Administrator', true]]) : this.#roles(state, ugid, path);
-    for (const [role, propagate] of roles) {
+    for (const [role, propagate] of this.#roles(state, ugid, path)) {
       for (const priv of state.roles.get(role)?.privs ?? [])
         privileges.set(priv, (privileges.get(priv) ?? false) || propagate);
     }
@@ -75,6 +77,7 @@ export class AccessControl {
 
   /** A guest in a pool has the pool's roles besides its own. */
   #roles(state: ClusterState, ugid: string, path: string): Map<string, boolean> {
+    if (ugid === 'root@pam') return new Map([['Administrator', true]]);
     const roles = rolesAt(state.acl, ugid, path);
     if (roles.has('NoAccess')) return roles;
     const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
