@@ -18,7 +18,7 @@ import { BUNDLED_MAIN } from '../bundled-main.ts';
 import { startSlack } from '../platforms/slack.ts';
 import { hurried, OPS, PEOPLE, somebody } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
-import { longPause } from './pauses.ts';
+import { pause } from './pauses.ts';
 
 const TASK_MS = 7;
 /** In the simulator a boot takes as long as five tasks. */
@@ -82,7 +82,7 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   // Long waits are mostly the bot's idle rounds, which need not come fifty times a second. A jump of the clock ends them.
   let jumped = new AbortController();
   const wait = (ms: number, signal?: AbortSignal) =>
-    ms < 5000 ? hurried.wait(ms, signal) : longPause(ms, 200, signal, jumped.signal);
+    ms < 5000 ? hurried.wait(ms, signal) : pause(200, signal, jumped.signal);
   const clock = { now, wait };
   const log = makeLog('warn', { write: (line) => logged.push(line) });
   const { botToken, appToken, apiUrl } = slack;
