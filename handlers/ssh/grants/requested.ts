@@ -35,7 +35,7 @@ export function planCancellations(
   }
   const byId = Map.groupBy(requested, ({ request }) => request.id);
   const facts = [...byId.values()].map((same): Fact => {
-    const value = `the whole ${nameRequest(same[0]!)}, which would give them ${nameRequested(same)}`;
+    const value = `the whole ${nameRequest(same[0]!)} for ${nameRequested(same)}`;
     return { label: 'Also cancels', value, stands: 'among-dangers', isInResult: true };
   });
   // The approval has cancelled the requests, and the plan must still be the same afterwards.
