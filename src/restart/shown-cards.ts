@@ -53,7 +53,7 @@ export async function channelsWithDecisions({ chats, config, store }: CardReadin
     ...channels.map((channel) => ({ platform: platformOfChannel(channel, config), channel })),
     ...sharedPlaces(config, cluster),
   ]);
-  const requests = [...(await store.requests({})), ...(await store.requests({ states: ['approved'], limit: 1000 }))];
+  const requests = [...(await store.requests({})), ...(await store.requests({ states: ['approved'] }))];
   const used = requests.map(({ place: { platform, channel } }) => ({ platform, channel }));
   const places = new Map([...configured, ...used].map((place) => [placeKey(place), place]));
   return [...places.values()].filter((place) => chats.some((chat) => chat.platform === place.platform && chat.history));

@@ -154,7 +154,7 @@ export class StartCheck {
       return previous?.channels.find((one) => placeKey(one) === placeKey(place)) ?? { ...place, after };
     });
     const window = { from, notBefore: Math.min(from, previous?.until ?? 0) };
-    const open = await store.requests({ states: ['waiting', 'approved', 'running', 'undoing'], limit: 1000 });
+    const open = await store.requests({ states: ['waiting', 'approved', 'running', 'undoing'] });
     return {
       from: unfinished?.from ?? from,
       until,
@@ -266,7 +266,7 @@ export class StartCheck {
     // What the store still has to post may have been posted, so the outbox looks for it first.
     for (const { key, posted } of await store.undelivered()) if (!posted) await store.markSending(key);
     // The proof may come after requests were believed.
-    const notBegun = await store.requests({ states: ['waiting', 'approved'], limit: 1000 });
+    const notBegun = await store.requests({ states: ['waiting', 'approved'] });
     unchecked.requests = this.#openAtStart.filter(
       (id) => unchecked.requests.includes(id) || notBegun.some((one) => one.id === id),
     );
