@@ -9,6 +9,7 @@ import { Failed, type Failure, fail, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { hasMissedSetTime } from '../core/plans/due.ts';
+import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import { isScriptUnderWay, stopLacksSecondPerson } from '../core/plans/script-stop.ts';
@@ -17,6 +18,7 @@ import { expiredWhileWaitingNote } from '../runs/queue.ts';
 import { draftRequest, refusalAuditEntries, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
 import type { RequestMessages } from './messages.ts';
+import { isAdminAloneWithRemoval, personLosingAccess } from './own-removal.ts';
 import { acceptsOwnProof } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
 import { ReservationLost } from './reservation-lost.ts';
@@ -160,7 +162,8 @@ export class Requests {
     await this.#parts.override.raiseAlarm(request);
     if (request.expiresAt <= clock.now()) return this.#expireOne(request, clock.now());
     // In the next three cases the request goes on waiting, and its card says for what.
-    if (this.#parts.planning.isReadOnly(request.cluster)) return this.#parts.messages.draw(id);
+    if (this.#parts.planning.isReadOnly(request.cluster, personLosingAccess(request)))
+      return this.#parts.messages.draw(id);
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return this.#parts.messages.draw(id);
     const verdict = this.#parts.planning.judge(request, request.votes, person, request.place);
@@ -168,6 +171,8 @@ export class Requests {
     const at = clock.now();
     if (verdict.answer === 'allowed') {
       if (this.isApprovalTooOld(request, at)) return this.sendBack(request, request.votes, TOO_LATE);
+      if (request.votes.every(({ typed }) => typed) && isAdminAloneWithRemoval(request, person, people))
+        await this.#parts.messages.announceLoneRemoval(request);
       const approvedAt = request.plan.at?.epochMs ?? at;
       const moved = await store.changeRequestState(id, ['waiting'], 'approved', { approvedAt, note: '' }, [
         {
@@ -178,6 +183,8 @@ export class Requests {
           body: { fingerprint: request.fingerprint, policies: verdict.policies, votes: request.votes },
         },
       ]);
+      // A grant that is under way may hold locks for which the removal would wait.
+      if (moved && !request.plan.at) await this.cancelFor(request, request.plan);
       if (moved) this.onApproved();
     } else {
       await store.changeRequestState(id, ['waiting'], 'denied', { endedAt: at, note: verdict.why }, [
@@ -208,7 +215,12 @@ export class Requests {
   }
 
   /** Cancels a request that has not begun, closes one whose result is unknown, or stops its run. See ControlContext.cancel. */
-  async cancel(id: string, by: string, policies: readonly string[] = []): ReturnType<ControlContext['cancel']> {
+  async cancel(
+    id: string,
+    by: string,
+    policies: readonly string[] = [],
+    why?: string,
+  ): ReturnType<ControlContext['cancel']> {
     const { store, clock, people } = this.#parts;
     const at = clock.now();
     const entry = (kind: string, state: string): NewAuditEntry => ({
@@ -219,7 +231,7 @@ export class Requests {
       body: { state, policies },
     });
     const name = people.nameOf(by);
-    const cancelled = { endedAt: at, note: `cancelled by ${name}` };
+    const cancelled = { endedAt: at, note: why ?? `cancelled by ${name}` };
     if (
       await store.changeRequestState(id, ['waiting', 'approved'], 'withdrawn', cancelled, [
         entry('outcome', 'withdrawn'),
@@ -242,6 +254,19 @@ export class Requests {
       return (await stopLacksSecondPerson(request, store)) ? 'needs-second-person' : 'stopping-script';
     }
     return (await store.request(id))?.state === 'undoing' ? 'stopping' : 'already-over';
+  }
+
+  /** Cancels or stops the requests that end with this removal of access. Resolves the id of one that had begun. */
+  async cancelFor({ id: removal, requester }: RequestRecord, plan: Plan): Promise<string | undefined> {
+    const { people, store } = this.#parts;
+    const why = `${people.nameOf(requester)} is removing access that it would give (request ${removal})`;
+    let begun: string | undefined;
+    for (const id of new Set(membersOfPlan(plan).flatMap((member) => member.plan.cancels ?? []))) {
+      // Only a person closes a run whose result is unknown.
+      const isInDoubt = (await store.request(id))?.state === 'in-doubt';
+      if (isInDoubt || (await this.cancel(id, 'bot', [], why)) !== 'withdrawn') begun = id;
+    }
+    return begun;
   }
 
   /** Ends what nobody decided in time, and sends approvals that came too late back to waiting. */

@@ -86,6 +86,10 @@ export interface Plan<I extends Intent = AnyIntent> {
    * list.
    */
   readonly guests?: readonly ChangedGuest[];
+  /** The open requests that would give the access which this ends. No fingerprint has them, or a new one could stall it. */
+  readonly cancels?: readonly string[];
+  /** A guest was left out whose part may still be to do, so the result is not green. */
+  readonly isPartial?: true;
   /** In a request for several guests: the plan of each, in the order in which they run (members.ts). */
   readonly members?: readonly PlanMember[];
   /** When the run is to begin, if not as soon as it is approved. It is part of the fingerprint. */
@@ -170,6 +174,8 @@ export interface PlanRisk {
   readonly vmid?: number;
   /** What exactly is at stake, such as each backup that goes. One more needs a new approval; one fewer does not. */
   readonly items?: readonly string[];
+  /** It comes only from another request with a set time, whose approval covers it. */
+  readonly isForeseen?: boolean;
 }
 
 /** The same danger for another guest is another danger. */
