@@ -19,7 +19,6 @@ import { closeRest, logRateLimits, newRest } from './rest.ts';
 
 /** What is needed of an interaction to send and edit its answers, once it has been acknowledged. */
 export type InteractionHandle = Pick<BaseInteraction, 'id' | 'token' | 'applicationId'>;
-
 type ThreadList = { readonly threads: readonly APIThreadChannel[]; readonly has_more?: boolean };
 
 /** The calls of Discord's HTTP API that the running bot makes. All reject with what discord.js throws. */

@@ -18,8 +18,7 @@ export function createDiscordHistory(api: DiscordApi): ChatHistory {
     throw failedFromDiscordError(error, NOT_READ);
   };
   return {
-    card: (posted) =>
-      api.message(discordChannelId(posted), posted.message).then((one) => readCard(one, posted), explain),
+    card: (sent) => api.message(discordChannelId(sent), sent.message).then((one) => readCard(one, sent), explain),
     cardsAfter: (place, position) => listCards(api, place, position).catch(explain),
   };
 }

@@ -258,13 +258,12 @@ function renderButtonRows(actions: readonly CardButton[], decision: CardDecision
 
 function renderButton(action: CardButton, decision: CardDecision | undefined): Button {
   const id = customId(BUTTON_PREFIX, action.ref);
-  const whole =
-    decision && [id, decision.id, decision.stage, decision.count, decision.account, decision.cluster].join('|');
+  const all = decision && [id, decision.id, decision.stage, decision.count, decision.account, decision.cluster];
   return {
     type: ComponentType.Button,
     style: BUTTON_STYLES[action.style ?? 'plain'],
     label: unformattedText(action.label, BUTTON_LABEL_MAX) || PLACEHOLDER,
-    custom_id: whole && whole.length <= CUSTOM_ID_MAX ? whole : id,
+    custom_id: all && all.join('|').length <= CUSTOM_ID_MAX ? all.join('|') : id,
   };
 }
 

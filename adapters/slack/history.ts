@@ -61,10 +61,8 @@ export function createSlackHistory(api: SlackApi): ChatHistory {
         if (isNewer(one.ts)) found.push(one);
         else if (++earlier >= EARLIER_MESSAGES) break;
       }
-      for (const first of threads) {
-        const end = found.length;
-        for await (const one of list(channel, first, { oldest })) if (one.ts !== first) found.splice(end, 0, one);
-      }
+      for (const first of threads)
+        for await (const one of list(channel, first, { oldest })) if (one.ts !== first) found.unshift(one);
       if (!found.some(({ bot_id }) => bot_id)) return [];
       const own = await api.callWithRateLimit<{ bot_id?: string }>('auth.test', {});
       return found.filter(({ bot_id }) => bot_id === own.bot_id).flatMap((one) => readCard(one, channel) ?? []);

@@ -9,7 +9,6 @@ import { CANCEL_REQUEST } from '../core/text/common-words.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
-/** A start recognises by the button that nobody has cancelled the request. */
 export function awaitingSetTimeCard(request: RequestRecord, at: SetTime, scene: RequestCardContext): Card {
   const card = planCard(request, scene);
   return {

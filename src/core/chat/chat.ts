@@ -102,7 +102,7 @@ export interface ChatPosition {
 /** Reads the bot's own messages back. Both methods throw Failed, and work without `start`. */
 export interface ChatHistory {
   card(posted: PostedMessage): Promise<ShownCard | undefined>;
-  /** Searches a thread, or a channel and then its threads. The cards of each are listed from the newest. */
+  /** Searches a thread, or a channel with its threads. The cards of each are listed from the newest. */
   cardsAfter(place: ChatPlace, position: ChatPosition): Promise<readonly ShownCard[]>;
 }
 
