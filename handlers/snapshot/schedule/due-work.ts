@@ -116,13 +116,14 @@ async function workOf(guest: Guest, keep: SnapshotRetention, context: SnapshotWo
   const remove = expired.filter((snapshot) => !context.spared?.some((kind) => kind === scheduledClassOf(snapshot)));
   const skipped: SkippedSnapshotWork[] = [];
   if (make.length + remove.length === 0) return { left: [] };
+  const detail = await attempt(() => reader.guestDetail(guest));
+  const lock = answerOf(detail)?.lock ?? guest.lock;
   // A plan waits for all of its guests, so one that another run holds would keep the others waiting.
-  if (guest.lock || context.reserved.has(lockOf(reader.name, guest.vmid))) {
-    const why = guest.lock ? `it is locked (${guest.lock})` : 'another run works on it, or its result is unknown';
+  if (lock || context.reserved.has(lockOf(reader.name, guest.vmid))) {
+    const why = lock ? `it is locked (${lock})` : 'another run works on it, or its result is unknown';
     const isBusy = make.some((kind) => !context.reserved.has(snapshotClassReservation(reader.name, guest.vmid, kind)));
     return skip(why, { isBusy });
   }
-  const detail = await attempt(() => reader.guestDetail(guest));
   // Policies judge a plan as a whole, so one such guest would cost all others in it their snapshots.
   const forbiddenBy = context.heldBack?.('snapshot.keep', answerOf(detail) ?? guest);
   if (forbiddenBy) return skip(forbiddenBy, { lasting: true });
