@@ -206,7 +206,7 @@ export class Requests {
    */
   async recount(): Promise<void> {
     const { people, store, messages } = this.#parts;
-    for (const request of await store.requests({ states: ['waiting'], limit: 500 })) {
+    for (const request of await store.requests({ states: ['waiting'] })) {
       if (request.votes.length === 0 && !messages.withUnknownRoles.has(request.id)) continue;
       const identities = await Promise.all([request, ...request.votes].map(({ actor }) => people.identify(actor)));
       // While somebody's roles are unknown, the last check would only send it back again.
@@ -274,9 +274,9 @@ export class Requests {
     const { store, clock } = this.#parts;
     const at = clock.now();
     // Another run may hold a request back for so long that nobody remembers what they approved.
-    for (const request of await store.requests({ states: ['approved'], dueBy: at, limit: 500 }))
+    for (const request of await store.requests({ states: ['approved'], dueBy: at }))
       if (this.isApprovalTooOld(request, at)) await this.expireApproval(request);
-    for (const request of await store.requests({ states: ['waiting'], limit: 500 }))
+    for (const request of await store.requests({ states: ['waiting'] }))
       if (request.expiresAt <= at) await this.#expireOne(request, at);
   }
 
