@@ -8,7 +8,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { OPEN_REQUEST_STATES, requestStateText } from '../cards/requests.ts';
 import { choiceOption, defineOption, optional, wholeNumber } from '../options/index.ts';
 
-/** So many lines with links fit into one message of Discord. */
+/** Small, because each line has a link, and Discord cuts a card at 4,096 characters. */
 const PAGE_SIZE = 15;
 const URGENT_FIRST: readonly RequestState[] = ['in-doubt', 'waiting', 'undoing', 'running', 'approved'];
 
