@@ -1,6 +1,6 @@
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { Card, Fact } from '../../src/core/chat/card.ts';
+import type { Card, CardFact, Fact } from '../../src/core/chat/card.ts';
 import type {
   Guest,
   GuestDetail,
@@ -159,7 +159,7 @@ export async function showGuest(
   const copies = await readVisibleZfsCopies(context);
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
-  const facts: Fact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
+  const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
   const isSingleNode = nodes.length === 1 && answerOf(services)?.length === 0 && answerOf(jobs)?.length === 0;
   if (!isSingleNode)
@@ -209,10 +209,10 @@ function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest,
 async function configurationFacts(
   detail: Attempt<GuestDetail>,
   { reader, nodes }: ReadContext,
-): Promise<readonly Fact[]> {
+): Promise<readonly CardFact[]> {
   if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
   const guest = detail.value;
-  const facts: Fact[] = [
+  const facts: CardFact[] = [
     { label: 'Size', value: sizeText(guest) },
     ...(await readNetworkFacts(guest, reader)),
     ...(await readAgentAddressFacts(guest, { reader, nodes })),
