@@ -49,6 +49,10 @@ export class Witness {
     return [...this.#begun];
   }
 
+  get notBegun(): readonly number[] {
+    return this.#wish.vmids.filter((vmid) => !this.#begun.has(vmid));
+  }
+
   /** Ends the watch, and returns the broken promises. `result` is the last card of a request that began to run. */
   end(result?: string): readonly string[] {
     this.#look();
