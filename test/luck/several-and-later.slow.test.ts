@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../setup/extent.ts';
 import { FATES } from './appointment.ts';
+import { REMOVAL } from './leaver.ts';
 import { tellStoryUntil } from './story.ts';
 
 /** A command counts when it has worked for several guests, and a fate when the request has ended as it should. */
-const SAMPLE = [...FATES, 'several at a set time', 'mount'];
+const SAMPLE = [...FATES, 'several at a set time', 'mount', REMOVAL];
 const ALL = [
   ...['start', 'shutdown', 'reboot', 'migrate', 'resize', 'set', 'snapshot', 'backup', 'replication', 'grant'],
   ...['revoke', 'stopped half way', 'several at once', 'a node at a set time', 'a tag has spread'],

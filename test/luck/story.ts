@@ -4,10 +4,12 @@ import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { requestCardKey } from '../../src/messages/keys.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
 import type { World } from '../support/fakes/bot-world.ts';
+import type { Appointment } from './appointment.ts';
 import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
 import { Dice } from './dice.ts';
 import { type Draw, drawRequest } from './draws.ts';
+import { Leaver, REMOVAL } from './leaver.ts';
 import { type Deed, Promises } from './promises.ts';
 import { openScene } from './scene.ts';
 import { type Asked, inLine, STAFF, Staff } from './staff.ts';
@@ -96,6 +98,7 @@ class Story {
     const dice = this.#dice;
     await this.#weather();
     this.#staff.scrollDown();
+    if (dice.chance(shareOfDraws * (this.met.has(REMOVAL) ? 0.05 : 0.2))) return this.#playRemoval();
     if (dice.chance(shareOfDraws)) return this.#playDraw(drawRequest(this.#world, dice, this.met));
     const asked: Asked[] = [];
     for (let left = dice.chance(0.15) ? 2 : 1; left > 0; left--)
@@ -226,7 +229,15 @@ class Story {
     if (state === 'done' && begun === (wish?.vmids.length ?? 0)) for (const sort of sorts) this.met.add(sort);
     if (state === 'done' && hasTagSpread) this.met.add('a tag has spread');
     if (state === 'failed' && begun > 0 && begun < wish!.vmids.length) this.met.add('stopped half way');
-    if (appointment && approvedAt && appointment.mayRun === (state === 'done')) this.met.add(appointment.fate);
+    if (appointment && approvedAt && appointment.hasMetFate(state)) this.met.add(appointment.fate);
+  }
+
+  async #playRemoval(): Promise<void> {
+    const dice = this.#dice;
+    const leaver = new Leaver(this.#world, this.#staff, dice);
+    const asked = await leaver.ask();
+    const ended = asked && (await this.#run([asked], dice.pick(FAULTS), dice.below(1000)));
+    if (await leaver.end(ended)) this.met.add(REMOVAL);
   }
 
   /** After the plan is made, a colleague gives its tag to one more guest. */
@@ -270,10 +281,11 @@ class Story {
       if ((await world.store.request(first.id))!.state === 'approved')
         await appointment.approach(first.id, first.asker, () => wish !== undefined && this.#moveOneOf(wish));
     }
-    const strike = this.#arm(fault, (await world.store.request(first.id))!, luck);
+    const strike = this.#arm(fault, (await world.store.request(first.id))!, luck, appointment);
     if (appointment) await appointment.arrive();
     else for (const one of asked.toReversed()) await this.#staff.agree(one);
-    const ended = await this.#awaitEnd(asked, strike, () => appointment?.changes.length === 0);
+    const ended = await this.#awaitEnd(asked, strike, appointment);
+    appointment?.endBackups();
     strike.disarm();
     world.simulator.faults.clear();
     world.simulator.heal();
@@ -293,7 +305,7 @@ class Story {
   }
 
   /** Faults of the wire hit the call of one step, and the others come with one write of the journal. */
-  #arm(fault: Fault, { id, plan }: RequestRecord, luck: number): Strike {
+  #arm(fault: Fault, { id, plan }: RequestRecord, luck: number, appointment?: Appointment): Strike {
     const { bot, simulator, store } = this.#world;
     const { call } = plan.steps[luck % plan.steps.length]!;
     if (fault === 'lost answer' || fault === 'lost call') {
@@ -317,6 +329,7 @@ class Story {
         this.#interludes++;
         await this.#meanwhile(plan, row.name, dice).finally(() => this.#interludes--);
       }
+      if (isBetweenSteps) appointment?.holdUp(this.#witness?.notBegun ?? []);
       if (writes-- !== 0) return;
       if (fault === 'crash') throw new Interrupted('the process is gone');
       if (fault === 'cancel') await bot.requests.cancel(id, 'nina');
@@ -379,7 +392,11 @@ class Story {
   }
 
   /** Time passes faster and faster while nothing works, since a run may wait for hours before it gives up. */
-  async #awaitEnd(asked: readonly Asked[], strike: Strike, isDue: () => boolean): Promise<readonly RequestRecord[]> {
+  async #awaitEnd(
+    asked: readonly Asked[],
+    strike: Strike,
+    appointment?: Appointment,
+  ): Promise<readonly RequestRecord[]> {
     const world = this.#world;
     let idle = 0;
     let writes = 0;
@@ -395,8 +412,9 @@ class Story {
         if (writes !== strike.writes) [writes, idle] = [strike.writes, 0];
         // An interlude passes time itself. With racing time its few rounds of HA would last for days of monitoring.
         if (this.#interludes > 0) return undefined;
+        appointment?.endBackups(world.clock.now());
         // Racing time would make a bot late that is only busy with its last check.
-        if (isDue()) this.#pass(1000);
+        if (appointment?.changes.length === 0) this.#pass(1000);
         else if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
         return undefined;
       },

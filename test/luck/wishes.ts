@@ -24,6 +24,11 @@ const runs = ({ running }: SimulatedGuest): boolean => running;
 const isOff = ({ running }: SimulatedGuest): boolean => !running;
 const any = (): boolean => true;
 
+export function hasOscarsKey(simulator: Simulator, { kind, vmid }: SimulatedGuest): boolean {
+  const file = kind === 'lxc' ? join(simulator.files(vmid), 'home/oscar-hub/.ssh/authorized_keys') : '';
+  return existsSync(file) && readFileSync(file, 'utf8').includes(ed25519('oscar'));
+}
+
 function aimsIn(simulator: Simulator, dice: Dice) {
   const { effects, nodes, world } = simulator;
   const [name, target, amount] = [`new${dice.below(10_000)}`, dice.pick(nodes), 1 + dice.below(4)];
@@ -34,10 +39,7 @@ function aimsIn(simulator: Simulator, dice: Dice) {
       .some(({ kind, id, by }) => kind === wanted && id === `${guest.vmid}` && by.startsWith('bascule'));
   const jobOf = ({ vmid }: SimulatedGuest) =>
     [...world.state.jobs.values()].find((job) => job.guest === vmid && job.target === target);
-  const hasKey = ({ kind, vmid }: SimulatedGuest) => {
-    const file = kind === 'lxc' ? join(simulator.files(vmid), 'home/oscar-hub/.ssh/authorized_keys') : '';
-    return existsSync(file) && readFileSync(file, 'utf8').includes(ed25519('oscar'));
-  };
+  const hasKey = (guest: SimulatedGuest) => hasOscarsKey(simulator, guest);
   return {
     start: { line: 'start GUESTS', fits: isOff, isMet: runs },
     shutdown: { line: 'shutdown GUESTS', fits: runs, isMet: isOff },
