@@ -54,7 +54,7 @@ export async function countAccessElsewhere(
 ): Promise<number> {
   const held = await readHeldAccess(kept, { person });
   const elsewhere = [...allGrants(held), ...held.requested].filter(({ cluster }) => !clusters.has(cluster));
-  return new Set(elsewhere.map(({ cluster, vmid }) => `${cluster}/${vmid}`)).size;
+  return new Set(elsewhere.map(({ cluster, vmid }) => [cluster, vmid].join())).size;
 }
 
 /** The asker may see access to containers that are shown to them, and to those that do not exist. */
