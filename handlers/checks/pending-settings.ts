@@ -79,7 +79,7 @@ async function tryReadPending(guest: Guest, context: CheckContext): Promise<Gues
 function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly PlanChange[], context: CheckContext) {
   const { label, previous, sees } = context;
   const sizes = guest.type === 'qemu' && guest.status !== 'stopped' ? sizesSetBy(earlier, guest) : [];
-  const coming = previous ? [] : sizes.map(([key, next]) => `${key} ${next}${SHOWN_NUMBERS.get(key)} (set earlier)`);
+  const coming = previous ? [] : sizes.map(([key, next]) => `${key} ${next}${SHOWN_NUMBERS.get(key)!} (set earlier)`);
   if (pending.size + coming.length === 0) return [];
   const foreseen = previous ? sizes.filter(([key, next]) => pending.get(key)?.next === next).map(([key]) => key) : [];
   const describe = (keys: string[]) => keys.map((key) => describeSetting(key, pending.get(key)!)).sort(naturalOrder);
