@@ -68,7 +68,7 @@ export const sshAdopt = defineCommand({
   preview(plan) {
     const { matches, stays } = plan.intent;
     const details = [...matches];
-    if (stays.length > 0) details.push('Not imported:', ...shortened(stays));
+    if (stays.length > 0) details.push('Not imported:', ...linesAtMost(stays, MAX_LINES));
     details.push('From now on the bot checks these keys, and can remove them.');
     return previewCard(plan, [...ownerLines(plan), 'Nobody gains or loses access.'], { details });
   },
@@ -183,7 +183,7 @@ function refuseWithoutMatches({ stays }: AccountMatches, unconfirmed: readonly s
     fail('not-found', { what, why: 'No account has keys that the bot does not manage already', next: 'nothing to do' });
   return fail('not-found', {
     what,
-    why: shortened(lines).join('\n'),
+    why: linesAtMost(lines, MAX_LINES).join('\n'),
     next: 'link the people who own these keys, or leave them as they are',
   });
 }
