@@ -23,16 +23,19 @@ import type { Person } from '../core/people/person.ts';
 import type { PolicyResource, PolicyVerdict, WhyHeldBack } from '../core/people/policy.ts';
 import { joinMembers, membersOfPlan } from '../core/plans/members.ts';
 import type { OffNode, Plan } from '../core/plans/plan.ts';
+import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
-import { timeOfRun } from '../core/plans/set-time.ts';
+import { formatSetTime, timeOfRun } from '../core/plans/set-time.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import type { Defaults } from '../core/site/defaults.ts';
 import { describeMissed, namesInOptions, withSecondTry } from '../core/waiting/bystanders.ts';
 import type { Awaited } from '../core/waiting/deadline.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
+import { outdates } from '../runs/queue.ts';
 import { mayLackAnAnswer } from './as-approved.ts';
 import { withLabelChanges } from './label-changes.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
+import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess } from './own-removal.ts';
 import { type Asking, makePlanContext, type PlanningParts } from './plan-context.ts';
 import { planForGuests } from './plan-for-guests.ts';
 import { type JudgedRequest, judgeDecision, judgePlan, whyScheduleIsStuck } from './plan-verdict.ts';
@@ -49,21 +52,23 @@ export class Planning {
     this.#parts = parts;
   }
 
-  /** With `at`, the policies are asked about that time until it has come. */
-  scene(person: Person, place: ChatPlace, cluster: string, at?: Plan['at']): PolicyScene {
-    const { clock, config, readOnly } = this.#parts;
+  /** With `at`, the policies are asked about that time until it has come. `removed` is about to lose access. */
+  scene(person: Person, place: ChatPlace, cluster: string, at?: Plan['at'], removed?: string): PolicyScene {
+    const { clock, config } = this.#parts;
     return {
       person,
       place,
       now: timeOfRun({ at }, clock.now()),
       zone: config.clusters[cluster]?.zone ?? 'UTC',
-      readonly: readOnly.holdOn(cluster) !== undefined,
+      readonly: this.isReadOnly(cluster, removed),
     };
   }
 
-  /** Says whether a cluster is read-only just now. */
-  isReadOnly(cluster: string): boolean {
-    return this.#parts.readOnly.holdOn(cluster) !== undefined;
+  /** Says whether a cluster is read-only just now. Nobody holds back their own removal by switching that on. */
+  isReadOnly(cluster: string, removed?: string): boolean {
+    const { people, readOnly } = this.#parts;
+    const mayBeRemoved = (by: string) => !!removed && !people.areDifferentHumans(people.currentId(removed), by);
+    return readOnly.holdOn(cluster, mayBeRemoved) !== undefined;
   }
 
   /** Narrows a reader to what this person may see of its cluster. */
@@ -211,7 +216,14 @@ export class Planning {
   async #planAfresh(asking: Asking, make: (context: PlanContext) => Promise<Plan>): Promise<Plan> {
     const context = await makePlanContext(this.#parts, this, asking);
     const made = { ...(await make(context)), ...(context.at && { at: context.at }) };
-    return this.#withPolicyFacts(made, context);
+    const earlier = context.previous ? [] : await context.setEarlier?.();
+    const rival = earlier?.find((other) => outdates(other, { plan: made }));
+    if (!rival?.plan.at) return this.#withPolicyFacts(made, context);
+    return fail('conflict', {
+      what: `Not planned: ${titleInSentence(made)}`,
+      why: `Request ${rival.id} is approved for ${formatSetTime(rival.plan.at)}, and changes what this plan relies on`,
+      next: 'ask for this when that request has run, or cancel it first',
+    });
   }
 
   /** Adds what only this site's policies need to know. They are asked about the members, so each gets its own. */
@@ -225,13 +237,15 @@ export class Planning {
 
   /** Asks the policies about the plan, with the votes there are. They were asked once before, when there was no plan yet. */
   judge(request: JudgedRequest, votes: readonly Vote[], person: Person, place: ChatPlace): PolicyVerdict {
-    return this.#judgeIn(this.scene(person, place, request.plan.cluster, request.plan.at), request, votes);
+    const { at, cluster } = request.plan;
+    return this.#judgeIn(this.scene(person, place, cluster, at, personLosingAccess(request)), request, votes);
   }
 
   #judgeIn(scene: PolicyScene, request: JudgedRequest, votes: readonly Vote[]): PolicyVerdict {
-    const { config, judge } = this.#parts;
+    const { config, judge, people, registry } = this.#parts;
+    const noOtherApprover = isAdminAloneWithRemoval(request, scene.person, people);
     const label = (guest: ChangedGuest) => this.labelGuest(guest, scene.person, scene.place);
-    return judgePlan(request, votes, { commands: this.#parts.registry.commands, config, judge, scene, label });
+    return judgePlan(request, votes, { commands: registry.commands, config, judge, scene, label, noOtherApprover });
   }
 
   /** Names a guest as `CT 103 robotoff`, unless this person may not see it. */
@@ -285,7 +299,9 @@ export class Planning {
     secondFactor = false,
     now?: number,
   ): PolicyVerdict {
-    let scene = this.scene(person, place, request.cluster);
+    const refusal = ownRemovalRefusal(action, request, person, this.#parts.people);
+    if (refusal) return refusal;
+    let scene = this.scene(person, place, request.cluster, undefined, personLosingAccess(request));
     if (now !== undefined) scene = { ...scene, now };
     const { judge, registry } = this.#parts;
     const verdict = judgeDecision(action, request, { secondFactor }, { commands: registry.commands, judge, scene });
