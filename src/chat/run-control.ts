@@ -8,6 +8,7 @@ import type { Person } from '../core/people/person.ts';
 import type { NewAuditEntry } from '../core/store/store.ts';
 import { decisionFooter } from '../messages/decision-footer.ts';
 import { newRequestId } from '../requests/draft.ts';
+import { ownRemovalRefusal } from '../requests/own-removal.ts';
 import { judgeDecision } from '../requests/plan-verdict.ts';
 import { clusterOrBot } from './choose-cluster.ts';
 import {
@@ -40,7 +41,9 @@ export async function runControlCommand(
   const request = await records.request(id);
   const scene = planning.scene(person, ask.place, request.cluster);
   const reason = asked.parsed.options['reason'] ?? '';
-  const verdict = judgeDecision(command.action, request, { reason }, { commands: registry.commands, judge, scene });
+  const verdict =
+    ownRemovalRefusal(command.action, request, person, tools.parts.people) ??
+    judgeDecision(command.action, request, { reason }, { commands: registry.commands, judge, scene });
   const entry: NewAuditEntry = {
     at: tools.parts.clock.now(),
     id: request.id,
@@ -72,10 +75,11 @@ export async function runControlCommand(
     },
     github,
   });
-  // By this footer an older store finds a cancellation that no other message shows.
+  // By this answer an older store finds a cancellation that no other message shows.
   const isCancelled = request.plan.at && (await store.request(request.id))?.state === 'withdrawn';
   const footer = decisionFooter(request.id, request.cluster, tools.parts.people.nameOf(request.requester));
-  await ask.reply(isCancelled ? { ...card, footer } : card);
+  const decision = { id: request.id, cluster: request.cluster, stage: 'ended' } as const;
+  await ask.reply(isCancelled ? { ...card, footer, decision } : card);
 }
 
 /**
@@ -232,7 +236,8 @@ export async function runSwitchCommand(
   // The switch leaves no trace in Proxmox, so only this card can show that an older store has forgotten it.
   const id = newRequestId();
   await store.audit([{ at: clock.now(), id, kind: 'control', who: person.id, body: auditBody(asked) }]);
-  await ask.reply({ ...card, footer: decisionFooter(id, cluster, people.nameOf(person.id)) });
+  const footer = decisionFooter(id, cluster, people.nameOf(person.id));
+  await ask.reply({ ...card, footer, decision: { id, cluster, stage: 'ended' } });
   // The cards of waiting requests say whether read-only mode holds them back.
   await messages.redraw();
 }

@@ -2,12 +2,13 @@ import type { People } from '../access/people.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
 import type { Config } from '../config/schema.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
-import type { Card } from '../core/chat/card.ts';
+import type { Card, CardDecision } from '../core/chat/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
 import type { Log } from '../core/log.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
+import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { noteWithWarnings, type RequestRecord, type RequestState, type StepRecord } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store/store.ts';
@@ -16,7 +17,7 @@ import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } from '../messages/keys.ts';
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
+import { announcementPlaces, approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
 import {
   describeRivalRun,
   describeSetRival,
@@ -134,7 +135,7 @@ export class RequestMessages {
   }
 
   async #show(request: RequestRecord, steps: readonly StepRecord[], log?: string, reply?: Reply): Promise<void> {
-    await this.#showOutcome(request, steps);
+    await this.showOutcome(request, steps);
     if ((await this.#isUnannounced(request)) || (await this.#parts.mayCardBeNewer?.(request))) return;
     const { outbox } = this.#parts;
     const scene = await this.#readScene(request, steps, log);
@@ -152,12 +153,13 @@ export class RequestMessages {
 
   /**
    * By its set time the card of a request is far up in the channel, and an edit notifies nobody. The new message also shows
-   * a cancellation to an older store, if the edit of the card was lost.
+   * a cancellation to an older store, if the edit of the card was lost. `isWanted` posts it for any other request too.
    */
-  async #showOutcome(request: RequestRecord, steps: readonly StepRecord[]): Promise<void> {
+  async showOutcome(request: RequestRecord, steps: readonly StepRecord[], isWanted = false): Promise<void> {
     const { actor, endedAt, id, plan, posted, requester, state } = request;
-    if (!plan.at || endedAt === undefined) return;
-    if (request.approvedAt === undefined && state !== 'expired') return;
+    if (endedAt === undefined) return;
+    const isAwaited = plan.at && (request.approvedAt !== undefined || state === 'expired');
+    if (!isWanted && !isAwaited && !(await this.#parts.store.message(outcomeCardKey(id, endedAt)))) return;
     // A card that its channel has refused may have gone to the requester's direct messages.
     const hasMoved = posted && posted.channel !== request.place.channel;
     const place = hasMoved ? { platform: posted.platform, channel: posted.channel } : request.place;
@@ -207,6 +209,15 @@ export class RequestMessages {
         });
       }
     });
+  }
+
+  /** Call it before the request is approved: after a crash in between, the key keeps it from being posted twice. */
+  async announceLoneRemoval(request: RequestRecord): Promise<void> {
+    const { config, outbox, people } = this.#parts;
+    const title = `Confirmed by ${people.nameOf(request.requester)} ALONE: ${titleForApprovers(request.plan)}`;
+    const lines = [`Nobody else could approve this. To see the request: {root}approval show id:${request.id}`];
+    for (const place of announcementPlaces(config, request))
+      await outbox.show(`alone/${request.id}/${placeKey(place)}`, place, { title, tone: 'warning', lines });
   }
 
   /** Posts below every message that shows the request by now. Resolves false while one is still on its way. */
@@ -282,7 +293,8 @@ export class RequestMessages {
     const isOpen = OPEN_STATES.some((state) => state === request.state);
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
     const root = commandPrefixAt(place, this.#parts.config);
-    const card = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
+    const named = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
+    const card = { ...named, decision: decisionOf(request, named, place) };
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
     const stored = offers.map((offer) => ({
@@ -321,6 +333,13 @@ export class RequestMessages {
       asReply(withoutHiddenGuests(card, request), request),
     );
   }
+}
+
+function decisionOf({ actor, cluster, id, state, votes }: RequestRecord, card: Card, place: ChatPlace): CardDecision {
+  const common = { id, cluster, account: actor.platform === place.platform ? actor.id : undefined };
+  if (state === 'waiting') return { ...common, stage: state, count: votes.length };
+  if (state === 'running' || state === 'undoing') return { ...common, stage: 'running', count: card.progress?.done };
+  return { ...common, stage: state === 'approved' ? state : 'ended' };
 }
 
 /** A drain moves guests that the requester may not see. People who may see them find them in `approval show` and `run show`. */
