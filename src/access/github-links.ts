@@ -27,10 +27,9 @@ export function recordsWithCurrentIds(
     entries,
     history: async (kind) => (await store.recordHistory(kind)).map(withCurrentIds),
     async requested() {
-      const states = ['waiting', 'approved', 'running', 'undoing'] as const;
       const found: RequestedAccess[] = [];
       // A plan with a call that this version does not know cannot run.
-      for (const request of await store.requests({ states }))
+      for (const request of await store.requests({ states: ['waiting', 'approved', 'running', 'undoing'] }))
         for (const change of (await unlessFailed(async () => changesOfPlan(request.plan))) ?? []) {
           if (!('givenTo' in change) || change.givenTo === undefined) continue;
           const { cluster = request.cluster, vmid } = change.kind === 'access' ? change : {};
