@@ -12,6 +12,7 @@ import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { noteWithWarnings, type RequestRecord, type RequestState, type StepRecord } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store/store.ts';
+import { linesAtMost } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } from '../messages/keys.ts';
@@ -126,7 +127,7 @@ export class RequestMessages {
    */
   async redraw(cluster?: string): Promise<void> {
     const { clock, store } = this.#parts;
-    const open = await store.requests({ states: OPEN_STATES, cluster, limit: 500 });
+    const open = await store.requests({ states: OPEN_STATES, cluster });
     const ended = await store.requests({ states: ENDED_STATES, cluster, endedSince: 0, limit: 100 });
     const since = clock.now() - REDRAW_WITHIN_MS;
     // The end of a request with a set time must be posted however long the bot was away.
@@ -281,7 +282,7 @@ export class RequestMessages {
   async #rivalLines(request: RequestRecord): Promise<readonly string[]> {
     if (request.state !== 'waiting') return [];
     const states = isRecovery(request) ? LOCK_HOLDING_STATES : (['approved'] as const);
-    const others = await this.#parts.store.requests({ states, cluster: request.cluster, limit: 500 });
+    const others = await this.#parts.store.requests({ states, cluster: request.cluster });
     const rivals = requestsSharingLocks(request, others);
     if (isRecovery(request)) return rivals.map((rival) => describeRivalRun(request, rival));
     return rivals.flatMap((rival) => describeSetRival(request, rival));
@@ -323,7 +324,7 @@ export class RequestMessages {
     let card: Card = {
       title: `${step.says}: ${STEP_RESULTS[step.state] ?? step.state}`,
       tone: step.state === 'done' ? 'plain' : 'bad',
-      lines: noteWithWarnings(step).split('\n').slice(0, 5),
+      lines: linesAtMost(noteWithWarnings(step).split('\n'), 5),
     };
     if (log.length > 0) card = { ...card, code: [log.slice(-THREAD_LOG_LINES).join('\n')] };
     if (step.upid !== undefined) card = { ...card, footer: step.upid };
