@@ -194,7 +194,10 @@ function explainUnposted(
 ): readonly string[] {
   const [title = '', ...lines] = withRoot(news.text, '/pve ').split('\n');
   const warnings = news.facts?.remarks?.map(({ words }) => words) ?? [];
-  const heading = [`Not posted: ${news.kind}, ${title}`, ...new Set([...lines, ...warnings])].join('\n      ');
+  // The lines of such news hold only the first warnings.
+  const body =
+    news.kind === 'backup-succeeded-with-warnings' && warnings.length > 0 ? warnings : [...lines, ...warnings];
+  const heading = [`Not posted: ${news.kind}, ${title}`, ...new Set(body)].join('\n      ');
   if (news.kind === 'host-back' && shown.some(({ key }) => key.startsWith(nodeBackKeyPrefix(news)))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
   // An earlier alert may have had the same key, as when last night's run of this job failed.

@@ -107,7 +107,7 @@ function subjectNames(news: News): readonly string[] {
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
   // The end of an alert about all guests names none of them.
   if (isKind(kind, 'backup-recent', 'backup-too-old')) return ['age of backups'];
-  if (isKind(kind, 'backup-covered', 'backup-not-covered')) return ['coverage by backup jobs'];
+  if (isKind(kind, 'backup-covered', 'backup-not-covered')) return ['backup coverage'];
   return [datastoreTask(news)?.target ?? facts?.jobName ?? jobId ?? ALERT_KEYS.any.read(incident)?.subject ?? incident];
 }
 

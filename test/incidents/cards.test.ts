@@ -24,7 +24,7 @@ test('a shared card names ended alerts about all backups in words, not by their 
     news({ kind: 'backup-recent', incident: 'backup-age', phase: 'ends' }),
     news({ kind: 'backup-covered', incident: 'backup-coverage', phase: 'ends' }),
   ]);
-  expect(table?.rows.map(([name]) => name)).toEqual(['age of backups', 'coverage by backup jobs']);
+  expect(table?.rows.map(([name]) => name)).toEqual(['age of backups', 'backup coverage']);
 });
 
 test('a backup run keeps its own words and shows the errors they leave out', () => {

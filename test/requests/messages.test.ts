@@ -225,6 +225,10 @@ test.each<[StoredStep['state'], string]>([
   const log = Array.from({ length: 41 }, (_, n) => `${n}`);
   await messages.stepEnded(request, row(0, { state, note: [...'abcdef'].join('\n') }), log);
   const card = shown.get('thread/r1/0');
-  expect(card).toMatchObject({ title: `Step 0: ${result}`, lines: [...'abcde'], code: [log.slice(1).join('\n')] });
+  expect(card).toMatchObject({
+    title: `Step 0: ${result}`,
+    lines: [...'abcde', '… 1 more line'],
+    code: [log.slice(1).join('\n')],
+  });
   expect(card).not.toHaveProperty('footer');
 });

@@ -2,9 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { ChangedGuest } from '../../src/core/changes/change.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import type { PolicyNeed, PolicyVerdict } from '../../src/core/people/policy.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { FACTOR_RESET_RECORDS } from '../../src/core/store/kept-records.ts';
 import { excludedApprovers, peopleNotToMention } from '../../src/requests/approvers.ts';
 import { denialCard, isFreshDenial } from '../../src/requests/denial.ts';
 import { withEarlierFactsPlaced } from '../../src/requests/earlier-facts.ts';
@@ -61,11 +63,13 @@ describe('approvers', () => {
   const votes = [vote('oscar'), vote('nina', 'confirm')];
   const about = (id: string, kind: 'person' | 'node' = 'person') => ({ target: { kind, id, name: id } });
 
+  const reset = recordStep({ shelf: FACTOR_RESET_RECORDS, key: 'ben', value: {} }, null, { name: 'reset', says: '' });
+
   test.each([
-    ['ct.start', ['alice', 'oscar']],
-    ['factor.reset', ['alice', 'oscar', 'ben']],
-  ])('whose approval of %s would not count', (action, people) => {
-    expect(excludedApprovers(sample({ action, votes }, about('ben')))).toEqual(people);
+    ['ct.start', {}, ['alice', 'oscar']],
+    ['factor.reset', { steps: [reset] }, ['alice', 'oscar', 'ben']],
+  ])('whose approval of %s would not count', (action, plan, people) => {
+    expect(excludedApprovers(sample({ action, votes }, { ...about('ben'), ...plan }))).toEqual(people);
   });
 
   test.each([

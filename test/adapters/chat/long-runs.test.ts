@@ -21,6 +21,7 @@ const offers = [{ label: 'Go on with the rest', command: 'node update', options:
 function cardOf(more: Partial<RequestRecord>) {
   const plan = {
     title: 'Update 4 nodes',
+    target: { kind: 'cluster', id: 'off', name: 'off' },
     steps: more.state === 'waiting' ? [] : moves,
     risks: [],
     observations: [],

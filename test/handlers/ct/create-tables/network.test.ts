@@ -209,7 +209,7 @@ table('whether an address fits its bridge, in an empty cluster', createOnOvh1, [
   ['others do not fit by their gateway', {}, misfit(), cards(120, { ...LAN, gateway: '10.1.0.1' })],
   ['nor by having none', { gateway: 'none' }, misfit('"address: dhcp"'), cards(120, { ip: LAN.ip })],
   ['the network of a hidden guest is not named', {}, misfit('vmbr0, so', 'dhcp'), lan, hidden(120)],
-  ['three networks are named', {}, misfit('10.4.0.0/24, so'), cards(120, ...[2, 3, 4, 5].map((net) => ({ ip: `10.${net}.0.9/24` })))],
+  ['three networks are named', {}, misfit('10.4.0.0/24 and 1 more, so'), cards(120, ...[2, 3, 4, 5].map((net) => ({ ip: `10.${net}.0.9/24` })))],
   ['a /24 suggests the vmid', {}, misfit('"address: 192.168.1.{vmid}/24"', '"gateway: 192.168.1.1"'), cards(120, {}, { ip: '10.7.0.7/24' }, LAN)],
   ['a /30 suggests its two hosts', {}, misfit('192.168.1.21-192.168.1.22/30'), cards(120, { ...LAN, ip: '192.168.1.21/30' })],
   ['a /31 has no room', {}, misfit('"address: dhcp"'), cards(120, { ...LAN, ip: '192.168.1.21/31' })],
