@@ -1,20 +1,30 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { read, root } from './pages.ts';
+import { SECURITY_CLAIMS } from './security-claims.ts';
 
 /** SECURITY.md: a claim that no test holds is a promise nobody keeps. */
-const page = readFileSync(new URL('../../SECURITY.md', import.meta.url), 'utf8');
-const claims = [...page.matchAll(/\]\((test\/[^) ]+)(?: "([^"]+)")?\)/g)].map(([, file, sentence]) => ({
-  sentence,
-  file: file!,
-}));
+const page = read('SECURITY.md');
 
-test('each claim of SECURITY.md names a test that is there, by words of its name in the title of the link', () => {
-  expect(claims.length).toBeGreaterThan(30);
-  const missing = claims.filter(({ sentence, file }) => {
-    const url = new URL(`../../${file}`, import.meta.url);
-    return !sentence || !existsSync(url) || !readFileSync(url, 'utf8').replaceAll(/\s+/g, ' ').includes(sentence);
-  });
+test('each listed claim stands in SECURITY.md', () => {
+  expect(SECURITY_CLAIMS.filter(({ claim }) => !page.includes(claim))).toEqual([]);
+});
+
+test('each listed claim names a test that is there', () => {
+  const missing = SECURITY_CLAIMS.filter(
+    ({ file, test: name }) => !existsSync(join(root, file)) || !read(file).replaceAll(/\s+/g, ' ').includes(name),
+  );
   expect(missing).toEqual([]);
-  for (const [, file] of page.matchAll(/`(test\/[^`]+\.ts)`/g))
-    expect(existsSync(new URL(`../../${file}`, import.meta.url))).toBe(true);
+});
+
+test('the section on each attacker has claims with a test', () => {
+  const sections = page.split(/^## /m).filter((section) => /^(Somebody|An admin) /.test(section));
+  expect(sections.length).toBeGreaterThan(5);
+  const untested = sections.filter((section) => !SECURITY_CLAIMS.some(({ claim }) => section.includes(claim)));
+  expect(untested.map((section) => section.split('\n', 1)[0])).toEqual([]);
+});
+
+test('SECURITY.md links to no test, because the package has none', () => {
+  expect(page).not.toContain('](test/');
 });
