@@ -124,8 +124,7 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       title: `Restore one, then press ${RUN_IT}`,
       about: 'It is saved next to the current file.',
       person: 'alice',
-      // Scheduled snapshots are named after their time, but every container of the demo has this one.
-      fill: `file restore ${file} from:manual-by-admin`,
+      fill: `file restore ${file} from:"older 1"`,
       happened: () => audit.has('done', 'file restore'),
     },
   ];
@@ -169,12 +168,7 @@ function updateSteps(audit: Audit): readonly GuideStep[] {
       fill: `${command} ovh4`,
       happened: () => audit.has('request', command),
     },
-    approvalStep(
-      audit,
-      command,
-      'Approve the update as Oscar',
-      'With all in place of ovh4, the other nodes are emptied and rebooted, one after the other.',
-    ),
+    approvalStep(audit, command, 'Approve the update as Oscar', `To update every node in turn, type ${command} all.`),
   ];
 }
 
