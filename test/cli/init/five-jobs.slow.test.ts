@@ -8,6 +8,7 @@ import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { parseCommandText } from '../../../src/commands/parse.ts';
 import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { read } from '../../docs/pages.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
@@ -87,10 +88,10 @@ async function openDiscord(): Promise<Workplace> {
       ['What is your name on Discord?', 'alice'],
     ],
     types(line) {
-      const words = line.replaceAll(': ', ':').split(' ').slice(1);
-      const options = words.filter((word) => word.includes(':')).map((word) => word.split(':'));
-      const command = words.filter((word) => !word.includes(':')).join(' ');
-      people.alice.uses(command, Object.fromEntries(options), { channel });
+      // The page says to put each value into its field.
+      const registry = commandRegistryFor({ clusters: {} });
+      const { command, options } = parseCommandText(line.replace('/pve ', ''), registry, () => undefined, '/pve ');
+      people.alice.uses(command.name, options, { channel });
     },
     seenBy: (who) =>
       discord.messages(channel, { as: people[who].id }).map((message) => ({
