@@ -24,42 +24,63 @@ export interface NameQuestion<T extends NamedChatEntity>
 
 const MAX_SHOWN = 10;
 
-/** Asks until exactly one is meant: its whole name, or a part that no other has. */
+/** Asks until exactly one is meant. A part of a name needs a yes: a hidden #ops must not become the public #devops. */
 export async function askByName<T extends NamedChatEntity>(prompter: Prompter, question: NameQuestion<T>): Promise<T> {
   const { sign, find, absent, fits, ...asked } = question;
   let chosen: T | undefined;
-  const tryName = async (typed: string): Promise<string | undefined> => {
-    const found = bestMatches(typed, await find(typed));
+  let proposed: string | undefined;
+  let confirmed: string | undefined;
+  const tryName = async (answer: string, isFlag: boolean): Promise<string | undefined> => {
+    const isDeclined = proposed !== undefined && /^no?$/i.test(answer);
+    confirmed = /^y(es)?$/i.test(answer) ? proposed : undefined;
+    proposed = undefined;
+    if (isDeclined) return absent;
+    const typed = confirmed ?? answer;
+    const candidates = await find(typed);
+    const exact = exactMatches(typed, candidates);
+    const found = exact.length > 0 ? exact : partialMatches(typed, candidates);
     const [first] = found;
-    if (!first) return `There is no ${sign}${withoutSign(typed)}. ${absent}`;
+    const missing = `There is no ${sign}${withoutSign(typed)}. ${absent}`;
+    if (!first) return missing;
+    if (exact.length > 1) return `${found.length} have this name: ${listNames(found, sign)}. Type another, or its id.`;
     if (found.length > 1)
-      return `${found.length} have this name or a part of it: ${listNames(found, sign)}. Type more of it.`;
+      return `${missing}\n${found.length} have this name or a part of it: ${listNames(found, sign)}.`;
+    if (exact.length === 0) {
+      if (!isFlag) proposed = `${sign}${first.handle ?? first.name}`;
+      return `${missing}\nIf you mean ${listNames(found, sign)}, ${isFlag ? 'write that name in full' : 'type yes'}.`;
+    }
     const problem = await fits?.(first);
     if (problem === undefined) chosen = first;
     return problem;
   };
-  const check = (typed: string) => tryName(typed).catch(explainInitError);
-  const typed = await prompter.text({ ...asked, check });
+  const check = (typed: string, isFlag: boolean) => tryName(typed, isFlag).catch(explainInitError);
+  const typed = await prompter.text({
+    ...asked,
+    check,
+    get remember() {
+      return confirmed;
+    },
+  });
   let why = '';
   // A default that was taken without a terminal has not been checked yet.
-  if (!chosen) why = (await check(typed)) ?? typed;
+  if (!chosen) why = (await check(typed, true)) ?? typed;
   return chosen ?? fail('bad-input', { what: 'The set-up is not finished', why, next: `add --${question.name} NAME` });
 }
 
 const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
 
-export function bestMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
+export function exactMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
   const text = withoutSign(typed).toLowerCase();
-  const exactMatches = (fieldOf: (candidate: T) => string | undefined) =>
-    candidates.filter((candidate) => fieldOf(candidate)?.toLowerCase() === text);
-  for (const matches of [
-    exactMatches(({ id }) => id),
-    exactMatches(({ handle }) => handle),
-    exactMatches(({ name }) => name),
-  ])
-    if (matches.length > 0) return matches;
-  return candidates.filter(({ name, handle = '' }) => `${name}\n${handle}`.toLowerCase().includes(text));
+  const byField = (['id', 'handle', 'name'] as const).map((field) =>
+    candidates.filter((candidate) => candidate[field]?.toLowerCase() === text),
+  );
+  return byField.find((matches) => matches.length > 0) ?? [];
 }
+
+const partialMatches = <T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] =>
+  candidates.filter(({ name, handle = '' }) =>
+    `${name}\n${handle}`.toLowerCase().includes(withoutSign(typed).toLowerCase()),
+  );
 
 function listNames(found: readonly NamedChatEntity[], sign: string): string {
   const names = found.slice(0, MAX_SHOWN).map(({ name, handle }) => {

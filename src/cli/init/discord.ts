@@ -127,18 +127,19 @@ async function chooseServer(
   const from = servers.map(({ id, name: label }) => ({ value: id, label }));
   const [first] = from;
   if (first && from.length === 1) return first.value;
-  return prompter.choose({ name: 'discord-server', asks: 'Which server?', from });
+  return prompter.choose({ name: 'discord-server', asks: 'Which server?', from, confirmsPart: true });
 }
 
 async function askForChannel(prompter: Prompter, bot: DiscordSetupClient, server: string): Promise<ChatSetupResult> {
   const channel = await askByName(prompter, {
     name: 'discord-channel',
     asks: 'Which channel should get the alerts?',
-    help: '\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval.',
+    help: '\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval. The bot cannot see a private channel until you add it there, under Edit Channel, Permissions.',
     example: '#ops',
     sign: '#',
     find: () => bot.channels(server),
-    absent: 'Type the name of a text channel of the server.',
+    absent:
+      'Type the name of a text channel of the server. If it is private, first add the bot there, under Edit Channel, Permissions.',
     fits: ({ id }) => bot.problemIn(server, id),
   });
   return { alert: { discord: channel.id }, channel: `#${channel.name}` };

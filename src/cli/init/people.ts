@@ -85,7 +85,7 @@ export async function addColleague(prompter: Prompter, draft: ConfigDraft): Prom
   if (isListed(draft, person))
     return prompter.say(`${person.name} is listed already. Their roles stand under people: in the config.`);
   const asks = `What may ${person.name} do?`;
-  const role = await prompter.choose({ name: 'role', asks, from: ROLE_CHOICES, initial: 'viewer' });
+  const role = await prompter.choose({ name: 'role', asks, from: ROLE_CHOICES, initial: 'viewer', confirmsPart: true });
   addPerson(draft, person, role);
   prompter.say(`${person.name} may now use the bot as ${role}.`);
   if (role === 'viewer' || draft.get(['policy', 'preset']) !== 'solo') return;

@@ -104,11 +104,12 @@ async function reuseEarlierAnswer(question: InitQuestion, mayBeSaved: boolean, o
   return undefined;
 }
 
-async function obtainChoice<T>({ name, asks, from, initial }: InitChoice<T>, options: PrompterParts): Promise<T> {
+async function obtainChoice<T>(choice: InitChoice<T>, options: PrompterParts): Promise<T> {
+  const { name, asks, from, initial } = choice;
   const { say, terminal, answers, trail } = options;
   const given = takeFlag(options, name);
   if (typeof given === 'string') {
-    const [match, ambiguous] = matchingChoices(given, from);
+    const [match, ambiguous] = matchingChoices(given, from, !choice.confirmsPart);
     if (match && !ambiguous) return match.value;
   }
   const preselected = from.length === 1 ? from[0] : from.find(({ value }) => value === initial);
@@ -123,7 +124,7 @@ async function obtainChoice<T>({ name, asks, from, initial }: InitChoice<T>, opt
   const chosen =
     labelled(trail.takeRepeated(name)) ??
     saved ??
-    (await pickFromList({ name, asks, from, initial: forEnter?.value }, { terminal, say, trail }));
+    (await pickFromList({ ...choice, initial: forEnter?.value }, { terminal, say, trail }));
   trail.add(name, chosen.label);
   answers.keep(name, chosen.label, asks);
   return chosen.value;

@@ -113,11 +113,13 @@ If the page says Request to Install, an admin of the workspace must approve it f
 
 const HOW_TO_OPEN_APP = 'The tokens of the bot are missing. Open https://api.slack.com/apps and choose its app.';
 
+const howToPasteManifest = (manifest: object): string =>
+  `Open https://api.slack.com/apps?new_app=1, choose From a manifest and your workspace, and paste this:\n\n${JSON.stringify(manifest, null, 2)}`;
+
 function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
   const link = newAppLink(manifest);
-  if (link !== undefined)
-    return `Make the app: open this link, choose your workspace, press Next, then Create.\n\n${link}`;
-  return `Make the app: open https://api.slack.com/apps?new_app=1, choose From a manifest and your workspace, and paste this:\n\n${JSON.stringify(manifest, null, 2)}`;
+  if (link === undefined) return howToPasteManifest(manifest);
+  return `Make the app: open this link, choose your workspace, and follow the steps to Create.\n\n${link}\n\nIf Slack shows an empty form, type manifest here to get the text to paste there (bascule setup slack prints it too).`;
 }
 
 /** The secret alone is kept until the other token is there too: a config with one of them would not be valid. */
@@ -136,7 +138,7 @@ async function askForAppToken(prompter: Prompter, draft: ConfigDraft, apiUrl: st
 ${firstStep}
 
 Then, on the page of the ${app}, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
-    check: (typed) => appTokenProblem(typed, apiUrl),
+    check: async (typed) => (/^manifest$/i.test(typed) ? howToPasteManifest(manifest) : appTokenProblem(typed, apiUrl)),
   });
   draft.secret(envVariableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, token);
   return token;

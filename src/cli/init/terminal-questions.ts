@@ -77,9 +77,11 @@ export async function pickFromList<T>(choice: InitChoice<T>, talk: Conversation)
     if (typed === '' && defaultEntry) return defaultEntry;
     const matches = matchingChoices(typed, from);
     const [first] = matches;
-    if (first && matches.length === 1) return first;
+    const isSure = !choice.confirmsPart || matchingChoices(typed, from, false).length === 1;
+    if (first && matches.length === 1 && (isSure || (await askYesOrNo(`Do you mean ${first.label}?`, false, talk))))
+      return first;
     if (matches.length === 0) talk.say(`There is no ${typed || 'answer'} in this list.`);
-    shown = matches.length === 0 ? from : matches;
+    shown = matches.length > 1 ? matches : from;
   }
 }
 
@@ -99,7 +101,7 @@ function listRows<T>(shown: readonly ListEntry<T>[], all: readonly ListEntry<T>[
 const MAX_ROWS = 15;
 
 /** A choice is meant by its number, its whole name, or a part of its name. */
-export function matchingChoices<T>(typed: string, from: InitChoice<T>['from']): InitChoice<T>['from'] {
+export function matchingChoices<T>(typed: string, from: InitChoice<T>['from'], takesPart = true): typeof from {
   const needle = typed.trim().toLowerCase().replace(/^[#@]/, '');
   const byNumber = /^\d{1,4}$/.test(needle) ? from[Number(needle) - 1] : undefined;
   if (byNumber) return [byNumber];
@@ -107,6 +109,6 @@ export function matchingChoices<T>(typed: string, from: InitChoice<T>['from']): 
   const exactMatches = from.filter(
     (choice) => nameOf(choice) === needle || String(choice.value).toLowerCase() === needle,
   );
-  if (needle === '' || exactMatches.length === 1) return exactMatches;
+  if (needle === '' || !takesPart || exactMatches.length === 1) return exactMatches;
   return from.filter((choice) => nameOf(choice).includes(needle));
 }

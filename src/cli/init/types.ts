@@ -30,6 +30,8 @@ export interface InitChoice<T> {
   /** As a flag, the label or the value is given. */
   readonly from: readonly { readonly value: T; readonly label: string; readonly hint?: string }[];
   readonly initial?: T;
+  /** A part of a label then needs a yes, and is refused as a flag. */
+  readonly confirmsPart?: boolean;
 }
 
 /** At a terminal it asks until an answer is fine. With flags it takes those, and throws Failed for what is missing or wrong. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ChatService } from '../../core/chat/platforms.ts';
 import { fail } from '../../core/failure.ts';
 import { addressRuleOf } from '../../core/site/address-rule.ts';
-import { bestMatches } from './ask-by-name.ts';
+import { exactMatches } from './ask-by-name.ts';
 import { fingerprintsOfServers } from './changed-certificates.ts';
 import type { RevertibleDraft } from './config-draft.ts';
 import { initFlags } from './flags.ts';
@@ -84,7 +84,7 @@ const chatToken = (flag: FlagName, path: readonly string[]): FlagRule => ({
 const alertChannel = (service: ChatService): FlagRule => ({
   async isSo(typed, outcome) {
     if (!isServiceSetUp(outcome.draft, service)) return false;
-    const [channel, ambiguous] = bestMatches(typed, await SERVICE_SETUPS[service].findChannels(outcome.draft));
+    const [channel, ambiguous] = exactMatches(typed, await SERVICE_SETUPS[service].findChannels(outcome.draft));
     const routes = clustersOf(outcome).flatMap(({ entry }) => (entry['alerts'] ?? []) as Record<string, unknown>[]);
     return channel !== undefined && !ambiguous && routes.some((route) => route[service] === channel.id);
   },
@@ -93,7 +93,7 @@ const alertChannel = (service: ChatService): FlagRule => ({
 
 async function rolesOfPerson(typed: string, draft: ConfigDraft, service = firstSetUpService(draft)) {
   if (service === undefined || !isServiceSetUp(draft, service)) return undefined;
-  const [person, ambiguous] = bestMatches(typed, await SERVICE_SETUPS[service].findPeople(draft, typed));
+  const [person, ambiguous] = exactMatches(typed, await SERVICE_SETUPS[service].findPeople(draft, typed));
   return person && !ambiguous ? rolesOf(draft, person) : undefined;
 }
 
@@ -198,7 +198,7 @@ const RULES: Readonly<Partial<Record<FlagName, FlagRule>>> = {
   'discord-server': {
     isSo: async (typed, { draft }) =>
       isServiceSetUp(draft, 'discord') &&
-      askDiscord(draft, async (bot, guild) => bestMatches(typed, await bot.servers()).some(({ id }) => id === guild)),
+      askDiscord(draft, async (bot, guild) => exactMatches(typed, await bot.servers()).some(({ id }) => id === guild)),
     counts: 'It counts while Discord is set up, for a server that the bot is on.',
   },
   'discord-channel': alertChannel('discord'),

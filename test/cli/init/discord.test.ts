@@ -87,3 +87,19 @@ test('a channel where the bot may not post is refused with what is missing', asy
   expect(shown).toContain('the bot lacks Send Messages in #quiet. Next: Edit Channel, Permissions');
   expect(shown).toContain('There is no #nowhere. Type the name of a text channel of the server.');
 });
+
+test('a private channel is not mistaken for a public one with a longer name, and is found once the bot is added', async () => {
+  discord.channel('devops');
+  discord.deny('ops', 'ViewChannel');
+  const added = () => {
+    discord.deny('ops');
+    return '#ops';
+  };
+  const typed = { 'discord-channel': ['#ops', added], 'discord-person': ['ali', 'yes'] };
+  const shown = await terminal.runs(chatStep, answers(typed));
+  expect(shown).toMatch(
+    /There is no #ops\. .* If it is private, first add the bot there.*\nIf you mean #devops, type yes/,
+  );
+  expect(shown).toContain('If you mean alice (@alice), type yes.');
+  expect(shown).toContain('Alerts go to #ops, and alice is an admin of the bot.');
+});

@@ -32,7 +32,7 @@ test('one command with all its answers ends with a bot that has said what it see
     'slack-app-token-file': file('app', slack.appToken),
     'slack-bot-token-file': file('bot', slack.botToken),
     'slack-channel': 'servers',
-    'slack-person': 'alice',
+    'slack-person': 'alice.martin',
   };
   const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   const bot = spawn(process.execPath, ['bin/bascule.cjs', 'init', ...words], { cwd: ROOT });

@@ -189,20 +189,33 @@ test('whoever waits for an admin to approve the app goes on with the second toke
   expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
-test('a private channel is found once the bot is invited, and a part of a name is enough if only one has it', async () => {
+test('a private channel is found once the bot is invited, and a part of a name is taken after a yes', async () => {
   const invited = () => {
     slack.channel('C0PRIVATE');
     return 'night';
   };
   const shown = await terminal.runs(
     chatStep,
-    answers({ 'slack-channel': ['#night-shift', invited], 'slack-person': ['ali', 'Alicia'] }),
+    answers({ 'slack-channel': ['#night-shift', invited, 'yes'], 'slack-person': ['ali', 'Alicia', 'yes'] }),
   );
   expect(shown).toContain('There is no #night-shift. If it is private, type /invite @bascule there');
   expect(shown).toContain(
     '2 have this name or a part of it: Alice Martin (@alice.martin), Alicia Jones (@alicia.jones).',
   );
   expect(shown).toContain('Alerts go to #night-shift, and Alicia Jones is an admin of the bot.');
+});
+
+test('the bot does not join a channel that matches only in part', async () => {
+  slack.world.listed.set('C000OPS', { name: 'general' }).set('C0DEVOPS', { name: 'devops' });
+  const shown = await terminal.runs(chatStep, answers({ 'slack-channel': ['#ops', 'no', 'servers'] }));
+  expect(shown).toContain('If you mean #devops, type yes.');
+  expect(slack.world.channels).not.toContain('C0DEVOPS');
+});
+
+test('the manifest of the link is printed for pasting when somebody asks for it', async () => {
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': ['manifest', slack.appToken] }));
+  expect(shown).toContain('If Slack shows an empty form, type manifest');
+  expect(JSON.parse(/^\{$.*^\}$/ms.exec(shown)![0])).toEqual(manifestIn(shown));
 });
 
 test('where apps may not join a channel, somebody is told how to invite the bot', async () => {

@@ -1,4 +1,5 @@
 import { type Route, refuse } from './discord-errors.ts';
+import { barred } from './discord-permissions.ts';
 import { type DiscordWorld, wireChannel, wireMember } from './discord-world.ts';
 
 /** What only the set-up of a bot asks for: its servers, and channels and members by name. */
@@ -21,8 +22,10 @@ export const setupRoutes: Route[] = [
     path: /^\/guilds\/(\d+)\/channels$/,
     run: ({ at }, world) => {
       if (!isOn(world, at[0])) return refuse(404, 10004, 'Unknown Guild');
-      // Threads and direct messages are no channels of the server.
-      const own = [...world.channels.values()].filter(({ type }) => type !== 1 && type !== 11);
+      // Threads and direct messages are no channels of the server. Those that the bot cannot view are left out too.
+      const own = [...world.channels.values()].filter(
+        ({ id, type }) => type !== 1 && type !== 11 && !barred(world, id),
+      );
       return { status: 200, json: own.map((one) => wireChannel(one, world)) };
     },
   },
