@@ -38,6 +38,7 @@ export function describeNodeSetup(setup: NodeSetup): string {
     section(
       'Do it',
       [
+        'read it:     bascule setup node --installer, and bascule setup node --program',
         'one node:    bascule setup node --node NODE',
         'many nodes:  bascule setup node --ansible roles/bascule',
         'your scripts and units, also later:  bascule setup node --allow --node NODE',

@@ -58,6 +58,7 @@ export interface NodeSetupOptions {
 
 /** Text to read, paste or keep; nothing here touches a node. */
 export interface NodeSetup {
+  readonly site: Site;
   /** The lines that make the account (and the jump account), with its key line. */
   readonly account: string;
   /** The source of the node program. */
@@ -75,6 +76,8 @@ export interface NodeSetup {
   readonly ansible: Readonly<Record<string, string>>;
 }
 
+export const ALL_VMIDS: readonly string[] = ['100-999999999'];
+
 const PUBLIC_KEY =
   /^(?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)) [A-Za-z0-9+/]{40,}={0,2}(?: [\w@.+: -]{0,200})?$/;
 
@@ -91,6 +94,7 @@ export function nodeSetup(options: NodeSetupOptions): NodeSetup {
   };
   return {
     ...files,
+    site,
     account: accountCommands(site),
     script: installScript(site, files),
     ansible: ansibleRole(site, files),
@@ -192,9 +196,10 @@ function sshdConfig({ account, jump, api }: Site): string {
 }
 
 /** These are the accounts to make, each with its login shell and the folder of its keys. */
-function accountsToMake({ account, jump }: Site): { name: string; shell: string; keyFolder: string }[] {
-  const accounts = [{ name: account, shell: '/bin/sh', keyFolder: BOT_KEYS_FOLDER }];
-  if (jump !== undefined) accounts.push({ name: jump, shell: '/usr/sbin/nologin', keyFolder: JUMP_KEYS_FOLDER });
+export function accountsToMake({ account, jump }: Site) {
+  const accounts = [{ name: account, shell: '/bin/sh', keyFolder: BOT_KEYS_FOLDER, purpose: 'only for that program' }];
+  if (jump !== undefined)
+    accounts.push({ name: jump, shell: '/usr/sbin/nologin', keyFolder: JUMP_KEYS_FOLDER, purpose: 'as a jump host' });
   return accounts;
 }
 

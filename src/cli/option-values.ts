@@ -16,6 +16,8 @@ export interface OptionValues extends InitValues {
   readonly disk?: string;
   readonly channel?: string;
   readonly script?: boolean;
+  readonly installer?: boolean;
+  readonly program?: boolean;
   readonly json?: boolean;
   readonly ansible?: string;
   readonly 'public-key'?: string;

@@ -34,6 +34,7 @@ const cluster: CliOption = {
   value: 'NAME',
   says: 'The cluster, by its name in the config. Needed if there are several.',
 };
+const installer: CliOption = { says: 'Only prints the script, without the node program inside it.' };
 
 const rootLoginOptions: CliVerb['options'] = {
   login: initFlags.login,
@@ -182,6 +183,8 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
       login: initFlags.login,
       via: initFlags.via,
       script: { says: 'Prints one shell script instead of an explanation.' },
+      installer,
+      program: { says: 'Only prints the node program, to read it or to check its SHA-256.' },
       ansible: { value: 'FOLDER', says: 'Writes an Ansible role into this folder instead.' },
       'public-key': {
         value: 'FILE',
@@ -228,7 +231,7 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
     words: 'NODE…',
     says: 'Updates the program on the nodes, through your own login. Default: on all nodes.',
     more: 'It calls ssh as you would, and never uses the key of the bot. What a node allows stays as it is.',
-    options: { config, cluster, ...rootLoginOptions },
+    options: { config, cluster, ...rootLoginOptions, installer },
     examples: ['bascule node update', 'bascule node update ovh1 --login alice'],
     run: async (words, options) => (await import('./setup/node-upkeep.ts')).updateNodePrograms(words, options),
   },

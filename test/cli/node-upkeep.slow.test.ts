@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
+import { nodeProgram, nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
+import { withoutProgram } from '../../adapters/ssh/setup-summary.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 
@@ -55,7 +57,15 @@ test('node update logs in to each node as root, goes on after one that refuses, 
   expect(readFileSync(join(folder, 'script'), 'utf8')).toBe(nodeUpdateScript());
   expect(said).toContain('ovh2: Permission denied (publickey).');
   expect(said).toContain('FAILED on ovh2.');
+  expect(said.split('ovh1: logging in')[0]).toMatch(new RegExp(`can then:.*can never:.*${nodeProgramSha256()}`, 's'));
   expect(status).toBe(1);
+});
+
+test.each([
+  ['node update ovh1 --installer', withoutProgram(nodeUpdateScript())],
+  ['setup node --node ovh1 --program', nodeProgram()],
+])('%s prints that part and touches no node', (line, part) => {
+  expect(bascule(line)).toEqual({ said: part, status: 0, calls: '' });
 });
 
 test('node remove takes another account and a jump host, and says what is left to do', () => {

@@ -75,7 +75,7 @@ function findSameServer(draft: ConfigDraft, url: string, fingerprint: string): s
 }
 
 const WHAT_THE_SCRIPT_MAKES =
-  'It makes a user and a token that can read settings, tasks and the list of backups. It cannot open, change or delete a backup:';
+  'It makes a user and a token that can read settings, tasks and the list of backups. It cannot open, change or delete a backup.';
 
 /** Resolves with the output of the script, or undefined if the person brings the token. */
 async function offerToMakePbsToken(prompter: Prompter, url: string, { rootScripts, flags }: InitRun) {
@@ -83,7 +83,7 @@ async function offerToMakePbsToken(prompter: Prompter, url: string, { rootScript
   const script = `${printFingerprintLine(BACKUP_SERVER_PORT)}\n${PBS_TOKEN_LINES}`;
   const { answer, printed } = await rootScripts.offer(prompter, {
     name: 'make-pbs-token',
-    help: `\nThe bot needs this script to run on the Backup Server. ${WHAT_THE_SCRIPT_MAKES}\n\n${script}`,
+    help: `\n${script}\n\nThe bot needs the script above to run on the Backup Server. ${WHAT_THE_SCRIPT_MAKES}`,
     script: `${script}\n`,
     hosts: hostOfUrl(url),
     printsSecret: true,

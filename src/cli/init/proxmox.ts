@@ -138,7 +138,7 @@ export async function offerToMakeToken(
   const script = `${printFingerprintLine(CERTIFICATE_QUESTIONS.pve.port)}\n${tokenScriptFor(wanted)}`;
   const { answer, printed } = await rootScripts.offer(prompter, {
     name: 'make-token',
-    help: `\nThe bot needs this script to run on one node. ${describeSetupScript(wanted.changes)}\n\n${script}`,
+    help: `\n${script}\n\nThe bot needs the script above to run on one node. ${describeSetupScript(wanted.changes)}`,
     script: `${script}\n`,
     hosts: hostOfUrl(wanted.url),
     printsSecret: true,
@@ -195,8 +195,8 @@ ${tokenScriptFor(wanted)}
 
 function describeSetupScript(allowsChanges: boolean): string {
   if (allowsChanges)
-    return 'It makes a user and a token. Anybody with that token can create, change and destroy every guest, delete backups and switch nodes off, but not change users or rights:';
-  return 'It makes a user and a token that can read settings, state and task logs. It can change and delete nothing:';
+    return 'It makes the user bascule@pve, its roles and a token. Anybody with that token can create, change and destroy every guest, delete backups and switch nodes off, but not change users or rights. On Proxmox VE 8, the token is also a way to root on a node.';
+  return 'It makes the user bascule@pve, its roles and a token. That token can read settings, state and task logs, and can change and delete nothing.';
 }
 
 /** Says what this token should be able to do and cannot. Rights that are missing on purpose are left to `doctor`. */

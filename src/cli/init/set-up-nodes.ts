@@ -1,11 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
-import {
-  NODE_CONFIG_PATH,
-  NODE_PROGRAM_PATH,
-  SSHD_CONFIG_PATH,
-  SUDOERS_PATH,
-} from '../../../adapters/ssh/node-paths.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
@@ -28,11 +22,10 @@ interface NodesToSetUp {
   readonly addresses: ReadonlyMap<string, string>;
   readonly entry: ClusterConfig;
   readonly jump: JumpHost | undefined;
-  /** People pass through this account on their way to a container. */
-  readonly jumpAccount: string | undefined;
   readonly key: string;
   readonly script: string;
   readonly scriptFile: string;
+  readonly summary: string;
 }
 
 /** Resolves with the nodes on which the bot has logged in. Some are missing if the person has typed `skip`. */
@@ -40,7 +33,7 @@ export async function setUpNodes(prompter: Prompter, setup: NodesToSetUp, rootSc
   const { addresses, jump, script } = setup;
   const offered = await rootScripts?.offer(prompter, {
     name: 'set-up-nodes',
-    help: describeScript(setup),
+    help: setup.summary,
     script,
     hosts: addresses,
     entry: ['clusters', setup.cluster],
@@ -48,6 +41,7 @@ export async function setUpNodes(prompter: Prompter, setup: NodesToSetUp, rootSc
     canBeSkipped: true,
     verify: (printed) => findProblem(printed, setup),
   });
+  if (!offered) prompter.say(setup.summary);
   let printed = offered?.printed ?? '';
   let isSkipped = offered?.answer === 'skip';
   if (!offered || offered.answer === 'no') ({ printed, isSkipped } = await askForHostKeys(prompter, setup, printed));
@@ -55,24 +49,6 @@ export async function setUpNodes(prompter: Prompter, setup: NodesToSetUp, rootSc
   if (!isSkipped) return nodes;
   const problems = await findLoginProblems(nodes, setup);
   return Object.fromEntries(Object.entries(nodes).filter(([node]) => !problems.some((one) => one.node === node)));
-}
-
-const accountOf = ({ shell }: ClusterConfig): string => shell?.user ?? 'bascule';
-
-function describeScript({ entry, jumpAccount, scriptFile }: NodesToSetUp): string {
-  const account = accountOf(entry);
-  const steps = [
-    'installs sudo with apt-get, if it is missing',
-    `installs the node program as ${NODE_PROGRAM_PATH}, and its limits as ${NODE_CONFIG_PATH}`,
-    `adds the account ${account}, whose key can run that program and nothing else`,
-    ...(jumpAccount === undefined ? [] : [`adds the account ${jumpAccount}, through which people reach containers`]),
-    `writes ${SUDOERS_PATH} and ${SSHD_CONFIG_PATH}, and reloads sshd`,
-    'prints the host key of the node',
-  ];
-  return `
-The bot needs a script to run on each node. With the key that it installs, the bot is root in your unprivileged containers. docs/reference/rights.md lists its limits. The script is in ${scriptFile}, and it
-
-${steps.map((step) => `  - ${step}`).join('\n')}`;
 }
 
 const WITH_SUDO_PASSWORD =
@@ -94,8 +70,7 @@ async function askForHostKeys(prompter: Prompter, setup: NodesToSetUp, printedBe
   const answer = await prompter.text({
     name: 'ssh-host-keys',
     asks: `Paste the lines with SHA256, one for each node (${asked.map(([node]) => node).join(', ')}), or type skip`,
-    help: `${describeScript(setup)}
-
+    help: `
 Type these lines in another terminal, or run the script in your own way as root on each node.${login === 'root' ? '' : WITH_SUDO_PASSWORD}
 
 ${lines.join('\n')}`,
@@ -151,7 +126,7 @@ interface LoginProblem {
 }
 
 async function findLoginProblems(nodes: Nodes, { entry, jump, key }: NodesToSetUp): Promise<readonly LoginProblem[]> {
-  const account = accountOf(entry);
+  const account = entry.shell?.user ?? 'bascule';
   const ssh = openClusterSsh({ user: account, nodes, key, agent: undefined, jump }, systemClock, makeLog('silent'));
   const problemsOf = async (node: string): Promise<readonly LoginProblem[]> => {
     try {

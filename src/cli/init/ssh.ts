@@ -1,8 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
+import { nodeProgram, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { generateBotKey } from '../../../adapters/ssh/replace-key.ts';
-import { type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { ALL_VMIDS, type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { describeParts, describeSetup, PROGRAM_FILE, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { connectClusters } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
@@ -14,11 +15,11 @@ import { makeLog } from '../../core/log.ts';
 import { allowVmsLine } from '../../core/node-program/vm-allowance.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
-import { howToCall } from '../how-to-call.ts';
+import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
 import { nodeRowsByName } from './discover-cluster.ts';
 import { askForJumpHost, askForPeopleJumpNode, type JumpHost } from './jump-hosts.ts';
-import { NODE_SCRIPT_FILE } from './node-script-files.ts';
+import { INSTALLER_FILE, NODE_SCRIPT_FILE } from './node-script-files.ts';
 import { BOT_KEY_FILE } from './replace/storage.ts';
 import { type Nodes, setUpNodes } from './set-up-nodes.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
@@ -44,10 +45,8 @@ export const sshStep = ({ file, flags, meant, usedFlags, rootScripts }: InitRun)
     const vms = flags['ssh-vms']?.split(',');
     usedFlags.add('ssh-vms');
     const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
-    const script = scriptFor(key, entry, { jump: jumpAccount, vms, scripts });
-    const scriptFile = join(folder, NODE_SCRIPT_FILE);
-    writeFileSync(scriptFile, script, { mode: 0o644 });
-    const setup = { cluster: name, addresses, entry, jump, jumpAccount, key, script, scriptFile };
+    const written = writeScripts(folder, key, entry, { jump: jumpAccount, vms, scripts });
+    const setup = { cluster: name, addresses, entry, jump, key, ...written };
     const nodes = await setUpNodes(prompter, setup, flags['ssh-host-keys'] === undefined ? rootScripts : undefined);
     const skipped = [...addresses.keys()].filter((node) => !nodes[node]);
     if (skipped.length > 0)
@@ -151,21 +150,27 @@ function readOrCreateKey(file: string): string {
   return readFileSync(file, 'utf8');
 }
 
-function scriptFor(
+function writeScripts(
+  folder: string,
   key: string,
   { house, shell }: ClusterConfig,
   allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts'>,
-): string {
-  const { script } = nodeSetup({
+) {
+  const setup = nodeSetup({
     publicKey: publicKeyOf(key),
     account: shell?.user,
     ...allowed,
-    vmids: ['100-999999999'],
+    vmids: ALL_VMIDS,
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
   });
-  return `${script}
+  const script = `${setup.script}
 # How the bot knows this node again: the line to paste into bascule init.
 echo "$(hostname) $(ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub)"
 `;
+  const files = { [NODE_SCRIPT_FILE]: script, [INSTALLER_FILE]: withoutProgram(script), [PROGRAM_FILE]: nodeProgram() };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o644 });
+  const feed = (name: string) => (command: string) => commandReadingBotFile(join(folder, name), command);
+  const parts = describeParts(script, feed(INSTALLER_FILE)('less'), feed(PROGRAM_FILE));
+  return { script, scriptFile: join(folder, NODE_SCRIPT_FILE), summary: `\n${describeSetup(setup)}\n${parts}` };
 }

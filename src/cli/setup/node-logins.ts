@@ -1,8 +1,9 @@
+import { describeParts, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import type { AdminSetting } from '../../config/schema-admin.ts';
 import { fail } from '../../core/failure.ts';
-import { howToCall } from '../how-to-call.ts';
+import { howToCall, howToPrintScript } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
@@ -81,6 +82,8 @@ function onlyClusterWith(names: readonly string[], { clusters }: Config): string
 
 /** Resolves with the nodes where the script has failed, after saying what to do about them. */
 export async function runOnNodes(cluster: string, logins: LoginsByNode, script: string): Promise<readonly string[]> {
+  const feedProgram = (command: string) => `${howToPrintScript('setup node --program')} | ${command}`;
+  if (withoutProgram(script) !== script) print(describeParts(script, 'add --installer to this command', feedProgram));
   const session = new AdminSession();
   const failed: string[] = [];
   let isLoginRefused = false;

@@ -1,3 +1,5 @@
+import { NODE_PROGRAM_PATH } from '../../../adapters/ssh/node-paths.ts';
+import { describeKeyRights, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { howToCall } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
@@ -7,8 +9,10 @@ import { assertNodeIsNamed, chooseNodes, runOnNodes } from './node-logins.ts';
 /** `bascule node update` and `bascule node remove` run a script on nodes, through the admin's own login. */
 
 export async function updateNodePrograms(names: readonly string[], options: OptionValues): Promise<number> {
+  if (options.installer) return printScript(withoutProgram(nodeUpdateScript()));
   if (options.script) return printScript(nodeUpdateScript());
   const { cluster, logins, chosen } = chooseNodes(names, options);
+  print(`The script replaces ${NODE_PROGRAM_PATH}, and allows no new action.\n${describeKeyRights()}`);
   const failed = await runOnNodes(cluster, chosen.size > 0 ? chosen : logins, nodeUpdateScript());
   if (failed.length > 0) return 1;
   print(`\nThe bot uses the new program without a restart. To check the nodes: ${howToCall('doctor')}`);
@@ -26,7 +30,7 @@ export async function removeFromNodes(names: readonly string[], options: OptionV
   return failed.length > 0 ? 1 : 0;
 }
 
-function printScript(script: string): number {
+export function printScript(script: string): number {
   process.stdout.write(script);
   return 0;
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
-import { type NodeSetup, nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { nodeProgram, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
+import { ALL_VMIDS, type NodeSetup, nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { describeSetup, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { describeNodeSetup, publicKeyOf, writeAnsibleRole } from '../../../adapters/ssh/setup-text.ts';
 import {
   nodeAllowancesScript,
@@ -16,6 +17,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
 import { assertNodeIsNamed, chooseNodes, runOnNodes } from './node-logins.ts';
+import { printScript } from './node-upkeep.ts';
 
 /** These options change the config of a node that is set up already. */
 const EDITS = [
@@ -27,6 +29,8 @@ const EDITS = [
 
 /** `bascule setup node` prints what sets up a node or changes what it allows. With `--node` it runs that there. */
 export async function setupNode(options: OptionValues): Promise<number> {
+  if (options.program) return printScript(nodeProgram());
+  if (options.installer) return printScript(withoutProgram(chooseScript(options)));
   if (options.node !== undefined) return runNodeSetup(options.node, options);
   if ((options.login ?? options.via) !== undefined)
     fail('bad-input', {
@@ -52,11 +56,14 @@ async function runNodeSetup(names: string, given: OptionValues): Promise<number>
   assertNodeIsNamed(nodes);
   const { cluster, chosen } = nodes;
   const options = { ...given, cluster };
-  const failed = await runOnNodes(cluster, chosen, chooseEditScript(options) ?? prepareWholeSetup(options).script);
+  if (chooseEditScript(options) === undefined) print(describeSetup(prepareWholeSetup(options)));
+  const failed = await runOnNodes(cluster, chosen, chooseScript(options));
   if (failed.length > 0) return 1;
   print(`\nDone on ${[...chosen.keys()].join(', ')}.`);
   return 0;
 }
+
+const chooseScript = (options: OptionValues): string => chooseEditScript(options) ?? prepareWholeSetup(options).script;
 
 /** Returns undefined where the options ask for the whole set-up. */
 function chooseEditScript(options: OptionValues): string | undefined {
@@ -82,7 +89,7 @@ function prepareWholeSetup(options: OptionValues): NodeSetup {
     publicKey: readPublicKey(name, shell?.key, options['public-key']),
     account: shell?.user,
     jump: house.ssh.jump?.account,
-    vmids: options.vmids?.split(',') ?? ['100-999999999'],
+    vmids: options.vmids?.split(',') ?? ALL_VMIDS,
     vms: options.vms?.split(','),
     privileged: options.privileged?.split(','),
     scripts: wantedScriptHashes(config, name),

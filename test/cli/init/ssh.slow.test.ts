@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -6,6 +7,7 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { generateBotKey } from '../../../adapters/ssh/replace-key.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import type { InitValues } from '../../../src/cli/init/flags.ts';
+import { findNodeScripts } from '../../../src/cli/init/node-script-files.ts';
 import { sshStep } from '../../../src/cli/init/ssh.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { startSshServer } from '../../support/fakes/ssh-server.ts';
@@ -76,6 +78,21 @@ test('nodes that only another host reaches are set up through it, and people pas
   } finally {
     await gate.close();
   }
+});
+
+test('one screen says what the script does, and its lines show the two parts and check the program', async () => {
+  const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 'skip' };
+  const shown = await terminal.runs(stepWith({ 'ssh-vms': '200-299' }), answers);
+  const screen = /On each node.*to check that: [^\n]*/s.exec(shown)![0];
+  expect(screen.split('\n').length).toBeLessThanOrEqual(24);
+  expect(screen).toContain('and in the VMs 200-299');
+  const run = (label: RegExp, count = '') =>
+    execSync(label.exec(screen)![1]!.replace(/^less/, count)).toString().trim();
+  expect(screen).toContain(`its SHA-256: ${run(/to check that: (.*)/).slice(0, 64)}`);
+  expect(screen.replaceAll(',', '')).toContain(` ${run(/bytes: (.*)/, 'wc -c')} bytes`);
+  expect(screen).toContain(`installer, ${run(/installer, .*: (.*)/, 'wc -l')} lines`);
+  // A new key and uninstall delete these.
+  expect(findNodeScripts(terminal.file)).toHaveLength(3);
 });
 
 test('nodes that do not answer lead to the option for a jump host', async () => {

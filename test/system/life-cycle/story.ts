@@ -82,7 +82,7 @@ const installed = await type('init', [
   YES,
   ['as a systemd service', ''],
 ]);
-match(installed, /Now it is checked:\s+((WARN|\?) .*\n)*ok +\d+ checks passed.*\n\n/);
+match(installed, /Now it is checked:\s+((WARN|\?) .*\n)*OFF .*snapshot rollback.*\nok +\d+ checks passed.*\n\n/);
 doesNotMatch(read('bascule.yaml'), /\bfalse\b/);
 const first = copySecrets();
 deepEqual(await openedBy(first), ['API', 'pve', 'pve2']);
@@ -99,7 +99,8 @@ match(await type('init --replace slack.botToken', [['New Slack bot token', slack
 pve2.unplug();
 const halfDone = await type('init --replace shell.key', [YES, SUDO, SKIP, YES, SKIP], 1);
 match(halfDone, /pve2: ssh cannot reach it.*MAY STILL WORK on pve2/s);
-ok(!existsSync(`${HOME}/bascule-node.sh`), 'the first script would let the old key in again');
+for (const script of ['bascule-node.sh', 'bascule-node-installer.sh'])
+  ok(!existsSync(`${HOME}/${script}`), 'the first script would let the old key in again');
 pve2.plugIn();
 deepEqual(await openedBy(first), ['pve2']);
 match(await type('uninstall --script'), /CAUTION: the old secret of clusters.lab.shell.key.*userdel.*bascule\.env/s);

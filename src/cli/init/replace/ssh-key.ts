@@ -4,6 +4,7 @@ import { tunnelTo } from '../../../../adapters/ssh/connection.ts';
 import { SshConnectionError } from '../../../../adapters/ssh/errors.ts';
 import { type LoggedInConnection, logInOverSsh, type SshHost } from '../../../../adapters/ssh/login.ts';
 import { generateBotKey, isPrivateKey, jumpKeyScript, nodeKeyScript } from '../../../../adapters/ssh/replace-key.ts';
+import { describeKeyRights } from '../../../../adapters/ssh/setup-summary.ts';
 import { readConfig } from '../../../config/read.ts';
 import type { ClusterConfig } from '../../../config/schema.ts';
 import { systemClock } from '../../../core/clock.ts';
@@ -111,7 +112,8 @@ async function installKey(replacing: Replacing, { key, old, others }: KeyChange,
   for (const offer of offers) {
     const account = offer.asAccount?.user ?? 'root';
     const name = `${others}-old-key-${String(path[1])}-${account}`;
-    const help = `\nThis script ${does}. It must run as ${account} on ${[...offer.hosts.keys()].join(', ')}:\n\n${offer.script}`;
+    const rights = offer.asAccount ? '' : `\n${describeKeyRights()}`;
+    const help = `\n${offer.script}\nThe script above ${does}. It must run as ${account} on ${[...offer.hosts.keys()].join(', ')}.${rights}`;
     const outcome = await run.rootScripts?.offer(prompter, {
       ...offer,
       name,
@@ -147,7 +149,7 @@ async function obtainKey(replacing: Replacing, question: string): Promise<string
     });
   for (const script of findNodeScripts(file)) {
     rmSync(script, { force: true });
-    prompter.say(`Deleted ${script}, which would install the old key again.`);
+    prompter.say(`Deleted ${script}, because that set-up would install the old key again.`);
   }
   rmSync(waiting, { force: true });
   return key;
