@@ -20,7 +20,7 @@ export const houseRulesSchema = z
     sudo: houseRule('People who may use sudo on a node log in with a key, not with a password.'),
   })
   .describe(
-    'Which house rules are checked and posted. Of those not named, swap and address count if house.ct gives their value, and the others when somebody asks.',
+    'Which house rules are checked and posted. Of those not named, swap and address count if house.ct gives their value, and the others on request if no rule is chosen.',
   );
 
 /** A config that gives one of these settings of `house.ct` has said how its guests should be. */

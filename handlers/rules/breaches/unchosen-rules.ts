@@ -1,6 +1,6 @@
 import { type Defaults, GUEST_RULES, NODE_RULES, RULES_WITHOUT_VALUE } from '../../../src/core/site/defaults.ts';
 
-/** Nothing is posted about a rule that the config does not name. Somebody who types a command about rules still gets it. */
+/** Nothing is posted about a rule that the config does not name. It counts on request where the site has chosen none. */
 
 type Rules = Pick<Defaults, 'ct' | 'rules'>;
 
@@ -12,7 +12,10 @@ const unchosenRulesOf = ({ ct, rules }: Rules) =>
 export const rulesSwitchedOff = ({ rules }: Rules): readonly string[] =>
   [...GUEST_RULES, ...NODE_RULES].filter((rule) => rules[rule] === false);
 
-export function withUnchosenRules(defaults: Defaults): Defaults {
+/** `isNamed` says that somebody asks for one rule by its name, which counts even if the site has chosen others. */
+export function withUnchosenRules(defaults: Defaults, isNamed = false): Defaults {
+  const hasPicked = Object.values(defaults.rules).includes(true) && unchosenRulesOf(defaults).length > 0;
+  if (hasPicked && !isNamed) return defaults;
   const unchosen = Object.fromEntries(unchosenRulesOf(defaults).map((rule) => [rule, true]));
   const rules: Defaults['rules'] = { ...defaults.rules, ...unchosen };
   // `init` leaves this rule out, so it is off only where the site has switched it off, or all of the others.
@@ -29,7 +32,7 @@ export function describeUnchosenRules(defaults: Rules): readonly string[] {
     ];
   // `init` asks no more once the config has rules.
   return [
-    `This site has not chosen the rules ${unchosen.join(', ')}, which count only when somebody asks. To choose: house.rules in the config.`,
+    `This site has not chosen the rules ${unchosen.join(', ')}, so they are not checked. To choose: house.rules in the config.`,
   ];
 }
 

@@ -139,6 +139,12 @@ describe('a site that chose no rule', () => {
     expect(answer.lines?.at(-1)).toMatch(/^This site has chosen no house rules\..*init --changes/);
   });
 
+  test('but others is held only to those', async () => {
+    const answer = await answerWith({ onboot: true });
+    expect(answer.table).toBeUndefined();
+    expect(answer.lines?.at(-1)).toMatch(/^This site has not chosen the rules protection.*not checked/);
+  });
+
   test('by saying none hears of none, and is not told that all is well', async () => {
     const answer = await answerWith(Object.fromEntries(Object.keys(defaults.rules).map((rule) => [rule, false])));
     expect(answer).toMatchObject({ title: 'No house rules chosen: cluster off', tone: 'plain' });

@@ -50,6 +50,7 @@ describe('rules fix', () => {
   test('a rule that needs no value is applied without being chosen, but not where it is switched off', async () => {
     const chosen = (rules: object) => ({ defaults: { ...defaults, rules } });
     expect((await planOf('rules fix', { rule: 'onboot' }, spoilt(), chosen({}))).title).toContain('house rule onboot');
+    expect((await planOf('rules fix', { rule: 'onboot' }, spoilt(), chosen({ sudo: true }))).title).toContain('onboot');
     const off = await refusalOf('rules fix', { rule: 'onboot' }, spoilt(), chosen({ onboot: false }));
     expect(off.why).toBe('The config switches the house rule onboot off');
     const { observations } = await planOf('rules fix', { vmid: '117' }, spoilt(), chosen({}));

@@ -1,5 +1,6 @@
 import { checkGuestAgainstRules, DEFAULT_SWAP_MIB } from '../../../../handlers/rules/breaches/of-guest.ts';
-import { GUEST_RULES, type GuestRule } from '../../../core/site/defaults.ts';
+import { withImpliedHouseRules } from '../../../config/schema-house-rules.ts';
+import { type Defaults, GUEST_RULES, type GuestRule } from '../../../core/site/defaults.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { rankByCount } from './evidence.ts';
 import { parseContainerHabits } from './settings.ts';
@@ -12,7 +13,7 @@ export function usualSwapOf({ guests }: SiteSurvey): number {
   return Number(usual?.value ?? DEFAULT_SWAP_MIB);
 }
 
-/** Proposes the rules that every guest follows, so that the first weekly list is empty. */
+/** Proposes the rules that every guest follows, and those that the config would imply. It counts as `rules check` does. */
 export const proposeRules: HabitProposer = (site, settled) => {
   const { guests } = site;
   const parsed = parseContainerHabits(settled);
@@ -30,10 +31,12 @@ export const proposeRules: HabitProposer = (site, settled) => {
     snapshots: false,
   };
   const today = new Date().toISOString().slice(0, 10);
-  const breaches = guests.flatMap(
-    (guest) => checkGuestAgainstRules(guest, { ct, rules: isMeant }, site, today).breaches,
-  );
-  const followed = GUEST_RULES.filter((rule) => isMeant[rule] && !breaches.some((breach) => breach.rule === rule));
-  if (followed.length === 0) return { value: 'none', evidence: 'no rule that all guests follow' };
-  return { value: followed.join(', '), evidence: `followed by ${guests.length} of ${countOf(guests.length, 'guest')}` };
+  const countFollowing = (rules: Defaults['rules']) =>
+    guests.filter((guest) => checkGuestAgainstRules(guest, { ct, rules }, site, today).breaches.length === 0).length;
+  const followed = GUEST_RULES.filter((rule) => isMeant[rule] && countFollowing({ [rule]: true }) === guests.length);
+  const written = { ct: { address: settled.address }, rules: Object.fromEntries(followed.map((rule) => [rule, true])) };
+  const { rules } = withImpliedHouseRules(written) as Pick<Defaults, 'rules'>;
+  const value = GUEST_RULES.filter((rule) => rules[rule]).join(', ');
+  if (value === '') return { value: 'none', evidence: 'no rule that all guests follow' };
+  return { value, evidence: `followed by ${countFollowing(rules)} of ${countOf(guests.length, 'guest')}` };
 };

@@ -55,7 +55,7 @@ export function writeHabits(
   if (added.includes('rules') && chosen.includes('swap') && !hasSwap) ct['swap'] = usualSwapOf(site);
   for (const [key, value] of Object.entries(ct)) draft.set([...houseOf(cluster), 'ct', key], value);
   if (!added.includes('rules')) return;
-  // A rule that is left out is shown when somebody asks, and never posted. The block is there even if it is empty,
+  // A rule that is left out is not checked while another is chosen. The block is there even if it is empty,
   // which records that the question was settled.
   const rules = ALL_HOUSE_RULES.filter((rule) => chosen.includes(rule) || switchedOff.includes(rule));
   draft.set([...houseOf(cluster), 'rules'], Object.fromEntries(rules.map((rule) => [rule, chosen.includes(rule)])));
