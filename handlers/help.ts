@@ -3,19 +3,23 @@ import { keepOffText } from '../src/core/alerts/keep-off.ts';
 import type { Card, CardText, Fact } from '../src/core/chat/card.ts';
 import type { MenuEntry, MenuOption } from '../src/core/chat/chat.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../src/core/commands/command.ts';
+import { namesOutsideShortMenu } from '../src/core/commands/short-menu.ts';
 import { fail } from '../src/core/failure.ts';
-import { initCommandLine } from '../src/core/site/init-steps.ts';
+import { groupByObstacle, initCommandLine } from '../src/core/site/init-steps.ts';
 import { cardText } from '../src/core/text/card-text.ts';
-import { countOf } from '../src/core/text/format.ts';
+import { countOf, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
 import { GOALS } from './help/topics/goals.ts';
 import { namesOtherCommand, nearestSearchWord, searchHelp } from './help/topics/search.ts';
+import { LOOK_ALIKES, TASKS } from './help/topics/tasks.ts';
 import { defineOption, optional } from './options/index.ts';
 
 /** This many rows fit the screen of a phone. */
 const MAX_GOALS = 9;
 const MAX_MATCHES = 6;
 const MAX_ALERTS = 3;
+/** This many names fit a line of a card. */
+const MAX_NAMES = 20;
 
 export const help = defineCommand({
   name: 'help',
@@ -39,15 +43,16 @@ export const help = defineCommand({
   async answer({ command }, context) {
     const wanted = (command ?? '').toLowerCase().replace(/\s+/g, ' ').trim();
     const allowed = await context.menu();
-    const menu = allowed.filter((entry) => !entry.lacks?.length);
+    const menu = allowed.filter(({ obstacle }) => !obstacle);
     const commands = menu.filter(({ shortFor }) => !shortFor);
     if (wanted === '') return goalsCard(commands, allowed, context);
-    if (wanted === 'all' || wanted === 'commands') return wholeListCard(menu, context);
+    if (wanted === 'all' || wanted === 'commands') return wholeListCard(allowed, context);
     const exact = allowed.find(({ name, otherName, shortFor }) => !shortFor && [name, otherName].includes(wanted));
     const ofNoun = commands.filter((entry) => nounOf(entry) === wanted);
     if (exact && ofNoun.length <= 1) return commandCard(exact, context);
     const [first] = ofNoun;
-    if (first) return nounCard(wanted, ofNoun, first, context);
+    const details = describeWhatIsOff(allowed.filter((entry) => nounOf(entry) === wanted));
+    if (first) return { ...nounCard(wanted, ofNoun, first, context), details };
     if (namesOtherCommand(wanted, allowed))
       failNoHelp(wanted, `${context.root}help ${wanted.replace(/ .*/, '')} lists the others`);
     return searchCard(wanted.slice(0, 60), menu, allowed, context);
@@ -97,7 +102,7 @@ async function openAlertLines({ alerts, clusters }: ReadContext): Promise<readon
 
 /** Says once how an admin allows those of the commands that this bot is not set up for. */
 function howToAllow(entries: readonly MenuEntry[]): readonly string[] {
-  const steps = new Set(entries.flatMap(({ lacks = [] }) => lacks));
+  const steps = new Set(entries.flatMap(({ obstacle }) => obstacle?.steps ?? []));
   if (steps.has('changes'))
     return [`This bot only watches. An admin allows changes with ${initCommandLine('changes')}`];
   if (steps.has('ssh'))
@@ -105,20 +110,30 @@ function howToAllow(entries: readonly MenuEntry[]): readonly string[] {
   return [];
 }
 
-function wholeListCard(menu: readonly MenuEntry[], { root, asker }: ReadContext): Card {
-  const commands = menu.filter(({ shortFor, typedAs }) => !shortFor && typedAs === undefined);
-  const facts = [...Map.groupBy(commands, nounOf)].map(([noun, entries]): Fact => {
-    const verbs = entries.map(({ name }) => name.slice(noun.length + 1)).filter((verb) => verb !== '');
-    return { label: noun, value: verbs.join(', ') || (entries[0]?.summary ?? '') };
-  });
-  const shortForms = menu.filter(({ shortFor }) => shortFor).map(({ name }) => name);
-  const example = facts.find(({ label }) => label === 'ct') ?? facts.at(-1);
+const describeWhatIsOff = (entries: readonly MenuEntry[]): readonly string[] =>
+  groupByObstacle(entries).map(
+    ({ names, why, next }) => `Not available: ${listAtMost(names, MAX_NAMES)}. ${why} To allow it, ${next}`,
+  );
+
+function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadContext): Card {
+  const longNames = namesOutsideShortMenu(allowed);
+  const entries = allowed.filter(({ name }) => !longNames.has(name));
+  const usable = entries.filter(({ obstacle }) => !obstacle).map(({ name }) => name);
+  const off = entries.filter(({ obstacle }) => obstacle).map(({ name }) => name);
+  const byTask = Map.groupBy(usable, (name) => TASKS.find(([, commands]) => commands.test(name)));
+  const facts = TASKS.map((task): Fact => ({ label: task[0], value: byTask.get(task)?.join(', ') ?? '' }));
+  for (const alike of LOOK_ALIKES) {
+    const known = Object.keys(alike).filter((name) => usable.includes(name) || off.includes(name));
+    if (known.length > 1 && known.some((name) => usable.includes(name)))
+      facts.push({ label: 'Not the same', value: known.map((name) => `${name} ${alike[name]}`).join('; ') });
+  }
+  facts.push({ label: 'Not available here (see Details)', value: listAtMost(off, MAX_NAMES) });
   return {
     title: `Commands for ${asker.name}`,
     tone: 'plain',
-    lines: shortForms.length > 0 ? [`These need no ct or vm before them: ${shortForms.join(', ')}`] : [],
-    facts,
-    footer: `${root}help ${example?.label ?? 'help'} shows what one of them does`,
+    facts: facts.filter(({ value }) => value !== ''),
+    details: describeWhatIsOff(entries),
+    footer: `${root}help ${usable.includes('ct create') ? 'ct create' : 'whoami'} shows what one of them does`,
     private: true,
   };
 }
@@ -130,7 +145,7 @@ function searchCard(
   { root }: ReadContext,
 ): Card {
   const { elsewhere, entries } = searchHelp(query, menu);
-  const notSetUp = howToAllow(searchHelp(query, allowed).entries);
+  const notSetUp = describeWhatIsOff(searchHelp(query, allowed).entries);
   const [best] = entries;
   if (!best && elsewhere.length + notSetUp.length === 0) {
     const nearest = nearestSearchWord(query, menu);
@@ -187,7 +202,7 @@ function commandCard(entry: MenuEntry, { root }: ReadContext): Card {
   return {
     title: `${root}${entry.name}`,
     tone: 'plain',
-    lines: [entry.summary, RISK_TEXTS[entry.risk] ?? `Risk: ${entry.risk}`, ...howToAllow([entry])],
+    lines: [entry.summary, RISK_TEXTS[entry.risk] ?? `Risk: ${entry.risk}`, ...describeWhatIsOff([entry])],
     facts: entry.options.map((menuOption) => ({ label: menuOption.name, value: optionText(menuOption) })),
     code: entry.examples.map((example) => `${root}${example}`),
     private: true,

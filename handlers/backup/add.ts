@@ -32,7 +32,7 @@ export const backupAdd = defineCommand({
   action: 'backup.add',
   byHand: CREATE_BACKUP_JOB.byHand,
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['backup.add'], unless: 'Sys.Modify' },
   version: 1,
   plan: (wanted, context: PlanContext<NewJobIntent>) => planNewBackupJob(wanted, context),
   preview: (plan) =>

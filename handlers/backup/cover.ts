@@ -20,7 +20,7 @@ export const backupCover = defineCommand({
   action: 'backup.cover',
   byHand: JOIN_BACKUP_JOB.byHand,
   risk: 'routine',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['backup.cover'], unless: 'Sys.Modify' },
   version: 1,
   plan: (wanted, context: PlanContext<CoverIntent>) => planBackupCover(wanted, context),
   preview: (plan) =>

@@ -30,7 +30,7 @@ export const backupRemove = defineCommand({
   action: 'backup.remove',
   byHand: REMOVE_BACKUP_JOB.byHand,
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['backup.remove'], unless: 'Sys.Modify' },
   version: 1,
   plan,
   preview: (plan) => previewCard(plan, [describeKeptBackups(plan.intent)]),

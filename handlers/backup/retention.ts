@@ -42,7 +42,7 @@ export const backupRetention = defineCommand({
   byHand: SET_JOB_RETENTION.byHand,
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'destructive',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['backup.retention'], unless: 'Sys.Modify' },
   version: 1,
   plan,
   preview(plan) {

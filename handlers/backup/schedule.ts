@@ -30,7 +30,7 @@ export const backupSchedule = defineCommand({
   action: 'backup.schedule',
   byHand: SET_JOB_SCHEDULE.byHand,
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['backup.schedule'], unless: 'Sys.Modify' },
   version: 1,
   plan,
   preview: (plan) =>

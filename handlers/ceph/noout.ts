@@ -36,7 +36,7 @@ export const cephNoout = defineCommand({
   action: 'ceph.noout',
   byHand: SET_NOOUT.byHand('set'),
   risk: 'routine',
-  needsSsh: { unless: 'Sys.Modify' },
+  needsSsh: { verbs: ['ceph.noout'], unless: 'Sys.Modify' },
   version: 1,
   plan: (wanted, context): Promise<PlanBody<NooutIntent>> => plan(wanted.for, wanted.reason ?? '', context),
   preview: (plan) =>

@@ -27,7 +27,8 @@ export const cephUnset = defineCommand({
   action: 'ceph.unset',
   byHand: SET_NOOUT.byHand('unset'),
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Modify' },
+  // Without Ceph, its plan still removes the record of an end.
+  needsSsh: { verbs: ['ceph.noout'], unless: 'Sys.Modify', planExplains: true },
   version: 1,
   plan: (_, context): Promise<PlanBody<UnsetIntent>> => plan(context),
   preview: (plan) =>

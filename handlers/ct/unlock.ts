@@ -36,7 +36,7 @@ export const ctUnlock = defineCommand({
   action: 'ct.unlock',
   byHand: unlockByHand('lxc'),
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['guest.unlock', 'ct.unlock'] },
   version: 1,
   plan: ({ vmid }, context: PlanContext<Intent>) => plan(vmid, context),
   preview: (plan) =>

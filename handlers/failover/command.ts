@@ -47,7 +47,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     byHand: recoverByHand(type),
     privileges: [...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
     risk: 'disruptive',
-    needsSsh: true,
+    needsSsh: { verbs: ['guest.adopt', 'guest.rehome'] },
     version: 1,
     async plan(wanted, context) {
       const guest = await context.reader.findGuest(wanted.vmid, type);

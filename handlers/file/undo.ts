@@ -53,7 +53,7 @@ export const fileUndo = defineCommand({
   positional: ['run'],
   action: 'file.undo',
   risk: 'routine',
-  needsSsh: true,
+  needsSsh: { verbs: ['file.undo'] },
   version: 1,
   plan,
   preview(plan) {

@@ -44,7 +44,7 @@ export const haAdd = defineCommand({
   byHand: addToHaByHand,
   aliases: ['ha-manager add {vmid}', 'ha-manager add ct:{vmid}', 'ha-manager add vm:{vmid}'],
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Console' },
+  needsSsh: { verbs: ['ha.add'], unless: 'Sys.Console' },
   version: 1,
   plan,
   preview: (plan) => {

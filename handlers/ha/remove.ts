@@ -25,7 +25,7 @@ export const haRemove = defineCommand({
   byHand: removeFromHaByHand,
   aliases: ['ha-manager remove {vmid}', 'ha-manager remove ct:{vmid}', 'ha-manager remove vm:{vmid}'],
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Console' },
+  needsSsh: { verbs: ['ha.remove'], unless: 'Sys.Console' },
   version: 1,
   plan,
   preview: (plan) =>

@@ -63,7 +63,7 @@ export const haSet = defineCommand({
     'ha-manager set vm:{vmid} --state {state}',
   ],
   risk: 'disruptive',
-  needsSsh: { unless: 'Sys.Console' },
+  needsSsh: { verbs: ['ha.set', 'ha.rule', 'ha.group'], unless: 'Sys.Console' },
   version: 1,
   plan,
   preview,

@@ -32,7 +32,7 @@ export const nodeUpdate = defineCommand({
   positional: ['node'],
   action: 'node.update',
   byHand: nodeUpdateByHand,
-  needsSsh: true,
+  needsSsh: { verbs: ['update.install'] },
   privileges: [
     { path: '/nodes', privileges: ['Sys.PowerMgmt'], without: 'cannot reboot a node' },
     { ...guestPrivileges('VM.Migrate', 'VM.PowerMgmt'), without: 'cannot empty a node for its reboot' },

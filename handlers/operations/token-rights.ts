@@ -1,12 +1,7 @@
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
-import {
-  aclGranteeOptions,
-  hasPrivilegeOnPath,
-  privilegesOfAddedRole,
-  type TokenPrivileges,
-} from '../../src/core/pve/token-privileges.ts';
+import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/token-privileges.ts';
 import { awaitLater } from '../../src/core/waiting/slices.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 
@@ -132,20 +127,4 @@ function isGranted(
 ): boolean {
   const poolRights = pool ? rights.get(`/pool/${pool}`) : undefined;
   return hasPrivilegeOnPath(rights, path, privilege) || Boolean(poolRights?.has(privilege));
-}
-
-/** Gives `/vms` for `/vms/103`. */
-const topPathOf = (path: string): string => `/${path.split('/')[1] ?? ''}`;
-
-/** The role is granted where the other roles are: on the guest alone it would replace them there. */
-export function grantCommand(
-  role: string,
-  privilege: string,
-  path: string,
-  rights: TokenPrivileges,
-  tokenId: string | undefined,
-): string {
-  const top = topPathOf(path);
-  const privileges = privilegesOfAddedRole(rights, top, [privilege]).join(',');
-  return `pveum role add ${role} --privs ${privileges}; pveum acl modify ${top} --roles ${role} ${aclGranteeOptions(tokenId)}`;
 }

@@ -29,7 +29,7 @@ export const proxyAdd = defineCommand({
   takeWords: takeSiteWords,
   action: 'proxy.add',
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['proxy.site'] },
   version: 1,
   plan: planPublishing,
   preview: (plan) => {

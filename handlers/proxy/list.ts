@@ -20,7 +20,7 @@ export const proxyList = defineCommand({
   action: 'proxy.list',
   aliases: ['proxy'],
   risk: 'read',
-  needsSsh: true,
+  needsSsh: { verbs: ['proxy.sites'] },
   everyCluster: 'rows',
   async answer(_options, context) {
     const { rules, nginx, label } = await readWebProxy(context, 'The web sites were not listed');

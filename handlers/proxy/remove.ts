@@ -30,7 +30,7 @@ export const proxyRemove = defineCommand({
   positional: ['domain'],
   action: 'proxy.remove',
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['proxy.remove'] },
   version: 1,
   plan,
   preview: (plan) =>

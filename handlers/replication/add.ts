@@ -4,7 +4,6 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
 import { type NewReplicationIntent, planNewReplicationJob } from './jobs/plan-new-job.ts';
-import { NO_SECOND_NODE } from './safeguards/new-job.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',
@@ -24,7 +23,6 @@ export const replicationAdd = defineCommand({
     'pvesr create-local-job {vmid}-* {target} --schedule "{schedule}"',
   ],
   privileges: ADD_REPLICATION.privileges,
-  onSingleNode: NO_SECOND_NODE,
   risk: 'routine',
   severalGuests: true,
   version: 1,

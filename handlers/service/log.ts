@@ -30,7 +30,7 @@ export const serviceLog = defineCommand({
   judgesItsTarget: true,
   byHand: readUnitLogByHand,
   risk: 'read',
-  needsSsh: true,
+  needsSsh: { verbs: ['unit.log'] },
   private: true,
   async answer({ vmid, unit: typedUnit, lines: count = DEFAULT_LINES, back = 0 }, { reader, nodes, may, defaults }) {
     const guest = await reader.findGuest(vmid);

@@ -19,7 +19,7 @@ export const serviceRestart = defineCommand({
   action: 'service.restart',
   byHand: restartUnitByHand,
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['unit.restart'] },
   version: 1,
   plan: ({ vmid, unit }, context: PlanContext<RestartIntent>) => plan(vmid, unit, context),
   preview: (plan) =>

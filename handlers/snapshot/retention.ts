@@ -7,7 +7,7 @@ import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/pl
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { SnapshotClass } from '../../src/core/site/defaults.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { SITE_NEEDS } from '../../src/core/site/site-needs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
@@ -63,13 +63,7 @@ async function plan(
   context: PlanContext<RetentionIntent>,
 ): Promise<PlanBody<RetentionIntent>> {
   const { reader, defaults } = context;
-  if (defaults.snapshots.length === 0) {
-    fail('not-found', {
-      what: REFUSAL,
-      why: 'The config has no rules for snapshots',
-      next: cardText`an admin adds some under house.snapshots; or create one yourself: ${commandText('snapshot create')}`,
-    });
-  }
+  if (defaults.snapshots.length === 0) fail('not-found', { what: REFUSAL, ...SITE_NEEDS.snapshotRules.says });
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);
   const guests = only ? [only] : await reader.guests();
   const work = await findSnapshotWork(guests, { ...context, spared: keep ?? [] });

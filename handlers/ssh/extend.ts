@@ -59,7 +59,7 @@ export const sshExtend = defineCommand({
   positional: ['person', 'vmid', 'expires'],
   action: 'ssh.extend',
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['ct.keys.set'] },
   version: 1,
   plan,
   preview(plan) {

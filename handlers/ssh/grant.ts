@@ -55,7 +55,7 @@ export const sshGrant = defineCommand({
   positional: ['person', 'vmid'],
   action: 'ssh.grant',
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['ct.keys.set'] },
   severalGuests: true,
   version: 1,
   plan(wanted, context) {

@@ -62,7 +62,7 @@ export const sshAdopt = defineCommand({
   positional: ['vmid', 'user'],
   action: 'ssh.adopt',
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['ct.keys.set'] },
   version: 1,
   plan,
   preview(plan) {

@@ -19,7 +19,7 @@ export const updateCheck = defineCommand({
   private: true,
   action: 'update.check',
   byHand: upgradeCheckByHand,
-  needsSsh: true,
+  needsSsh: { verbs: ['update.check'] },
   risk: 'read',
   async answer({ node: wanted }, context) {
     const { reader, nodes } = context;

@@ -18,7 +18,7 @@ export const updateList = defineCommand({
   positional: ['node'],
   action: 'update.list',
   byHand: updateListByHand,
-  needsSsh: true,
+  needsSsh: { verbs: ['update.list'] },
   risk: 'read',
   everyCluster: true,
   async answer({ node: wanted }, context) {

@@ -13,7 +13,7 @@ export const vmUnlock = defineCommand({
   action: 'vm.unlock',
   byHand: unlockByHand('qemu'),
   risk: 'disruptive',
-  needsSsh: true,
+  needsSsh: { verbs: ['guest.unlock'] },
   version: 1,
   plan: async ({ vmid }, context: PlanContext<UnlockIntent>) =>
     planUnlock(await findLockedGuest(vmid, 'qemu', context), context),

@@ -3,7 +3,6 @@ import type { MenuEntry } from '../core/chat/chat.ts';
 import { PLATFORMS, type Platform } from '../core/chat/platforms.ts';
 import type { Command } from '../core/commands/command.ts';
 import { namesOutsideShortMenu } from '../core/commands/short-menu.ts';
-import type { SetupStep } from '../core/site/init-steps.ts';
 import type { ChatParts } from './dependencies.ts';
 
 /**
@@ -16,20 +15,19 @@ export async function personalMenu(
   platform: Platform,
   { config, registry, setups }: Pick<ChatParts, 'config' | 'registry' | 'setups'>,
 ): Promise<readonly MenuEntry[]> {
-  const stepsLacking = async (command: Command): Promise<readonly SetupStep[]> => {
-    const obstacles = await Promise.all(clusters.map((cluster) => setups.obstacle(cluster, command)));
-    return obstacles.includes(undefined) ? [] : (obstacles[0]?.steps ?? []);
-  };
-  const entries: MenuEntry[] = [];
-  for (const command of registry.commands.values()) {
-    const lacks = await stepsLacking(command);
+  const entryOf = async (command: Command): Promise<MenuEntry[]> => {
+    const found = await Promise.all(clusters.map((cluster) => setups.obstacle(cluster, command, { asksNodes: true })));
+    const obstacle = found.includes(undefined) ? undefined : found[0];
     // Where the bot only watches, the policies refuse every change to everybody. People should learn the real reason.
-    if (allowed.includes(command) || lacks.includes('changes')) entries.push({ ...menuEntry(command), lacks });
-  }
+    return allowed.includes(command) || obstacle?.steps.includes('changes')
+      ? [{ ...menuEntry(command), obstacle }]
+      : [];
+  };
+  const entries = (await Promise.all([...registry.commands.values()].map(entryOf))).flat();
   const shortForms = [...registry.shortForms.values()].flatMap((shortForm) => {
     const long = entries.filter(({ name }) => shortForm.shortFor?.includes(name));
-    const best = long.find(({ lacks }) => lacks?.length === 0) ?? long[0];
-    return best ? [{ ...menuEntry(shortForm), lacks: best.lacks }] : [];
+    const best = long.find(({ obstacle }) => !obstacle) ?? long[0];
+    return best ? [{ ...menuEntry(shortForm), obstacle: best.obstacle }] : [];
   });
   if (!PLATFORMS[platform].hasShortMenu(config)) return [...entries, ...shortForms];
   const shortNames = namesOutsideShortMenu(registry.menu);

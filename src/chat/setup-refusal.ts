@@ -2,11 +2,10 @@ import { missingOptions, type ParsedCommand } from '../commands/parse.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ByHandGuest } from '../core/commands/by-hand.ts';
-import { Failed, fail, unlessFailed } from '../core/failure.ts';
+import { Failed } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
-import { initStepsFor } from '../core/site/init-steps.ts';
+import { initStepsFor, type SetupObstacle } from '../core/site/init-steps.ts';
 import { setupRefusalCard } from '../messages/fit-card.ts';
-import type { SetupObstacle } from '../messages/setup-obstacles.ts';
 import type { ChatParts } from './dependencies.ts';
 
 /** A command that the bot was not set up for is refused before any form, policy or plan. */
@@ -34,20 +33,10 @@ export async function obstacleToCommand(asked: Asked, { planning, setups }: Part
 
 export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, parts: Parts): Promise<Card> {
   const { cluster, parsed } = asked;
-  const [guest] = await Promise.all([findNamedGuest(asked, parts), refuseOnSingleNode(asked, parts)]);
+  const guest = await findNamedGuest(asked, parts);
   const byHand = await parts.setups.byHand(cluster, parsed, guest);
   const nodes = [guest?.node, parsed.options['node'], parsed.options['target']].flatMap((node) => node ?? []);
   return { ...setupRefusalCard(parsed.command, { obstacle, byHand }), nodes };
-}
-
-/** `init` gives a single node no rights that take a second one, so sending people to it would lead in a circle. */
-async function refuseOnSingleNode({ cluster, parsed: { command } }: Asked, { clusters }: Parts): Promise<void> {
-  const reader = clusters.get(cluster)?.reader();
-  if (!command.onSingleNode || !reader) return;
-  // While Proxmox does not answer, the refusal for the set-up is all that is known.
-  const nodes = await unlessFailed(() => reader.nodes());
-  if (nodes?.length !== 1) return;
-  fail('conflict', { what: `${command.name} NOT POSSIBLE here, nothing changed`, ...command.onSingleNode });
 }
 
 const TYPE_OF_NOUN = { ct: 'lxc', vm: 'qemu' } as const;

@@ -7,21 +7,22 @@ import type { ByHandFacts, ByHandGuest } from '../core/commands/by-hand.ts';
 import type { CardWithOffers, Command } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
-import type { TokenPrivileges } from '../core/pve/token-privileges.ts';
-import { initStepsFor } from '../core/site/init-steps.ts';
+import type { NodeReader } from '../core/node-program/nodes.ts';
+import { initStepsFor, type SetupObstacle } from '../core/site/init-steps.ts';
 import { within } from '../core/waiting/within.ts';
 import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
-import { type ClusterSetup, dependsOnRights, findSetupObstacle, type SetupObstacle } from './setup-obstacles.ts';
+import { type ClusterSetup, factsToRead, findSetupObstacle } from './setup-obstacles.ts';
 
 export interface ClusterSetupsParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
   readonly clusters: ReadonlyMap<string, Pick<ClusterConnection, 'reader'>>;
   /** The bot has SSH access to these clusters. */
-  readonly ssh: ReadonlyMap<string, unknown>;
+  readonly ssh: ReadonlyMap<string, { readonly reader: Pick<NodeReader, 'hello'> }>;
   readonly commands: ReadonlyMap<string, Command>;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
+  readonly longestWaitMs?: number;
 }
 
 /** Rights, jobs and HA groups seldom change, and an open alert is drawn every few seconds. */
@@ -30,16 +31,23 @@ const RETRY_AFTER_MS = toMs(30);
 /** No card waits longer for Proxmox, in real time. That of an alert is corrected once the answer is there. */
 const LONGEST_WAIT_MS = toMs(1);
 
-interface ClusterFacts extends Omit<ByHandFacts, 'guest'> {
-  readonly rights?: TokenPrivileges;
-}
+type ClusterFacts = Omit<ByHandFacts, 'guest'> & Omit<ClusterSetup, 'watchesOnly' | 'hasSsh' | 'house'>;
 
 const QUESTIONS = {
-  rights: (reader: ClusterReader) => reader.permissions(),
-  replicationJobs: (reader: ClusterReader) => reader.replicationJobs(),
-  backupJobs: (reader: ClusterReader) => reader.backupJobs(),
-  haSetup: (reader: ClusterReader) => reader.haSetup(),
-} satisfies Record<keyof ClusterFacts, unknown>;
+  rights: (reader) => reader.permissions(),
+  nodeCount: async (reader) => (await reader.nodes()).length,
+  hasCeph: async (reader) => (await reader.ceph()) !== undefined,
+  async programs({ name }, { config, ssh }) {
+    const nodes = Object.keys(config.clusters[name]?.shell?.nodes ?? {});
+    const access = ssh.get(name);
+    return access && nodes.length > 0 ? Promise.all(nodes.map((node) => access.reader.hello(node))) : undefined;
+  },
+  replicationJobs: (reader) => reader.replicationJobs(),
+  backupJobs: (reader) => reader.backupJobs(),
+  haSetup: (reader) => reader.haSetup(),
+} satisfies {
+  [Fact in keyof ClusterFacts]: (reader: ClusterReader, parts: ClusterSetupsParts) => Promise<ClusterFacts[Fact]>;
+};
 
 const FOR_LINES = ['replicationJobs', 'backupJobs', 'haSetup'] as const;
 
@@ -93,14 +101,16 @@ export class ClusterSetups {
     return fitCardToSetup(card, commands, findBlock);
   }
 
-  async obstacle(cluster: string, command: Command): Promise<SetupObstacle | undefined> {
-    if (dependsOnRights(command, this.#setup(cluster))) await this.#read(cluster, 'rights');
+  async obstacle(cluster: string, command: Command, { asksNodes = false } = {}): Promise<SetupObstacle | undefined> {
+    await Promise.all(factsToRead(command, this.#setup(cluster), asksNodes).map((fact) => this.#read(cluster, fact)));
     return findSetupObstacle(command, this.#setup(cluster));
   }
 
   /** Like {@link obstacle}, but it asks again before it says no: an admin may have granted the right a moment ago. */
   async currentObstacle(cluster: string, command: Command): Promise<SetupObstacle | undefined> {
-    if (findSetupObstacle(command, this.#setup(cluster))) this.#readings.delete(`${cluster}/rights`);
+    const setup = this.#setup(cluster);
+    if (findSetupObstacle(command, setup))
+      for (const fact of factsToRead(command, setup, false)) this.#readings.delete(`${cluster}/${fact}`);
     return this.obstacle(cluster, command);
   }
 
@@ -115,7 +125,8 @@ export class ClusterSetups {
     return {
       watchesOnly: config.readonly || config.clusters[cluster]?.readonly === true,
       hasSsh: ssh.has(cluster),
-      rights: this.#facts.get(cluster)?.rights,
+      house: config.clusters[cluster]?.house,
+      ...this.#facts.get(cluster),
     };
   }
 
@@ -125,7 +136,7 @@ export class ClusterSetups {
     guest: ByHandGuest | undefined,
   ): BlockedUse | undefined {
     const obstacle = findSetupObstacle(command, this.#setup(cluster));
-    if (!obstacle) return undefined;
+    if (!obstacle || obstacle.isOfCluster) return obstacle && { obstacle, byHand: undefined };
     // Only what an option accepts can get into a line. The rest counts as not given.
     const values = Object.entries(command.options).map(([name, { schema }]) => [
       name,
@@ -149,16 +160,16 @@ export class ClusterSetups {
   }
 
   /** Reads a fact again if that is due. While Proxmox does not answer, the last answer stays. */
-  #read(cluster: string, fact: keyof ClusterFacts): Promise<unknown> {
-    const { clock, clusters, log } = this.#parts;
+  #read(cluster: string, fact: keyof typeof QUESTIONS): Promise<unknown> {
+    const { clock, clusters, log, longestWaitMs = LONGEST_WAIT_MS } = this.#parts;
     const key = `${cluster}/${fact}`;
     const last = this.#readings.get(key);
     if (last && clock.now() < last.dueAt && last.dueAt - clock.now() <= READ_AGAIN_AFTER_MS) return last.waited;
     const reader = clusters.get(cluster)?.reader();
     if (!reader) return Promise.resolve();
 
-    const answered = QUESTIONS[fact](reader).then(
-      (answer) => this.#facts.set(cluster, { ...this.#facts.get(cluster), [fact]: answer }),
+    const answered = QUESTIONS[fact](reader, this.#parts).then(
+      (answer) => this.#facts.set(cluster, { ...this.#facts.get(cluster), [fact]: answer, tokenId: reader.tokenId }),
       (error: unknown) => {
         reading.dueAt = clock.now() + RETRY_AFTER_MS;
         // Monitoring reports a cluster that does not answer.
@@ -166,7 +177,7 @@ export class ClusterSetups {
         log[level]({ cluster, fact, error: String(error) }, 'cards are written without this fact');
       },
     );
-    const waited = within(LONGEST_WAIT_MS, answered);
+    const waited = within(longestWaitMs, answered);
     const reading = { dueAt: clock.now() + READ_AGAIN_AFTER_MS, waited };
     this.#readings.set(key, reading);
     return waited;

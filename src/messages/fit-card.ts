@@ -2,11 +2,11 @@ import { nextStep } from '../core/alerts/advice.ts';
 import type { Card, CardCommand, CardText, CommandOffer } from '../core/chat/card.ts';
 import type { ByHand } from '../core/commands/by-hand.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/commands/command.ts';
-import { initCommandLine, type SetupStep } from '../core/site/init-steps.ts';
+import type { SetupObstacle } from '../core/site/init-steps.ts';
 import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
-import type { SetupObstacle } from './setup-obstacles.ts';
+import { initAdvice } from './setup-obstacles.ts';
 
 /**
  * Cards are written for a bot that can do everything. This file rewrites them for what the bot can do at their cluster,
@@ -75,7 +75,8 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const shownParts = new Set(fitted.flat());
   const inProxmox = ways.filter((way) => 'inProxmox' in way).map(describeByHand);
   lines.push(...new Set(inProxmox.filter((step) => !shownParts.has(step)).map((step) => `By hand: ${step}`)));
-  lines.push(howToAllow(blocked));
+  const allowable = blocked.filter(({ obstacle }) => !obstacle.isOfCluster);
+  if (allowable.length > 0) lines.push(howToAllow(allowable));
   const code = [...new Set([...(card.code ?? []), ...ways.flatMap(blockToType)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
@@ -95,25 +96,17 @@ function blockToType(way: ByHand): string[] {
   return [[...comments.map((comment) => `# ${comment}`), ...way.lines].join('\n')];
 }
 
-const STEP_ORDER: readonly SetupStep[] = ['changes', 'ssh'];
-
-const initLines = (steps: readonly SetupStep[]): string =>
-  STEP_ORDER.filter((step) => steps.includes(step))
-    .map(initCommandLine)
-    .join(', then ');
-
 function howToAllow(blocked: readonly (BlockedUse & CommandUse)[]): string {
   const names = [...new Set(blocked.map(({ command }) => shownCommandName(command)))];
   const steps = blocked.flatMap(({ obstacle }) => obstacle.steps);
-  return `To allow ${names.join(', ')} in chat, on the bot’s machine: ${initLines(steps)}`;
+  return `To allow ${names.join(', ')} in chat, ${initAdvice(steps)}`;
 }
 
 /** The answer to a command that was typed although this set-up cannot do it. */
 export function setupRefusalCard(command: Command, { obstacle, byHand }: BlockedUse): Card {
-  const allow = `on the bot’s machine: ${initLines(obstacle.steps)}`;
   const steps = byHand
-    ? [nextStep({ id: 'by-hand', says: describeByHand(byHand), needs: [] }), `To allow it in chat, ${allow}`]
-    : [nextStep({ id: 'allow', says: `to allow it, ${allow}`, needs: [] })];
+    ? [nextStep({ id: 'by-hand', says: describeByHand(byHand), needs: [] }), `To allow it in chat, ${obstacle.next}`]
+    : [nextStep({ id: 'allow', says: `to allow it, ${obstacle.next}`, needs: [] })];
   const code = byHand ? blockToType(byHand) : [];
   return {
     title: `${shownCommandName(command)} NOT POSSIBLE here, nothing changed`,

@@ -1,39 +1,60 @@
-import type { Command, RequiredPrivileges } from '../core/commands/command.ts';
-import { hasPrivilegeOnPath, type TokenPrivileges } from '../core/pve/token-privileges.ts';
-import { initStepsFor, type SetupStep } from '../core/site/init-steps.ts';
+import type { Command, RequiredPrivileges, SshNeed } from '../core/commands/command.ts';
+import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../core/pve/token-privileges.ts';
+import { initCommandLine, initStepsFor, type SetupObstacle, type SetupStep } from '../core/site/init-steps.ts';
+import { type SiteFacts, siteNeedOf } from '../core/site/site-needs.ts';
 
 /** What the bot was given at one cluster. Read-only mode that was switched on in chat is no part of it. */
-export interface ClusterSetup {
+export interface ClusterSetup extends SiteFacts {
   /** The config says `readonly: true`. */
   readonly watchesOnly: boolean;
   readonly hasSsh: boolean;
   /** It is undefined while the token's rights could not be read. Then they speak against no command. */
-  readonly rights: TokenPrivileges | undefined;
+  readonly rights?: TokenPrivileges;
+  readonly tokenId?: string;
 }
 
-/** Why a command cannot work at a cluster, whoever asks. */
-export interface SetupObstacle {
-  /** These steps of `bascule init` remove it. */
-  readonly steps: readonly SetupStep[];
-  /** There is one sentence for each step. */
-  readonly reasons: readonly string[];
-}
+type Needs = Pick<Command, 'name' | 'risk' | 'needsSsh' | 'privileges'>;
 
-type Needs = Pick<Command, 'risk' | 'needsSsh' | 'privileges'>;
-
+/** The one answer to "will this command work here?". What depends on a guest or an option is left to the plan. */
 export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObstacle | undefined {
+  // These come first, since no step of `init` would help.
+  const need = siteNeedOf(command.name);
+  if (need?.isLacking(setup))
+    return { steps: [], reasons: [`${need.says.why}.`], next: need.says.next, isOfCluster: need.asks !== undefined };
   const lacks = initStepsFor(command).flatMap((step) => {
     const reason = step === 'changes' ? whyNoChanges(command, setup) : whyNoSsh(command, setup);
     return reason === undefined ? [] : [{ step, reason }];
   });
-  if (lacks.length === 0) return undefined;
-  return { steps: lacks.map(({ step }) => step), reasons: lacks.map(({ reason }) => reason) };
+  if (lacks.length === 0) return findForbiddenVerb(command, setup);
+  const [steps, reasons] = [lacks.map(({ step }) => step), lacks.map(({ reason }) => reason)];
+  const [first] = essentialPrivileges(command);
+  if (!first?.onRequest || !setup.rights || setup.watchesOnly) return { steps, reasons, next: initAdvice(steps) };
+  const [privilege = ''] = first.privileges;
+  const line = grantCommand(
+    `Bascule${privilege.split('.').at(-1)}`,
+    privilege,
+    first.path,
+    setup.rights,
+    setup.tokenId,
+  );
+  return { steps: [], reasons: ['This is off by default.', ...reasons], next: `an admin runs on a node: ${line}` };
 }
 
-/** Whether the token's rights can change what {@link findSetupObstacle} says. Only then are they read. */
-export function dependsOnRights(command: Needs, { watchesOnly, hasSsh }: Omit<ClusterSetup, 'rights'>): boolean {
-  if (!hasSsh && privilegeInsteadOfSsh(command) !== undefined) return true;
-  return !watchesOnly && initStepsFor(command).includes('changes') && essentialPrivileges(command).length > 0;
+/** Without steps it is `doctor` that has the line. */
+export function initAdvice(steps: readonly SetupStep[]): string {
+  const lines = (['changes', 'ssh'] as const).filter((step) => steps.includes(step)).map(initCommandLine);
+  return `on the bot’s machine: ${lines.join(', then ') || 'bascule doctor'}`;
+}
+
+/** The facts that can change the answer. The node program is slow, so it is asked only on request, or to check a no. */
+export function factsToRead(command: Needs, setup: ClusterSetup, asksNodes: boolean) {
+  const ofSite = [siteNeedOf(command.name)?.asks].filter((fact) => fact !== undefined);
+  const mayBeStale = setup.programs !== undefined && findSetupObstacle(command, setup) !== undefined;
+  if (setup.hasSsh && command.needsSsh && (asksNodes || mayBeStale)) return [...ofSite, 'rights', 'programs'] as const;
+  const changes = !setup.watchesOnly && initStepsFor(command).includes('changes');
+  const needsRights =
+    (changes && essentialPrivileges(command).length > 0) || (!setup.hasSsh && sshNeedOf(command).unless);
+  return needsRights ? ([...ofSite, 'rights'] as const) : ofSite;
 }
 
 function whyNoChanges(command: Needs, { watchesOnly, rights }: ClusterSetup): string | undefined {
@@ -53,22 +74,33 @@ function whyNoChanges(command: Needs, { watchesOnly, rights }: ClusterSetup): st
 
 /**
  * A command lists first what it cannot do without, once for each version where those differ. What it needs for some
- * guests or options only is left to its plan, and so is a right that `init` does not give.
+ * guests or options only is left to its plan.
  */
 function essentialPrivileges({ privileges = [], needsSsh }: Needs): readonly RequiredPrivileges[] {
   const [first] = privileges;
-  if (!first || first.onRequest || first.without || first.replicated) return [];
+  if (!first || first.without || first.replicated) return [];
   if (typeof needsSsh === 'object' && needsSsh.planExplains) return [];
   if (first.only === undefined) return [first];
   return privileges.filter(({ only }) => only !== undefined);
 }
 
-const privilegeInsteadOfSsh = ({ needsSsh }: Needs): string | undefined =>
-  typeof needsSsh === 'object' ? needsSsh.unless : undefined;
+const sshNeedOf = ({ needsSsh }: Needs): SshNeed => (typeof needsSsh === 'object' ? needsSsh : {});
 
-function whyNoSsh(command: Needs, { hasSsh, rights }: ClusterSetup): string | undefined {
-  if (hasSsh) return undefined;
-  const instead = privilegeInsteadOfSsh(command);
-  if (instead !== undefined && (!rights || hasPrivilegeOnPath(rights, '/', instead))) return undefined;
+function mayDoWithoutSsh(command: Needs, { rights }: ClusterSetup): boolean {
+  const { unless } = sshNeedOf(command);
+  return unless !== undefined && (!rights || hasPrivilegeOnPath(rights, '/', unless));
+}
+
+function whyNoSsh(command: Needs, setup: ClusterSetup): string | undefined {
+  if (setup.hasSsh || mayDoWithoutSsh(command, setup)) return undefined;
   return 'This takes SSH access to the nodes, and the bot has none.';
+}
+
+/** One node that allows the command is enough to try it. */
+function findForbiddenVerb(command: Needs, setup: ClusterSetup): SetupObstacle | undefined {
+  const { verbs = [] } = sshNeedOf(command);
+  const isAllowed = setup.programs?.some((program) => verbs.some((verb) => program.verbs.includes(verb))) ?? true;
+  if (verbs.length === 0 || isAllowed || mayDoWithoutSsh(command, setup)) return undefined;
+  const next = `an admin runs: bascule node update, then for each node: bascule setup node --verbs ${verbs.join()} --node NODE`;
+  return { steps: [], reasons: [`No node allows ${verbs.join(' or ')}.`], next };
 }

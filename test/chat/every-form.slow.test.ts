@@ -1,10 +1,13 @@
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { DEMO_VM_SETTINGS } from '../../adapters/simulator/index.ts';
+import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { IncomingCommand } from '../../src/core/chat/chat.ts';
 import { inFields } from '../contract/slack-driver.ts';
+import { PROXY } from '../handlers/proxy/sample-proxy.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
@@ -18,7 +21,10 @@ let discord: FakeDiscord;
 
 beforeAll(async () => {
   discord = await startDiscord();
-  world = await openWorld({ ssh: true, discord });
+  const house = { proxy: PROXY, vm: DEMO_VM_SETTINGS };
+  world = await openWorld({ ssh: true, discord, cluster: { house } });
+  addCeph(world.simulator.world);
+  for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
 });
 afterEach(() => vi.restoreAllMocks());
 afterAll(async () => {

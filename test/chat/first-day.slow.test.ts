@@ -142,7 +142,7 @@ test('cards name the commands of the short menu on Discord, and those of always 
   alice.uses('help', { command: 'ct resize' });
   expect(await alice.reads('/resize', 'cores')).not.toContain('/ct resize');
   alice.uses('help', { command: 'all' });
-  expect(await alice.reads('Commands for alice')).toMatch(/^ct: create, list$/m);
+  expect(await alice.reads('Commands for alice')).toMatch(/^Start, stop and move: .*\bstart\b/m);
   alice.uses('help', { command: 'vm' });
   expect(await alice.reads('/vm …', 'vm create:')).toMatch(/^start: /m);
 });

@@ -81,7 +81,7 @@ async function examined(config: object) {
   writeFileSync(file, JSON.stringify(config));
   const lines: string[] = [];
   const sound = await runDoctor(file, (line) => lines.push(line));
-  return { sound, lines, complaints: lines.filter((line) => !line.startsWith('ok ')) };
+  return { sound, lines, complaints: lines.filter((line) => !/^(ok|OFF) /.test(line)) };
 }
 
 test('a site that is as it should be gets a line for each thing, and no complaint but what is still to be done', async () => {
@@ -159,8 +159,8 @@ test('a vnet in use that the token may not use is named, with the line that gran
     config.net0 = before;
   });
   const { clusters, people } = site();
-  const { lines } = await examined({ clusters, people });
-  expect(lines.filter((line) => line.includes('off: token: '))).toEqual([
+  const { complaints } = await examined({ clusters, people });
+  expect(complaints.filter((line) => line.includes('off: token: '))).toEqual([
     expect.stringMatching(/^WARN .*1 guest on the vnet vnet1 .* pveum acl modify \/sdn\/zones\/z1\/vnet1 /),
   ]);
 });

@@ -147,7 +147,7 @@ test('doctor finds a sound cluster sound, and misses nothing but a chat', async 
     const code = await new Promise((resolve) => child.on('close', resolve));
     expect(said).toContain('ok    off: quorum: 4 of 4 votes, 3 needed');
     expect([code, said.match(/^FAIL.*$/gm)]).toEqual([1, [expect.stringContaining('no chat platform')]]);
-    expect(said).toContain('ok    off: nodes over SSH: not configured');
+    expect(said).toMatch(/^OFF {3}off: .*ssh grant.* → .*bascule init --ssh$/m);
   } finally {
     await simulator.close();
   }

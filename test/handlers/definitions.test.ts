@@ -108,13 +108,12 @@ test.each(['enable', 'disable'])('the way to %s a job by hand is pvesr with that
 
 // biome-ignore format: this is a table
 test.each<[string, string, object]>([
-  ['ssh grant', 'needs SSH', { needsSsh: true }],
-  ['ssh extend', 'needs SSH', { needsSsh: true }],
-  ['file undo', 'needs SSH', { needsSsh: true }],
+  ['ssh grant', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],
+  ['ssh extend', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],
+  ['file undo', 'needs SSH', { needsSsh: { verbs: ['file.undo'] } }],
   ['file undo', 'suggests requests', { options: { run: { completes: 'request', example: has('run:') } } }],
   ['file restore', 'explains by itself what works without SSH', { needsSsh: { planExplains: true } }],
   ['file restore', 'is not planned just to check a button', { plansSlowly: true }],
-  ['replication add', 'says why a single node cannot do it', { onSingleNode: { why: has('node') } }],
   ['replication list', 'joins all clusters in one table', { everyCluster: 'rows' }],
   ['replication missing', 'answers for every cluster', { everyCluster: true }],
   ['quorum', 'answers for every cluster', { everyCluster: true }],

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { translateShellHabit } from '../../handlers/aliases.ts';
 import { GOALS } from '../../handlers/help/topics/goals.ts';
+import { LOOK_ALIKES } from '../../handlers/help/topics/tasks.ts';
 import { TOPICS } from '../../handlers/help/topics/words.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
@@ -60,15 +61,15 @@ describe('help', () => {
     expect(TOPICS.flatMap((topic) => topic.commands).filter((name) => !registry.commands.has(name))).toEqual([]);
   });
 
-  test('with all, leaves out no command', async () => {
+  test('with all, puts each command under a task, and tells look-alikes apart', async () => {
     const { facts = [] } = await help('all');
-    const shown = facts.flatMap(({ label, value }) => [
-      label,
-      ...cardTextAsString(value)
-        .split(', ')
-        .map((verb) => `${label} ${verb}`),
-    ]);
-    for (const name of registry.commands.keys()) expect(shown).toContain(name);
+    const tasks = facts.filter(({ label }) => label !== 'Not the same');
+    const shown = tasks.flatMap(({ value }) => cardTextAsString(value).split(', '));
+    const longNames = shown.flatMap((name) => registry.shortForms.get(name)?.shortFor ?? name);
+    expect(new Set(longNames)).toEqual(new Set(registry.commands.keys()));
+    expect(tasks.at(-1)).toEqual({ label: 'About you', value: 'can, help, whoami' });
+    expect(shown).toEqual(expect.arrayContaining(LOOK_ALIKES.flatMap(Object.keys)));
+    expect(JSON.stringify(facts)).toContain('backup delete deletes one backup; backup remove removes a backup job');
   });
 
   test.each([

@@ -29,6 +29,8 @@ function watching(answers = true): ClusterSetups {
   const reader = {
     permissions: answer(new Map([['/', new Set(['Sys.Audit'])]])),
     replicationJobs: answer([{ id: '103-0', guest: 103, target: 'b', disabled: false }]),
+    nodes: answer([{ name: 'a' }, { name: 'b' }]),
+    ceph: answer({}),
     backupJobs: answer([]),
     haSetup: answer({ kind: 'rules', rules: [] }),
   };

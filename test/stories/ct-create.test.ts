@@ -211,6 +211,7 @@ describe('scheduled snapshots', () => {
     const guest = world.guest(103)!;
     const [made] = guest.snapshots;
     guest.onDisk = [{ name: 'by-zfs', at: made!.snaptime + 60 }];
+    for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
     await world.alice.says(`snapshot rollback 103 ${made!.name}`);
     await world.alice.reads('was not rolled back', 'Proxmox does not know of: by-zfs on rootfs', 'zfs destroy');
   });

@@ -38,7 +38,9 @@ test('a bot that only watches lists no change, and says how to allow them', asyn
 test('without SSH, help lists the changes that work without it', async () => {
   world = await openWorld({ automations: [] });
   await world.alice.says('help all');
-  expect(await world.alice.reads('Commands for alice', 'reboot')).not.toMatch(/grant|recover\b|proxy/);
+  const [usable, off] = (await world.alice.reads('Commands for alice', 'reboot')).split('Not available here');
+  expect(usable).not.toMatch(/grant|proxy/);
+  expect(off).toMatch(/ssh grant.*bascule init --ssh/);
   await world.alice.says('help ssh grant');
   await world.alice.reads('/pve ssh grant', 'bascule init --ssh');
 });

@@ -160,7 +160,7 @@ unless { principal in Role::"admin" };
     const menus: Record<string, string> = {};
     for (const name of ['vera', 'oscar', 'alice', 'mallory'] as const)
       menus[name] = await world[name].reads(`Commands for ${name}`);
-    expect(menus['vera']).toMatch(/list, show|show, list/);
+    expect(menus['vera']).toContain('node list, node show');
     expect(menus['vera']).not.toMatch(/create|destroy|shutdown|disable|audit/);
     expect(menus['oscar']).toMatch(/create/);
     expect(menus['oscar']).not.toMatch(/destroy|audit/);
@@ -168,7 +168,7 @@ unless { principal in Role::"admin" };
     expect(menus['alice']).toMatch(/audit/);
     expect(menus['mallory']).not.toMatch(/\b(list|show|create|cancel|quorum)\b/);
     expect(menus['mallory']).toContain('/pve help whoami shows what one of them does');
-    for (const menu of Object.values(menus)) expect(menu).toMatch(/^help\b.*\n(.*\n)*whoami\b/m);
+    for (const menu of Object.values(menus)) expect(menu).toMatch(/^About you: .*help, whoami/m);
     await vera.says('help ct destroy');
     await vera.reads('No help for ct destroy');
     await mallory.says('whoami');

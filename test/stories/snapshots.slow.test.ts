@@ -303,7 +303,7 @@ describe('traps', () => {
     there(120, 'before', 5);
     await world.alice.says('snapshot rollback 120 before');
     await world.alice.reads(
-      'CT 120 staging was not rolled back',
+      'snapshot rollback NOT POSSIBLE here',
       'VM.Snapshot.Rollback',
       'pveum role add BasculeRollback',
     );

@@ -113,7 +113,7 @@ test('a single node is told that replication takes a second one, not to run init
   for (const role of site.simulator.world.state.roles.values())
     role.privs = role.privs.filter((name) => !['VM.Replicate', 'Datastore.Allocate'].includes(name));
   await site.alice.says('replication add');
-  await expect.poll(() => site.alice.sees().join('\n')).toMatch(/has only one node\nNext: .*\/pve backup list/);
+  await expect.poll(() => site.alice.sees().join('\n')).toMatch(/has only one node\.\nNext: .*\/pve backup list/);
   expect(site.alice.sees().join('\n')).not.toMatch(/init --changes|pvesr/);
 });
 
@@ -145,7 +145,7 @@ test('one node with LVM-thin and DHCP', async () => {
   const answers = {
     'cluster status': 'Node pve is up',
     'system list': 'Nodes: 1 node online',
-    'rules check': 'protection is off',
+    'rules check': 'has not chosen the rules protection',
     'ct show 101': '101 jellyfin',
     'node reboot pve': 'add down:yes',
   };

@@ -134,6 +134,7 @@ test('a snapshot with a blank in its name blocks a rollback, and the line that d
   const guest = world.guest(104)!;
   guest.snapshots = [{ name: 'good', description: '', snaptime: guest.onDisk![0]!.at - 1, config: guest.config }];
   guest.onDisk = guest.onDisk!.slice(1);
+  for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
   await world.alice.says('snapshot rollback 104 good');
   await world.alice.reads(`${OLD} on rootfs`, `zfs destroy 'rpool/data/${NAME}@${OLD}'`);
 });

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { nooutCommand, setNooutStep } from '../../../src/core/operations/ceph-noout.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/store/kept-records.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
 import { countOf } from '../../../src/core/text/format.ts';
@@ -21,7 +22,7 @@ export type NooutRecord = z.infer<typeof nooutSchema>;
 export const readNooutRecord = async (kept: KeptRecords, cluster: string): Promise<NooutRecord | undefined> =>
   (await readRecords(kept, NOOUT, nooutSchema)).find((noout) => noout.cluster === cluster);
 
-export const NO_CEPH = 'The node that Bascule talks to has no Ceph';
+export const NO_CEPH = SITE_NEEDS.ceph.says.why;
 
 /** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
 export async function nooutStep(

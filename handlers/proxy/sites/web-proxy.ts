@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { WebSite, WebSites } from '../../../src/core/node-program/nodes.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { ProxyRules } from '../../../src/core/site/defaults.ts';
+import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
@@ -23,12 +24,7 @@ type Context = Pick<PlanContext | ReadContext, 'nodes' | 'defaults'> & {
 
 export async function readWebProxy({ reader, nodes, defaults }: Context, what: string): Promise<WebProxy> {
   const rules = defaults.proxy;
-  if (!rules)
-    return fail('not-found', {
-      what,
-      why: `The config of ${reader.name} names no reverse proxy`,
-      next: 'ask an admin to set house.proxy in the config: its container and a template',
-    });
+  if (!rules) return fail('not-found', { what, ...SITE_NEEDS.proxy.says });
   const guests = await withRefusalTitle(what, () => reader.guests());
   const guest = guests.find(({ type, vmid }) => type === 'lxc' && vmid === rules.vmid);
   if (!guest)

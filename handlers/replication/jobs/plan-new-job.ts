@@ -3,13 +3,13 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { type FailureText, fail } from '../../../src/core/failure.ts';
 import { addReplicationStep } from '../../../src/core/operations/replication.ts';
 import { guestLabel, volumeLabel } from '../../../src/core/pve/guest-label.ts';
+import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { readVolumesWithSnapshots } from '../safeguards/first-copy.ts';
 import {
   freeReplicationJobId,
-  NO_SECOND_NODE,
   requireReplicableStorage,
   requireReplicationTarget,
   storagesToReplicate,
@@ -52,7 +52,7 @@ export async function planNewReplicationJob(
   const what = `No replication job to ${wanted.target} was added for ${guestLabel(guest)}`;
   await requireGuestReachable(guest, context, what);
   const nodes = await reader.nodes();
-  if (nodes.length === 1) fail('conflict', { what, ...NO_SECOND_NODE });
+  if (nodes.length === 1) fail('conflict', { what, ...SITE_NEEDS.secondNode.says });
   const destination = requireReplicationTarget(nodes, wanted.target, guest.node, what, 'target');
   const [detail, volumes, sourceStorages, targetStorages, jobs] = await Promise.all([
     reader.guestDetail(guest),

@@ -18,7 +18,7 @@ function commandOfScript(script: SiteScript): Command {
     examples: [exampleOf(script)],
     options: optionsOfScript(script),
     positional: [targetOptionName(script)],
-    needsSsh: true,
+    needsSsh: { verbs: ['script.run'] },
     version: 1,
     plan: (values, context: PlanContext<ScriptIntent>) => planScript(script, values, context),
     preview: scriptPreviewCard,

@@ -1,7 +1,8 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { grantCommand } from '../../../src/core/pve/token-privileges.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { grantCommand, tokenHasPrivilege } from '../../operations/token-rights.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { NewVm } from './steps.ts';
 
 /** Tokens that were made before `house.vm` was written lack these privileges. The plan says so before a download does. */

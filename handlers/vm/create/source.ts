@@ -2,8 +2,8 @@ import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import type { CloudImage, VmRules } from '../../../src/core/site/vm-rules.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { findSourceName } from './source-name.ts';
 
@@ -31,12 +31,7 @@ export interface TemplateSource {
 export type VmSource = ImageSource | TemplateSource;
 
 export function requireVmRules({ defaults }: PlanContext, what: string): VmRules {
-  if (defaults.vm) return defaults.vm;
-  return fail('not-found', {
-    what,
-    why: 'The config names no cloud image and no template for VMs',
-    next: cardText`an admin adds house.vm to the config, as docs/guests.md shows; ${commandText('ct create')} makes a container`,
-  });
+  return defaults.vm ?? fail('not-found', { what, ...SITE_NEEDS.vmSources.says });
 }
 
 export async function resolveVmSource(

@@ -25,7 +25,7 @@ export const warningFinding = (about: string, says: string, remedy: string): Doc
 
 export type DoctorReport = (line: string, finding: DoctorFinding) => void;
 
-const STATE_LABELS = { ok: 'ok', warning: 'WARN', wrong: 'FAIL', unknown: '?' } as const;
+const STATE_LABELS = { ok: 'ok', warning: 'WARN', wrong: 'FAIL', unknown: '?', off: 'OFF' } as const;
 
 /** Runs the checks one after the other and prints each result as it comes. Resolves false when anything is wrong. */
 export async function runDoctorChecks(checks: readonly DoctorCheck[], report: DoctorReport): Promise<boolean> {

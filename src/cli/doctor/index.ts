@@ -34,6 +34,7 @@ import { print } from '../print.ts';
 import { obstaclesToStart } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { type DoctorCheck, type DoctorReport, failedFinding, okFinding, runDoctorChecks } from './check.ts';
+import { offCommandFindings } from './commands.ts';
 import { withCluster, withNodes } from './connections.ts';
 import { containerNetworkFindings } from './container-network.ts';
 import { hostNameFindings } from './docker.ts';
@@ -185,6 +186,9 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
       ...otherTokenFindings(`${name}: other tokens`, 'pve', entry.token, await connection.observe(USER_LISTS.pve)),
       ...(await leftoverRightsFindings(`${name}: old rights`, connection.reader())),
+      ...(await (entry.shell
+        ? withNodes(name, entry.shell, (nodes) => offCommandFindings(config, connection, nodes))
+        : offCommandFindings(config, connection))),
     ]),
 });
 
@@ -207,15 +211,7 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
   const readonly = config.readonly || entry.readonly;
   let vnets: DoctorFinding[] = [];
   if (!readonly && permissions.size > 0) vnets = await vnetFindings(`${name}: token`, entry.token, reader);
-  // With a vnet that it may not use, it is not true that the token has the rights for all commands.
-  const commandFindings = privilegeFindings(
-    name,
-    entry,
-    permissions,
-    version.major,
-    readonly,
-    isSingleNode(members),
-  ).filter(({ state }) => state !== 'ok' || vnets.length === 0);
+  const commandFindings = privilegeFindings(name, entry, permissions, version.major, readonly, isSingleNode(members));
   const findings = [quorumFinding(name, members), ...commandFindings, ...vnets];
   findings.push(...readingTokenFindings(`${name}: token`, entry.token, permissions, readonly));
   if (!readonly && hasPrivilegeOnPath(permissions, '/vms', 'VM.Allocate'))
@@ -260,8 +256,7 @@ function privilegeFindings(
   const missing = findLackingPrivileges(permissions, wanted, major, house.ct.replicateTo.length > 0).filter(
     ({ privilege }) => !readonly || !isBackupPrivilege(privilege),
   );
-  const kind = readonly ? 'read-only commands' : 'commands';
-  if (missing.length === 0) return [okFinding(about, `it has the rights for all ${wanted.length} ${kind}`)];
+  if (missing.length === 0) return [okFinding(about, 'it has the rights that bascule init gives')];
   return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
     const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
     return { about, state: 'warning', says, remedy: grantPrivilegeLine(path, [privilege], token, permissions) };
@@ -270,12 +265,7 @@ function privilegeFindings(
 
 function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   const { shell, house } = entry;
-  if (!shell) {
-    // A cluster with one address may be a single node, which has no use for recovery and HA.
-    const changes = entry.urls.length > 1 ? 'recovery of guests, or changes of HA and' : 'or changes of';
-    const says = `not configured: no SSH access for people, older files, ${changes} backup jobs. The rest works`;
-    return [{ about: `${cluster}: nodes over SSH`, look: async () => [okFinding(`${cluster}: nodes over SSH`, says)] }];
-  }
+  if (!shell) return [];
   return Object.keys(shell.nodes).map((node) => ({
     about: `node ${node}: login`,
     async look() {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readConfig } from '../../config/read.ts';
 import { Failed, fail } from '../../core/failure.ts';
-import { countOf } from '../../core/text/format.ts';
+import { countOf, listAtMost } from '../../core/text/format.ts';
 import { type DoctorReport, findingLine, okFinding, runDoctorChecks } from '../doctor/check.ts';
 import { runDoctor } from '../doctor/index.ts';
 import { installationChecks } from '../doctor/installation.ts';
@@ -88,11 +88,15 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
 /** One warning would get lost among dozens of lines that say ok, so those are only counted. */
 async function checkBriefly(file: string): Promise<boolean> {
   let passed = 0;
-  const report: DoctorReport = (line, { state }) => {
+  const off: string[] = [];
+  const report: DoctorReport = (line, { state, commands = [] }) => {
     if (state === 'ok') passed += 1;
+    else if (state === 'off') off.push(...commands);
     else print(line);
   };
   const isWell = await runDoctor(file, report, { withInstallation: false });
+  const remedy = 'bascule doctor says how to turn each on';
+  if (off.length > 0) print(findingLine({ about: 'commands', state: 'off', says: listAtMost(off, 12), remedy }));
   if (passed > 0) print(findingLine(okFinding(`${countOf(passed, 'check')} passed`, 'bascule doctor lists them')));
   return isWell;
 }

@@ -1,7 +1,7 @@
 import { toMs, WEEK } from '../basics/time-units.ts';
 import type { Failure } from '../failure.ts';
 import type { DoctorFinding } from '../site/doctor-finding.ts';
-import type { SetupStep } from '../site/init-steps.ts';
+import type { SetupObstacle } from '../site/init-steps.ts';
 import type { ButtonForm, Card, CardDecision } from './card.ts';
 import type { PeoplePicker } from './form-inputs.ts';
 import type { Platform } from './platforms.ts';
@@ -196,8 +196,8 @@ export interface MenuEntry {
   readonly shortFor?: readonly string[];
   /** The chat has this command only as that short form. Only the menu of one person says so. */
   readonly typedAs?: string;
-  /** The steps of `init` that must still be taken before it works. Only the menu of one person says so. */
-  readonly lacks?: readonly SetupStep[];
+  /** Why it works on none of the clusters. Only the menu of one person says so. */
+  readonly obstacle?: SetupObstacle;
   readonly summary: string;
   readonly examples: readonly string[];
   /**

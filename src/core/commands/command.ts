@@ -134,6 +134,8 @@ export type CommandAlias = string | { readonly typed: string; readonly sets: Rea
 
 /** A command cannot work at all without SSH access to the nodes. */
 export interface SshNeed {
+  /** The node program must allow one of these. */
+  readonly verbs?: readonly string[];
   /** A token with this privilege on `/` does without SSH. `bascule init` never gives it, since it allows far more. */
   readonly unless?: 'Sys.Console' | 'Sys.Modify';
   /** What to do by hand depends on what the plan finds, so a complete command is left to its plan to refuse. */
@@ -153,8 +155,6 @@ interface CommandBase<O extends CommandOptions> {
   readonly aliases?: readonly CommandAlias[];
   readonly privileges?: readonly RequiredPrivileges[];
   readonly needsSsh?: true | SshNeed;
-  /** The refusal on a single node. It takes the place of one for missing rights, which would not help there. */
-  readonly onSingleNode?: { readonly why: string; readonly next: string };
   /**
    * How a person does the same where the bot cannot. It takes the place of the command's buttons, and stands in its
    * refusal. Options that are required may be missing.

@@ -22,3 +22,22 @@ export function initStepsFor({ risk, needsSsh }: CommandNeeds): readonly SetupSt
 
 /** What an admin types for a step: `bascule init --changes`. */
 export const initCommandLine = (step: SetupStep): string => `bascule init --${step}`;
+
+/** Why a command cannot work at a cluster, whoever asks. */
+export interface SetupObstacle {
+  /** These steps of `bascule init` remove it. There are none where it takes something else. */
+  readonly steps: readonly SetupStep[];
+  readonly reasons: readonly string[];
+  /** It continues "To allow it, ". */
+  readonly next: string;
+  /** The cluster itself lacks something, such as Ceph or a second node. */
+  readonly isOfCluster?: boolean;
+}
+
+/** Gives the commands that are off for the same reason together, for `doctor` and `help`. */
+export function groupByObstacle(commands: readonly { readonly name: string; readonly obstacle?: SetupObstacle }[]) {
+  const off = commands.flatMap(({ name, obstacle }) => (obstacle ? { name, obstacle } : []));
+  const groups = Map.groupBy(off, ({ obstacle }) => obstacle.reasons.join(' '));
+  // A group is never empty.
+  return [...groups].map(([why, same]) => ({ ...same[0]!.obstacle, why, names: same.map(({ name }) => name) }));
+}

@@ -108,7 +108,7 @@ describe('proxy add', () => {
   test('refuses the proxy itself, and says what the config lacks', async () => {
     expect(await refused({}, { vmid: '117' })).toMatchObject({ why: '117 wiki is the proxy itself' });
     expect(await refusalOf('proxy add', wanted, fourNodes())).toMatchObject({
-      why: 'The config of off names no reverse proxy',
+      why: 'The config names no reverse proxy',
     });
   });
 });

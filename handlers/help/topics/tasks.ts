@@ -1,0 +1,27 @@
+/** The groups of `help all`, in their order. A command stands in the first that matches its name. */
+export const TASKS: readonly (readonly [task: string, commands: RegExp])[] = [
+  ['See how things are', /^((ct |vm )?(list|show)|cluster|quorum|storage|system|task)\b/],
+  ['Handle alerts', /^alert /],
+  ['Start, stop and move', /^(start|shutdown|stop|reboot|migrate|service|script)\b/],
+  ['Create and change guests', /^(ct|vm|resize|rename|set|disk|(un)?protect|unlock|destroy|rules|proxy)\b/],
+  ['Get data back', /^(restore|file|snapshot rollback)\b/],
+  ['Back up', /^(backup|snapshot) /],
+  ['Survive a failed node', /^(replication|ha|recover|recovery)\b/],
+  ['Maintain nodes', /^(node|update|ceph) /],
+  ['Give access', /^(ssh|person|2fa) /],
+  ['Approve and review', /^(approval|deny|run|audit|readonly)\b/],
+  ['About you', /./],
+];
+
+/** Commands that people take for each other, and what each does. */
+// biome-ignore format: a table reads best with one row on each line
+export const LOOK_ALIKES: readonly Readonly<Record<string, string>>[] = [
+  { shutdown: 'is clean', stop: 'is by force, and loses unsaved data' },
+  { restore: 'brings a guest back from a backup', recover: 'starts it on another node when its own is off', 'snapshot rollback': 'puts it back to a snapshot' },
+  { 'backup delete': 'deletes one backup', 'backup remove': 'removes a backup job, and keeps its backups' },
+  { 'backup run': 'backs up now', 'backup add': 'creates a job', 'backup cover': 'adds guests to a job' },
+  { 'alert ack': 'ends reminders', 'alert snooze': 'pauses them', 'alert silence': 'holds back new alerts too' },
+  { 'ssh revoke': 'ends SSH access', 'person remove': 'ends it on every cluster, and unlinks GitHub' },
+  { 'update list': 'shows packages', 'update check': 'tests for the next major version', 'node update': 'installs' },
+  { deny: 'refuses a request', 'run cancel': 'withdraws or stops one', 'task stop': 'ends a task of Proxmox' },
+];

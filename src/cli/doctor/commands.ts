@@ -1,0 +1,28 @@
+import { commands } from '../../../handlers/index.ts';
+import type { Config } from '../../config/schema.ts';
+import { MINUTE, toMs } from '../../core/basics/time-units.ts';
+import { systemClock } from '../../core/clock.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { shownCommandName } from '../../core/commands/command.ts';
+import { makeLog } from '../../core/log.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import { groupByObstacle } from '../../core/site/init-steps.ts';
+import { ClusterSetups } from '../../messages/cluster-setups.ts';
+import { withRoot } from '../../messages/command-prefix.ts';
+
+/** Names the commands that the bot would refuse, by asking what it asks. It never claims that all others work. */
+export async function offCommandFindings(config: Config, connection: ClusterConnection, reader?: NodeReader) {
+  const { name: cluster } = connection;
+  const [clusters, ssh] = [new Map([[cluster, connection]]), new Map(reader && [[cluster, { reader }]])];
+  const parts = { config, clusters, ssh, commands: new Map(), clock: systemClock, log: makeLog('silent') };
+  const setups = new ClusterSetups({ ...parts, longestWaitMs: toMs(MINUTE) });
+  const obstacles = await Promise.all(commands.map((each) => setups.obstacle(cluster, each, { asksNodes: true })));
+  const answers = commands.map((command, index) => ({ name: shownCommandName(command), obstacle: obstacles[index] }));
+  return groupByObstacle(answers).map(({ names, why, next, isOfCluster }) => ({
+    about: `${cluster}: ${names.join(', ')}`,
+    state: 'off' as const,
+    says: why,
+    remedy: withRoot(next, ''),
+    commands: isOfCluster ? [] : names,
+  }));
+}

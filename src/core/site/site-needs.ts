@@ -1,0 +1,38 @@
+import type { NodeProgramInfo } from '../node-program/nodes.ts';
+
+/** What a site has. A fact that could not be read is undefined, and then speaks against no command. */
+export interface SiteFacts {
+  readonly house?: { readonly vm?: object; readonly proxy?: object; readonly snapshots: readonly object[] };
+  readonly nodeCount?: number;
+  readonly hasCeph?: boolean;
+  /** Known only if every node answered. */
+  readonly programs?: readonly NodeProgramInfo[];
+}
+
+interface SiteNeed {
+  readonly commands: RegExp;
+  /** The fact to ask Proxmox for. What the cluster itself lacks cannot be done by hand either. */
+  readonly asks?: 'nodeCount' | 'hasCeph';
+  isLacking(facts: SiteFacts): boolean;
+  readonly says: { readonly why: string; readonly next: string };
+}
+
+/** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
+// biome-ignore format: a table reads best with one row in two lines
+export const SITE_NEEDS = {
+  secondNode: { commands: /^((ct|vm) (migrate|recover)|ha add|replication (?!list|missing).*)$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
+    says: { why: 'This takes a second node, and the cluster has only one node', next: 'an admin adds a node. Until then, keep backups on another machine: {root}backup list' } },
+  ceph: { commands: /^ceph /, asks: 'hasCeph', isLacking: ({ hasCeph }) => hasCeph === false,
+    says: { why: 'The node that Bascule talks to has no Ceph', next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any' } },
+  proxy: { commands: /^proxy /, isLacking: ({ house }) => house !== undefined && !house.proxy,
+    says: { why: 'The config names no reverse proxy', next: 'an admin adds house.proxy to the config, as docs/maintenance.md shows' } },
+  vmSources: { commands: /^vm create$/, isLacking: ({ house }) => house !== undefined && !house.vm,
+    says: { why: 'The config names no cloud image and no template for VMs', next: 'an admin adds house.vm to the config, as docs/guests.md shows' } },
+  snapshotRules: { commands: /^snapshot keep$/, isLacking: ({ house }) => house?.snapshots.length === 0,
+    says: { why: 'The config has no rules for snapshots', next: 'an admin adds house.snapshots to the config, as docs/backups.md shows' } },
+  units: { commands: /^service /, isLacking: ({ programs }) => programs?.every(({ allowances }) => !allowances?.units.length) === true,
+    says: { why: 'No node allows any service', next: 'an admin adds house.units to the config, then runs: bascule setup node --allow' } },
+} satisfies Record<string, SiteNeed>;
+
+export const siteNeedOf = (command: string): SiteNeed | undefined =>
+  Object.values<SiteNeed>(SITE_NEEDS).find(({ commands }) => commands.test(command));
