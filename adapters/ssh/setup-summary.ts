@@ -37,7 +37,7 @@ export function describeKeyRights(given?: Limits): string {
   ]);
   return `${section('The bot, or anybody who has its key, can then:', allowed)}
 ${privileged.length > 0 ? `From the privileged containers ${privileged.join(', ')}, it can become root on the node.` : never}
-A node that was set up before keeps its own limits, which may be wider.`;
+An earlier set-up keeps its own limits, which may be wider. See SECURITY.md.`;
 }
 
 export const PROGRAM_FILE = 'bascule-node-program.pl';
@@ -53,6 +53,6 @@ export const describeParts = (script: string, readInstaller: string, feedProgram
   section('You can read the two parts of the script separately:', [
     `installer, ${countLines(withoutProgram(script))}: ${readInstaller}`,
     `program, ${countLines(nodeProgram())}, ${Buffer.byteLength(nodeProgram()).toLocaleString('en')} bytes: ${feedProgram('less')}`,
-    `its SHA-256: ${nodeProgramSha256()}`,
+    `SHA-256: ${nodeProgramSha256()}`,
     `to check that: ${feedProgram('sha256sum')}`,
   ]);

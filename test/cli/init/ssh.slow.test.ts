@@ -88,7 +88,7 @@ test('one screen says what the script does, and its lines show the two parts and
   expect(screen).toContain('and in the VMs 200-299');
   const run = (label: RegExp, count = '') =>
     execSync(label.exec(screen)![1]!.replace(/^less/, count)).toString().trim();
-  expect(screen).toContain(`its SHA-256: ${run(/to check that: (.*)/).slice(0, 64)}`);
+  expect(screen).toContain(`SHA-256: ${run(/to check that: (.*)/).slice(0, 64)}`);
   expect(screen.replaceAll(',', '')).toContain(` ${run(/bytes: (.*)/, 'wc -c')} bytes`);
   expect(screen).toContain(`installer, ${run(/installer, .*: (.*)/, 'wc -l')} lines`);
   // A new key and uninstall delete these.
