@@ -118,7 +118,8 @@ async function chooseCopy(
 ): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanRisk[] }> {
   const { node: from } = guest;
   const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
-  if (named) requireNodeOnline(named, nodes, what, 'target');
+  const others = nodes.filter(({ name }) => name !== from);
+  if (named) requireNodeOnline(named, others, what, 'target');
   const up = nodes.filter((node) => node.online).map(({ name }) => name);
   const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
   const usual = replicas.length > 0 ? replicas : up;

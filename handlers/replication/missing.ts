@@ -1,7 +1,6 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { defaultReplicationTarget } from './jobs/obstacle.ts';
 import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
 import { readVisibleZfsCopies } from './status/zfs-copies.ts';
 
@@ -14,7 +13,7 @@ export const replicationMissing = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer(_options, context) {
-    const { reader, defaults, root } = context;
+    const { reader, root } = context;
     const zfsCopies = await readVisibleZfsCopies(context);
     const missing = await findGuestsWithoutCopy(context, zfsCopies);
     const hasZfsCopies = Object.values(zfsCopies?.guests ?? {}).some(({ disks }) =>
@@ -29,10 +28,10 @@ export const replicationMissing = defineCommand({
       'If its node fails, such a guest is down until the node is back, or loses data.',
       ...unknownCopiesLines(missing, zfsCopies),
     ];
-    const addable = missing.find(({ canAdd }) => canAdd)?.guest;
+    const addable = missing.find(({ canAdd }) => canAdd);
     if (addable) {
-      const target = defaultReplicationTarget(defaults, addable.node) ?? '…';
-      lines.push(cardText`Next: ${commandText('replication add', { vmid: addable.vmid, target })}`);
+      const { guest, target = '…' } = addable;
+      lines.push(cardText`Next: ${commandText('replication add', { vmid: guest.vmid, target })}`);
     }
     return {
       title: missingCopiesTitle(missing, reader.name),

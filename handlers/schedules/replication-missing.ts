@@ -5,7 +5,6 @@ import { defineSchedule, type Notice, type ScheduleContext } from '../../src/cor
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findZfsCopyReport } from '../../src/core/systems/zfs-copies.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { defaultReplicationTarget } from '../replication/jobs/obstacle.ts';
 import {
   findGuestsWithoutCopy,
   type GuestWithoutCopy,
@@ -91,16 +90,13 @@ async function postHaNotices(
     const { vmid } = missing.guest;
     if (missing.state !== 'none' || memory.ha.includes(vmid)) continue;
     const key = `replication-missing/ha/${vmid}/${context.clock.now()}`;
-    await context.postNotice({ key, ...haNotice(missing, context) });
+    await context.postNotice({ key, ...haNotice(missing) });
     open[vmid] = key;
   }
   return open;
 }
 
-function haNotice(
-  { guest, canAdd, hasSentCopy, isByChoice, says }: GuestWithoutCopy,
-  context: ScheduleContext,
-): Omit<Notice, 'key'> {
+function haNotice({ guest, canAdd, hasSentCopy, isByChoice, says, target }: GuestWithoutCopy): Omit<Notice, 'key'> {
   const lines: CardText[] = [
     `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
   ];
@@ -116,7 +112,7 @@ function haNotice(
       tone: 'warning',
       lines,
     },
-    offers: canAdd ? [offerFor(guest, context)] : [],
+    offers: canAdd ? [offerFor({ guest, target })] : [],
   };
 }
 
@@ -135,7 +131,7 @@ async function postList(
   const listed = found.filter(
     ({ isByChoice, isHa, state }) => isHa || (wantsCopies && state !== 'unknown' && !isByChoice),
   );
-  const addable = listed.filter(({ canAdd }) => canAdd).map(({ guest }) => guest);
+  const addable = listed.filter(({ canAdd }) => canAdd);
   if (listed.length === 0) {
     const title = `Resolved: every guest that can be replicated has a copy on another node: cluster ${cluster}`;
     const inShort = { lines: [{ says: 'Resolved, every guest that can be replicated has a copy' }] };
@@ -159,7 +155,7 @@ async function postList(
       ],
       footer: `All: ${root}replication missing`,
     },
-    offers: addable.slice(0, MAX_BUTTONS).map((guest) => offerFor(guest, context)),
+    offers: addable.slice(0, MAX_BUTTONS).map(offerFor),
     inShort: {
       lines: [
         {
@@ -170,13 +166,13 @@ async function postList(
       ],
     },
   });
-  return { key, vmids: addable.map(({ vmid }) => vmid) };
+  return { key, vmids: addable.map(({ guest }) => guest.vmid) };
 }
 
 /** The target is that of the config. Without one the button asks for it. */
-const offerFor = ({ node, vmid }: GuestWithoutCopy['guest'], { defaults }: ScheduleContext): CommandOffer => ({
+const offerFor = ({ guest: { vmid }, target = '' }: Pick<GuestWithoutCopy, 'guest' | 'target'>): CommandOffer => ({
   label: `Replicate ${vmid}`,
   style: 'primary',
   command: 'replication add',
-  options: { vmid: String(vmid), target: defaultReplicationTarget(defaults, node) ?? '' },
+  options: { vmid: String(vmid), target },
 });

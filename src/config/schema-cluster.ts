@@ -56,7 +56,7 @@ const containerDefaults = z
     pool: z.string().optional().describe('Resource pool.'),
     replicateTo: nameListSchema
       .default([])
-      .describe('Nodes to replicate to: the first that is not the container’s own. Empty: no replication.'),
+      .describe('Nodes to replicate to: the first that is up and not the guest’s own. Empty: no replication.'),
     replicateSchedule: z
       .string()
       .default('*/5')

@@ -67,7 +67,7 @@ const table: readonly Row[] = [
   ['a missing template', 'ct create', { ...create, template: 'alpine' }, nothing, 'not-found', /no template that begins with alpine/],
   ['a missing bridge', 'ct create', create, (world) => { world.bridges['ovh1'] = ['vmbr7']; world.permissions['/']!.push('SDN.Use'); }, 'not-found', /ovh1 has no bridge vmbr0/],
   ['a replica on the same node', 'ct create', { ...create, replicate: 'ovh1' }, nothing, 'bad-input', /on ovh1 itself/],
-  ['a replica on a dead node', 'ct create', create, down('ovh3'), 'unavailable', /ovh3 is offline/],
+  ['a replica on a dead node', 'ct create', { ...create, replicate: 'ovh3' }, down('ovh3'), 'unavailable', /ovh3 is offline/],
   ['a replica where the storage is no ZFS', 'ct create', create, storage('ovh3', { type: 'lvmthin' }), 'conflict', /Storage local-zfs of ovh3 is lvmthin; only ZFS/],
   ['a replica where the storage id is missing', 'ct create', create, storage('ovh3', { id: 'tank' }), 'conflict', /ovh3 has no storage local-zfs/],
   ['a replica from a storage that is no ZFS', 'ct create', create, storage('ovh1', { type: 'dir' }), 'conflict', /of ovh1 is dir; only ZFS/],

@@ -3,13 +3,16 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline, requireRootDiskSpace } from '../../operations/preconditions.ts';
 import type { ContainerDisks } from '../../options/disks.ts';
+import { configuredTargets, defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
 import { requireReplicableStorage, requireReplicationTarget } from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
 import { type CheckedLink, requireLinkOn } from './link.ts';
@@ -45,6 +48,8 @@ export interface ContainerPlacement {
   readonly bindMount?: AllowedMount;
   readonly link: CheckedLink;
   readonly replicaOn?: string;
+  /** The node that would have got the replica, if it were not offline. */
+  readonly insteadOf?: string;
   readonly isOnlyNode: boolean;
   readonly guards: readonly PlanGuard[];
 }
@@ -133,6 +138,7 @@ async function requirePlacementOn(
     bindMount,
     link,
     replicaOn: replica?.name,
+    insteadOf: replica?.insteadOf,
     isOnlyNode: nodes.length === 1,
     guards: [onlineGuard, templateGuard, ...room.guards, `bridge:${node.name}/${bridge}`, ...(replica?.guards ?? [])],
   };
@@ -159,16 +165,30 @@ export async function chooseReplica(
   request: boolean | string | undefined,
   source: Source,
   storage: Storage,
-  { reader, defaults }: PlanContext,
+  { reader, defaults, previous }: PlanContext<{ readonly replicateTo?: string | null }>,
   what: string,
-): Promise<{ readonly name: string; readonly guards: readonly PlanGuard[] } | undefined> {
+): Promise<{ readonly name: string; readonly insteadOf?: string; readonly guards: readonly PlanGuard[] } | undefined> {
   const { node, nodes, storages } = source;
   const configured = defaults.ct.replicateTo;
   // Every node reaches a disk on shared storage, so the default of the config does not apply to it.
   const isDefault = configured.length > 0 && !storage.shared;
   if (request === false || (request === undefined && !isDefault)) return undefined;
-  const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
+  const other = defaultReplicationTarget(defaults, node.name, nodes, previous?.intent.replicateTo);
   const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
+  const nodeNamed = (typed = '') => findByName(nodes, typed, ({ name }) => name);
+  const chosen = nodeNamed(wanted);
+  if (chosen?.online === false) {
+    const choices = nodes
+      .filter(({ name, online }) => online && name !== node.name)
+      .map(async ({ name }) => {
+        const side = async () => ({ node: name, storages: await reader.storages(name) });
+        const fit = await attempt(async () => requireReplicableStorage(storage.id, [await side()], what, ''));
+        return 'failed' in fit ? '' : `replicate:${name} or `;
+      });
+    const next = `choose ${(await Promise.all(choices)).join('')}replicate:no`;
+    const why = `${chosen.name} is offline, so it cannot take the replica`;
+    fail('unavailable', { what, why, next, nodes: [chosen.name], reason: 'unfit-default' });
+  }
   const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
   involve([target.name]);
   const sides = [
@@ -176,7 +196,9 @@ export async function chooseReplica(
     { node: target.name, storages: await reader.storages(target.name) },
   ];
   const next = 'choose replicate:no, another node to replicate to, or a ZFS storage that both nodes have';
-  return { name: target.name, guards: [target.guard, requireReplicableStorage(storage.id, sides, what, next)] };
+  const guards = [target.guard, requireReplicableStorage(storage.id, sides, what, next)];
+  const usual = nodeNamed(configuredTargets(defaults, node.name)[0]);
+  return { name: target.name, insteadOf: usual?.online === false ? usual.name : undefined, guards };
 }
 
 function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {

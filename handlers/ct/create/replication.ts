@@ -32,11 +32,13 @@ export async function planReplicationJob(vmid: number, target: string, context: 
 
 const NOT_REPLICATED = 'Not replicated';
 
-/** A missing replica is news only where the config asks for one. Elsewhere the site has chosen to do without. */
+/** A missing or diverted replica is news only where the config asks for one. Elsewhere the site has chosen to do without. */
 export function missingReplicaFacts(
-  place: Pick<ContainerPlacement, 'isOnlyNode' | 'node' | 'replicaOn' | 'storage'>,
+  place: Pick<ContainerPlacement, 'insteadOf' | 'isOnlyNode' | 'node' | 'replicaOn' | 'storage'>,
   { defaults }: Pick<PlanContext, 'defaults'>,
 ): readonly Fact[] {
+  const value = `the usual node, ${place.insteadOf}, is offline`;
+  if (place.insteadOf) return [{ label: `Replica on ${place.replicaOn}`, value, stands: 'in-summary' }];
   const isExpected = defaults.ct.replicateTo.length > 0 && !whyNoReplicaIsNeeded(place).needsNoReplica;
   if (!isExpected || place.replicaOn !== undefined) return [];
   return [{ label: NOT_REPLICATED, value: `only ${place.node.name} has its data`, stands: 'among-dangers' }];

@@ -1,14 +1,24 @@
-import type { ClusterReader, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, GuestDetail, Node } from '../../../src/core/cluster/cluster.ts';
 import type { Defaults } from '../../../src/core/site/defaults.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { requireReplicableStorage, requireReplicationTarget, storagesToReplicate } from '../safeguards/new-job.ts';
 import { assertNoOldDisks } from '../safeguards/newer-data.ts';
 
-/** Returns the node to which the config replicates a guest of this node. */
-export const defaultReplicationTarget = ({ ct }: Pick<Defaults, 'ct'>, node: string): string | undefined =>
-  ct.replicateTo.find((name) => name !== node);
+type Site = Pick<Defaults, 'ct'>;
+
+/** The nodes to which the config replicates a guest of this node, in its order. */
+export const configuredTargets = ({ ct }: Site, node: string): readonly string[] =>
+  ct.replicateTo.filter((name) => name.toLowerCase() !== node.toLowerCase());
+
+/** Takes the one planned before, else the first that is up. If all are off, it returns one, for the refusal to name. */
+export function defaultReplicationTarget(site: Site, node: string, nodes: readonly Node[], planned?: string | null) {
+  const targets = configuredTargets(site, node);
+  const up = targets.filter((target) => findByName(nodes, target, ({ name }) => name)?.online !== false);
+  return up.find((name) => name.toLowerCase() === planned?.toLowerCase()) ?? up[0] ?? targets[0];
+}
 
 /** Nothing speaks against a replica, but the bot's token may add none. */
 export const ONLY_BY_HAND = 'The bot may not add replication: add it in Proxmox, Datacenter → Replication';

@@ -3,14 +3,9 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
-import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
 
 /** A replication job needs another node, and the same ZFS storage id on both sides. */
-
-export const NO_SECOND_NODE = {
-  why: 'Replication copies disks to another node, and this cluster has only one node',
-  next: 'keep backups on another machine instead: {root}backup list shows what there is',
-};
 
 /** Returns the target as Proxmox spells it, and the guard that it is up. It must be another node than the source. */
 export function requireReplicationTarget(
@@ -20,16 +15,13 @@ export function requireReplicationTarget(
   what: string,
   option: string,
 ): { readonly name: string; readonly guard: PlanGuard } {
-  const target = requireNode(nodes, wanted, what, option);
-  if (target.name === source) {
-    const others = nodes.filter((node) => node.name !== source && node.online).map((node) => `${option}:${node.name}`);
-    fail('bad-input', {
-      what,
-      why: `The guest is on ${source} itself`,
-      next: others.length > 0 ? `choose another node: ${others.join(', ')}` : 'there is no other node to replicate to',
-    });
-  }
-  return { name: target.name, guard: requireNodeOnline(target, nodes, what, option) };
+  const target = findByName(nodes, wanted, ({ name }) => name);
+  if (target?.online && target.name !== source) return { name: target.name, guard: `node-online:${target.name}` };
+  const others = nodes.filter((node) => node.name !== source && node.online).map((node) => `${option}:${node.name}`);
+  const next = others.length > 0 ? `choose another node: ${others.join(', ')}` : 'no other node is up to replicate to';
+  if (!target) return fail('not-found', { what, why: `There is no node ${wanted} here`, next });
+  if (target.name === source) return fail('bad-input', { what, why: `The guest is on ${source} itself`, next });
+  return fail('unavailable', { what, why: `${target.name} is offline`, next, nodes: [target.name] });
 }
 
 /** Refuses with the reason where `storage` cannot replicate between the two nodes. */

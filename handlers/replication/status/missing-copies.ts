@@ -33,6 +33,8 @@ export interface GuestWithoutCopy {
   readonly says: string;
   /** It has no replication job, and `replication add` would take it, or a person can add one. */
   readonly canAdd: boolean;
+  /** The node of the config that would take that job. */
+  readonly target?: string;
   /** Its disks are on a storage that cannot be replicated, which somebody has chosen. */
   readonly isByChoice?: true;
   /** Where a job can be added: syncoid or zfs send already copy some of its disks. */
@@ -44,7 +46,9 @@ export interface GuestWithoutCopy {
 type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults' | 'zone'>;
 
 /** What one guest lacks. `findGuestsWithoutCopy` fills in the rest of its entry. */
-type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice' | 'hasSentCopy'> & { readonly canAdd?: true };
+type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice' | 'hasSentCopy' | 'target'> & {
+  readonly canAdd?: true;
+};
 
 /** What is known of a guest's copies by syncoid or zfs send. */
 interface ZfsCopies {
@@ -179,10 +183,11 @@ async function lackWithoutJob(
   // Then the job that sends its copy needs fixing, and the guest needs no second way of copying.
   if (standing && !isHa && standing.state !== 'current')
     return { state: standing.state === 'partly' ? 'none' : standing.state, says: standing.says };
-  const obstacle = await whyCannotReplicate(detail.value, defaultReplicationTarget(defaults, guest.node), reader);
+  const target = defaultReplicationTarget(defaults, guest.node, await reader.nodes());
+  const obstacle = await whyCannotReplicate(detail.value, target, reader);
   // The button that such a token cannot serve becomes a line to type on the node.
   if (obstacle === undefined || obstacle === ONLY_BY_HAND)
-    return { state: 'none', says: lacking, canAdd: true, hasSentCopy: standing !== undefined };
+    return { state: 'none', says: lacking, canAdd: true, target, hasSentCopy: standing !== undefined };
   return { state: 'none', says: `${lacking}: ${obstacle}` };
 }
 

@@ -23,7 +23,7 @@ export async function withFixObstacles(
     if (!fixable) return undefined;
     if (rule === 'backup') return backupObstacle;
     if (rule !== 'replication') return undefined;
-    const target = defaultReplicationTarget(context.defaults, guest.node);
+    const target = defaultReplicationTarget(context.defaults, guest.node, await context.reader.nodes());
     if (target === undefined) return `The config names only its own node ${guest.node} to replicate to`;
     return whyCannotReplicate(guest, target, context.reader);
   };

@@ -53,7 +53,7 @@ export async function planRuleFixes(
   const what = await refusalTitle(wanted, context);
   const named = wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)];
   for (const guest of named ?? []) readAheadFor(guest, context);
-  const defaults = withUnchosenRules(context.defaults);
+  const defaults = withUnchosenRules(context.defaults, wanted.rule !== undefined);
   if (!hasGuestRules(defaults) || (wanted.rule && !defaults.rules[wanted.rule]))
     refuseUnchosenRule(wanted.rule, defaults, what);
   // No snapshot is fixed here, so those of all guests are not worth a request each.
@@ -82,7 +82,7 @@ export async function planRuleFixes(
     }),
   );
   if (left > 0) observations.push({ label: 'Later', value: `${countOf(left, 'guest')} more: ask again after this` });
-  observations.push(...unchosenRulesFacts(context.defaults));
+  if (!wanted.rule) observations.push(...unchosenRulesFacts(context.defaults));
   const [only, ...others] = changes.map(({ guest }) => guest);
   let target: PlanTarget = { kind: 'cluster', id: reader.name, name: reader.name };
   let who = countOf(changes.length, 'guest');
@@ -251,7 +251,7 @@ const changeText = (
 
 async function replicationPart({ guest }: CheckedGuest, context: PlanContext): Promise<Part> {
   const what = `${guestLabel(guest)} is not replicated`;
-  const target = defaultReplicationTarget(context.defaults, guest.node);
+  const target = defaultReplicationTarget(context.defaults, guest.node, await context.reader.nodes());
   if (target === undefined)
     return fail('conflict', {
       what,

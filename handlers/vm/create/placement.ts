@@ -37,6 +37,7 @@ export interface VmPlacement {
   readonly storage: Storage;
   readonly bridge: string;
   readonly replicaOn?: string;
+  readonly insteadOf?: string;
   readonly isOnlyNode: boolean;
   readonly guards: readonly PlanGuard[];
 }
@@ -100,7 +101,8 @@ async function requirePlacementOn(
   guards.push(`bridge:${node.name}/${bridge}`);
   const replica = await chooseReplica(request.replicate, { node, nodes, storages }, storage, context, what);
   guards.push(...(replica?.guards ?? []));
-  return { node, storage, bridge, replicaOn: replica?.name, isOnlyNode: nodes.length === 1, guards };
+  const isOnlyNode = nodes.length === 1;
+  return { node, storage, bridge, replicaOn: replica?.name, insteadOf: replica?.insteadOf, isOnlyNode, guards };
 }
 
 function requireVmStorage(storages: readonly Storage[], id: string, node: string, gib: number, what: string): Storage {

@@ -62,3 +62,9 @@ test('a unit after a blank is never dropped from the limit, and a refusal says w
   await world.oscar.says('replication add 104 ovh4 rate:50 MB/s');
   await world.oscar.reads('at up to 50 MB/s');
 });
+
+test('a target that is off gets the other nodes offered, but not that of the guest', async () => {
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says('replication add 104 ovh4');
+  expect(await world.oscar.reads('ovh4 is offline')).toContain('choose another node: target:ovh1, target:ovh3');
+});

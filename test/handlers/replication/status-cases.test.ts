@@ -159,7 +159,8 @@ cases('the copy of a guest with a job', lackOf103, seen(), [
 cases('the copy of a guest without a job', lackOf103, all(seen(), noJob), [
   ['can be added', lacks('none', 'no copy', { canAdd: true, hasSentCopy: false })],
   ['can be added by hand', lacks('none', 'no copy', { canAdd: true }), world({ permissions: { '/': [] } })],
-  ['cannot be added while the usual target is down', lacks('none', /^no copy: .*ovh3/), off('ovh3')],
+  ['can be added on the next target while the usual one is down', [{ canAdd: true, target: 'ovh4' }], off('ovh3')],
+  ['cannot be added while all targets are down', lacks('none', /^no copy: .*ovh3/), off('ovh3'), off('ovh4')],
   ['may exist where nobody has searched', lacks('none', 'no replica', { canAdd: true, isUnsure: true }), unsearched],
   ['does not count on its own node', lacks('none', /own node/, { canAdd: true }), seen(unsent(), unsent({ isCopiedBeside: true }))],
   ['may come from syncoid', [], seen(sent())],
