@@ -1,7 +1,7 @@
 import type { Table } from '../../src/core/chat/card.ts';
 import type { Storage } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
@@ -19,32 +19,27 @@ import type { NodeStorage, UsageRow } from './usage/row.ts';
 
 export const storageSpace = defineCommand({
   name: 'storage space',
-  summary: 'What fills a storage, the largest first, and what of it could be deleted',
+  summary: 'How full each storage is; with a name, what fills it and what could be deleted',
   examples: ['storage space ovh1 local-zfs', 'storage space'],
   options: {
-    node: optional(nodeOption, 'Name of the node; default: the one whose storage is fullest'),
-    storage: optional(storageOption, 'Which storage; default: the fullest'),
+    node: optional(nodeOption, 'Name of the node; default: all, or the one on which the named storage is fullest'),
+    storage: optional(storageOption, 'Which storage; default: list them all'),
   },
   positional: ['node', 'storage'],
   action: 'storage.space',
-  aliases: ['pvesm status'],
+  aliases: ['pvesm status', 'df', 'df -h'],
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   everyCluster: true,
   async answer(wanted, context) {
-    const place = await findFullestStorage(wanted, context);
+    const { place, fitting, unread } = await findStorages(wanted, context);
+    if (wanted.storage === undefined) return overviewCard(place, fitting, unread);
     const [holders, outside, unlisted, pool] = await Promise.all([
-      readUsageRows(place, context).catch((error: unknown) => {
-        // Whoever names no storage asks how full things are, which is known even of one that hangs.
-        if (wanted.storage !== undefined || !(error instanceof Failed) || error.failure.kind !== 'unavailable')
-          throw error;
-        return error;
-      }),
+      readUsageRows(place, context),
       bindMountLines(place, context),
       unlistedBackupLines(place, context),
       readFullerPool(place, fullness(place.storage), context),
     ]);
-    if (holders instanceof Failed) return unreadCard(place, holders);
     const card = cardOf(place, holders, context);
     const lines = [...unlisted, ...(card.lines ?? []), ...outside];
     if (!pool) return { ...card, lines };
@@ -67,10 +62,10 @@ interface Wanted {
   readonly storage?: string | undefined;
 }
 
-const fullness = ({ free = 0, total }: Storage): number => (total ? 1 - free / total : 0);
+const fullness = ({ free, total }: Storage): number => (total && free !== undefined ? 1 - free / total : 0);
 
-/** Where several storages fit what was typed, the fullest is meant. */
-async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Promise<NodeStorage> {
+/** Finds the storages that fit what was typed, the fullest first. `place` is the first that is active. */
+async function findStorages(wanted: Wanted, { reader }: ReadContext) {
   const what = 'No storage was checked';
   const nodes = await reader.nodes();
   const named = wanted.node === undefined ? undefined : requireNode(nodes, wanted.node, what);
@@ -88,11 +83,12 @@ async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Prom
   const places = placesByNode.flat();
   const wantedId = findByName(places, wanted.storage ?? '', (place) => place.storage.id)?.storage.id;
   const fitting = places.filter((place) => wanted.storage === undefined || place.storage.id === wantedId);
-  const [fullest] = fitting
-    .filter((place) => place.storage.active)
-    .toSorted((a, b) => fullness(b.storage) - fullness(a.storage));
-  if (fullest) return fullest;
+  fitting.sort((a, b) => fullness(b.storage) - fullness(a.storage));
+  const fullest = fitting.find((place) => place.storage.active);
+  const down = named ? [] : nodes.filter(({ online }) => !online);
+  const offline = down.map(({ name }) => `The storages of ${name} are unknown: it is unreachable.`);
   const [why] = unread.sort();
+  if (fullest) return { place: fullest, fitting, unread: [...offline, ...unread] };
   if (why) fail('unavailable', { what, why, next: 'ask again once that is fixed' });
   const where = named ? `on ${named.name}` : 'on any node';
   const ids = [...new Set(places.filter((place) => place.storage.active).map((place) => place.storage.id))];
@@ -128,19 +124,40 @@ const MAX_ROWS = 12;
 const MAX_BUTTONS = 3;
 const MAX_COMMANDS = 8;
 
-function titleOf({ node, storage }: NodeStorage): string {
-  const where = storage.shared ? storage.id : `${storage.id} on ${node}`;
-  return `Storage ${formatPercent(fullness(storage))} full: ${where}, ${formatBytes(storage.free ?? 0)} free`;
+/** A shared storage is one place, except on the nodes where it has failed. */
+const placeOf = ({ node, storage }: NodeStorage) =>
+  storage.id + (storage.shared && storage.active ? '' : ` on ${node}`);
+
+function cellsOf(storage: Storage): readonly [state: string, free: string] {
+  if (!storage.active) return ['NOT ACTIVE', ''];
+  if (!storage.total || storage.free === undefined) return ['of unknown size', ''];
+  return [`${formatPercent(fullness(storage))} full`, formatBytes(storage.free)];
 }
 
-const unreadCard = (place: NodeStorage, { failure }: Failed): CardWithOffers => ({
-  title: titleOf(place),
-  tone: 'warning',
-  lines: [
-    `That is what Proxmox last reported. What fills it is unknown: ${failure.why}.`,
-    'Next: to look into another storage, name it with storage:',
-  ],
-});
+function titleOf(place: NodeStorage): string {
+  const [state, free] = cellsOf(place.storage);
+  return `Storage ${state}: ${placeOf(place)}${free && `, ${free} free`}`;
+}
+
+function overviewCard(fullest: NodeStorage, places: readonly NodeStorage[], unread: readonly string[]): CardWithOffers {
+  const failed = places.filter(({ storage }) => !storage.active && !storage.disabled);
+  const working = places.filter(({ storage }) => storage.active);
+  const active = [...Map.groupBy(working, placeOf).values()].flatMap((same) => same.slice(0, 1));
+  const rows = [...failed, ...active].map((place) => [placeOf(place), ...cellsOf(place.storage)]);
+  // Among several clusters, only the title is shown.
+  const gaps = failed.length + unread.length > 0 ? '; others are UNKNOWN' : '';
+  return {
+    title: `${titleOf(fullest)}, the fullest of ${active.length}${gaps}`,
+    tone: gaps || fullness(fullest.storage) >= TIGHT ? 'warning' : 'plain',
+    lines: linesAtMost(unread, 3),
+    table: { columns: ['Storage', 'State', 'Free'], rows },
+    offers: active.slice(0, MAX_BUTTONS).map(({ node, storage }) => ({
+      label: `Show what fills ${placeOf({ node, storage })}`,
+      command: 'storage space',
+      options: { node, storage: storage.id },
+    })),
+  };
+}
 
 function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadContext): CardWithOffers {
   const { node: name, storage: found } = place;

@@ -46,7 +46,7 @@ test('cards come with what the other storages hold, and name the one that was no
     world.alice.says('ct destroy 115'),
     world.alice.reads('matomo', 'Whether there is a recent backup is unknown: backups could not be read'),
     answer('ct migrate 120 ovh3', APPROVAL_NEEDED, 'staging'),
-    answer('storage space', '% full: backups', 'What fills it is unknown'),
+    answer('storage space', '% full: backups', 'local-zfs on ovh1'),
   ]);
   expect(shown + list).not.toMatch(/overdue|none found/i);
 });

@@ -174,11 +174,42 @@ describe('storage space', () => {
     });
   });
 
-  test('takes the fullest where none is named, and names those there are for a wrong one', async () => {
+  test('lists every storage, a shared one once, and says which are unknown', async () => {
+    const cluster = fourNodes();
+    const one = (id: string, parts: object) => ({
+      id,
+      type: 'dir',
+      content: [],
+      shared: false,
+      active: true,
+      ...parts,
+    });
+    const nas = one('nas', { shared: true, free: 50 * GIB, total: 100 * GIB });
+    cluster.storages = {
+      ovh1: [one('local', { free: 80 * GIB, total: 100 * GIB }), nas, one('old', { active: false, disabled: true })],
+      ovh2: [one('local', { total: 100 * GIB }), nas],
+      ovh3: [{ ...nas, active: false }],
+    };
+    cluster.nodes = cluster.nodes.map((node) => ({ ...node, online: node.name !== 'ovh4' }));
+    const card = await answerOf('storage space', {}, cluster);
+    expect(card.table?.rows).toEqual([
+      ['nas on ovh3', 'NOT ACTIVE', ''],
+      ['nas', '50 % full', '50 GiB'],
+      ['local on ovh1', '20 % full', '80 GiB'],
+      ['local on ovh2', 'of unknown size', ''],
+    ]);
+    expect(card).toMatchObject({ tone: 'warning', lines: ['The storages of ovh4 are unknown: it is unreachable.'] });
+    const ofNode = await answerOf('storage space', { node: 'ovh1' }, cluster);
+    expect(ofNode).toMatchObject({ tone: 'plain', title: 'Storage 50 % full: nas, 50 GiB free, the fullest of 2' });
+  });
+
+  test('leads from the list to the fullest, and names those there are for a wrong one', async () => {
     world = await openWorld();
     world.simulator.world.fill('ovh2', 'local-zfs', 10 * GIB);
-    await world.vera.says('storage space');
-    const full = await world.vera.reads('Storage 99 % full: local-zfs on ovh2');
+    await world.vera.says('df');
+    await world.vera.reads('Storage 99 % full: local-zfs on ovh2', 'local-zfs on ovh3', 'backups');
+    await world.vera.clicks('Show what fills local-zfs on ovh2');
+    const full = await world.vera.reads('Storage 99 % full: local-zfs on ovh2', 'Disks of');
     expect(full).toContain('Disks of 104 mongodb');
     expect(full).toContain('Next: move a guest to another storage or node, or add space.');
     await world.vera.says('storage space ovh2 tank');
