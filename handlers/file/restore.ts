@@ -42,6 +42,7 @@ import {
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { type NamedVersion, nameVersionByTime } from './versions/by-time.ts';
 import { shownVersionName } from './versions/open-on-node.ts';
+import { withTypedLabel } from './versions/version.ts';
 
 interface RestoreOptions {
   readonly vmid: string;
@@ -74,7 +75,7 @@ export const fileRestore = defineCommand({
   byHand: findLostFilesByHand,
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'routine',
-  needsSsh: { planExplains: true },
+  needsSsh: { verbs: ['file.restore', 'file.unpack'], planExplains: true },
   plansSlowly: true,
   version: 1,
   plan,
@@ -186,7 +187,7 @@ async function plan(
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
-    title: `${planVerb(inPlace, replaces)} ${shown} of ${label} from ${from}`,
+    title: `${planVerb(inPlace, replaces)} ${shown} of ${label} from ${withTypedLabel(from, wanted.from)}`,
     intent: {
       guest: label,
       node: guest.node,

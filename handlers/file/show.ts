@@ -24,6 +24,7 @@ import { nameVersionByTime } from './versions/by-time.ts';
 import { openVersionOnNode } from './versions/open-on-node.ts';
 import { whileOpening } from './versions/opening.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
+import { withTypedLabel } from './versions/version.ts';
 
 export const fileShow = defineCommand({
   name: 'file show',
@@ -85,7 +86,7 @@ async function answer(
   if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
 
   const code = sections.flatMap((section) => section.code);
-  const version = picked.source === 'live' ? '' : `, ${from}`;
+  const version = picked.source === 'live' ? '' : `, ${withTypedLabel(from, typedFrom)}`;
   const current = sections.find((section) => section.current)?.current;
   const isWorthRestoring = current !== undefined && context.mayRun('file restore');
   const obstacle = isWorthRestoring ? await findWriteObstacle(guest, path, context) : undefined;

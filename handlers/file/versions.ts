@@ -21,13 +21,12 @@ import {
   damageOfVersion,
   isGuessed,
   isReliableVersion,
-  labelContents,
+  isUnopened,
+  listVersions,
   notComparedLines,
-  oneVersionPerContent,
+  type Row,
   type SourcedVersion,
   shownLabel,
-  thinOutVersions,
-  withLabels,
 } from './versions/version.ts';
 
 export const fileVersions = defineCommand({
@@ -53,9 +52,6 @@ interface VersionsOptions {
   readonly before?: string | undefined;
 }
 
-/** A card lists so many versions, and only counts the rest. */
-const MAX_LISTED = 24;
-
 async function answer({ vmid, path, before }: VersionsOptions, context: ReadContext): Promise<CardWithOffers> {
   const what = 'No versions found';
   const guest = await context.reader.findGuest(vmid);
@@ -67,17 +63,11 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   if (versions.length === 0 || leadsElsewhere) refuseWithoutVersions(found, path, what, context, limit);
 
   const obstacle = found.obstacle ?? (await findWriteObstacle(guest, path, context));
-  const labels = labelContents(versions);
-  const labelled = withLabels(versions, labels);
-  const shownLabels = labelled.map((row) => shownLabel(...row));
-  const { kept, alike } = thinOutVersions(shownLabels, MAX_LISTED);
-  const listed = labelled.filter((_, index) => kept.includes(index));
+  const { labelled, kept, alike, ...list } = listVersions(versions);
+  // Labels count from the newest version, so on a page of older ones each goes by the name of its source.
+  const named = (some: readonly Row[]) => some.map(([one, label]): Row => [one, end && label ? one.name : label]);
+  const [listed, perContent, rows] = [named(list.listed), named(list.perContent), named(list.rows)];
   const listedVersions = listed.map(([version]) => version);
-  const perContent = oneVersionPerContent(
-    listedVersions,
-    listed.map(([, label]) => label),
-  );
-  const rows = withSourceLabels(perContent);
   const unopened = versions.filter(isUnopened).length;
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
@@ -113,7 +103,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
       ...(claims.length > 0 ? { claims } : {}),
     },
     details,
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(versions, labels))}`,
+    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(rows))}`,
     offers: await withoutRefusedRestores(
       versionOffers(rows, { ...found, obstacle }, { path, mayReadContents }, context),
       guest,
@@ -176,28 +166,6 @@ function versionOffers(
   return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }
 
-/** A version with its label. */
-type Row = readonly [SourcedVersion, string];
-
-const isUnopened = ({ type }: SourcedVersion): boolean => type === 'unopened';
-
-/** So many unopened snapshots get a row, and as many backups. The details name the others. */
-const MAX_UNOPENED_ROWS = 4;
-
-/** Labels folders and what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
-function withSourceLabels(rows: readonly Row[]): readonly Row[] {
-  const counts = new Map<string, number>();
-  return rows.flatMap(([version, label]): Row[] => {
-    if (version.source === 'live') return [[version, 'current']];
-    // Replication deletes its snapshots within minutes.
-    const isOldFolder = version.type === 'directory' && version.kind !== 'replication';
-    if (!isOldFolder && !isUnopened(version)) return [[version, label]];
-    const number = (counts.get(version.source) ?? 0) + 1;
-    counts.set(version.source, number);
-    return isUnopened(version) && number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];
-  });
-}
-
 /** Each content has one row, which says where to take it from. A version that cannot be compared has its own. */
 function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadContext): readonly string[] {
   const { mtime, name, source, taken } = version;
@@ -205,9 +173,9 @@ function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadC
   const from = damageOfVersion(version) ? `${name} (damaged)` : name;
   if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', from];
   return [
-    shownLabel(version, label) || fallbackLabel(version),
+    shownLabel(version, label) || name,
     mtime === undefined ? '' : dayOf(mtime),
-    version.type === 'directory' ? 'folder' : sizeOf(version),
+    sizeOf(version),
     source === 'live' ? '' : from,
   ];
 }
@@ -221,7 +189,8 @@ function detailLine(version: SourcedVersion, label: string, showsHashes: boolean
     return `current changed ${formatIsoDateTime(toMs(mtime), zone)}${hash}`;
   }
   const saved = taken > 0 ? `, saved ${formatIsoDateTime(toMs(taken), zone)}` : '';
-  return `${name} ${shownLabel(version, label) || fallbackLabel(version)}${saved}, ${damageOfVersion(version) ? 'damaged ' : ''}${kind}${hash}`;
+  const content = label === name ? '' : ` ${shownLabel(version, label) || fallbackLabel(version)}`;
+  return `${name}${content}${saved}, ${damageOfVersion(version) ? 'damaged ' : ''}${kind}${hash}`;
 }
 
 function fallbackLabel({ type }: SourcedVersion): string {
@@ -230,7 +199,10 @@ function fallbackLabel({ type }: SourcedVersion): string {
   return type === 'file' ? '?' : type;
 }
 
-const sizeOf = ({ size }: SourcedVersion): string => (size === undefined ? '' : formatFileSize(size));
+function sizeOf(version: SourcedVersion): string {
+  if (version.type === 'directory') return 'folder';
+  return version.size === undefined ? fallbackLabel(version) : formatFileSize(version.size);
+}
 
 function describeUnlisted(alike: number, tooOld: number): string {
   if (alike === 0) return `${tooOld} older`;
@@ -238,10 +210,9 @@ function describeUnlisted(alike: number, tooOld: number): string {
   return tooOld > 0 ? `${same}, ${tooOld} even older` : same;
 }
 
-/** The footer suggests the newest version that differs from the first, or else the last in the list. */
-function suggestedVersion(versions: readonly SourcedVersion[], labels: readonly string[]): string {
-  const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
-  const version = differing ?? versions.find(isUnopened) ?? versions.at(-1);
-  if (!version) throw new Error('There is no version to suggest');
-  return version.name === 'live' ? 'current' : version.name;
+/** The footer suggests the newest older content, or else what there is. */
+function suggestedVersion(rows: readonly Row[]): string {
+  const older = rows.filter(([{ source }]) => source !== 'live');
+  const [version, label] = older.find(([one, name]) => name !== '' && !isUnopened(one)) ?? older[0] ?? [];
+  return label || (version?.name ?? 'current');
 }

@@ -23,12 +23,18 @@ export const pastTimeOption = (name: string, summary: string) =>
 
 const isTimeText = (text: string): boolean => 'value' in checkTimeText(text, 'past');
 
-/** Joins the last words of a line into `from:` if they are one time, as in `from:yesterday 14:00`. */
+/** Returns `older 1` for `Older-1` or `older 1?`, and nothing for what is no label of `file versions`. */
+export function readVersionLabel(text: string): string | undefined {
+  const [, word, number] = /^(older[ -]?|(?:snapshot|replica|backup) )(\d{1,3})\??$/.exec(text.toLowerCase()) ?? [];
+  return word && `${word.replace(/\W/, '')} ${number}`;
+}
+
+/** Joins the last words of a line into `from:` if they are one time or label, as in `from:yesterday 14:00`. */
 export function takeTimeWords(words: readonly string[], named: Readonly<Record<string, string>>): TakenWords {
   const { vmid, from } = named;
   for (let first = vmid === undefined ? 1 : 0; first < words.length; first += 1) {
     const parts = [...(from === undefined ? [] : [from]), ...words.slice(first)];
-    if (parts.length > 1 && isTimeText(parts.join(' ')))
+    if (parts.length > 1 && (isTimeText(parts.join(' ')) || readVersionLabel(parts.join(' '))))
       return { options: { ...named, from: parts.join(' ') }, taken: [...words.keys()].slice(first) };
   }
   return { options: named, taken: [] };
@@ -41,7 +47,7 @@ export const fileVersionOption = defineOption<string>({
   read: (text) => {
     const isVersion = /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text);
     const isPath = /^(?:\.\.?$|[.-]*\/)/.test(text);
-    if ((isVersion && !isPath) || isTimeText(text)) return { value: text };
+    if ((isVersion && !isPath) || isTimeText(text) || readVersionLabel(text)) return { value: text };
     return { problem: `${quoteTyped(text)} is not a version as {root}file versions lists them` };
   },
 });

@@ -192,6 +192,8 @@ const right: Readonly<Record<string, Right>> = {
     'audit show since:30m': 'audit show since=30m',
     'audit show since:31.02.2026': ['there is no such day'],
     'file show 103 /etc/hosts from:yesterday 14:00': 'file show from=yesterday 14:00 path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 /etc/hosts from:older 1': 'file show from=older 1 path={"path":"/etc/hosts"} vmid=103',
+    'file restore 103 /etc/hosts older 2 overwrite:yes': 'file restore from=older 2 overwrite=true path={"path":"/etc/hosts"} vmid=103',
     'file show 103 /etc/hosts 2 days ago': 'file show from=2 days ago path={"path":"/etc/hosts"} vmid=103',
     'file versions 103 /etc/hosts before:2026-12-18 14:00': 'file versions before=2026-12-18 14:00 path={"path":"/etc/hosts"} vmid=103',
   },

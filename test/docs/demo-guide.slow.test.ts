@@ -13,7 +13,7 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Approve the access as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.117'],
   [`Replicate off-query, then press ${RUN_IT}`, '102 off-query'],
   ['See how many nodes may fail', QUORUM_OK],
-  ['Find its older versions', 'manual-by-admin'],
+  ['Find its older versions', 'older 1'],
   [`Restore one, then press ${RUN_IT}`, 'Copy saved, /etc/nginx/nginx.conf unchanged'],
   ['Lock container 117 wiki', `${BACKUP_FAILED}: 117 wiki (1 of 4 on ovh1)`],
   ['Unlock it'],

@@ -5,11 +5,18 @@ import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
+import { readVersionLabel } from '../../options/files.ts';
 import { meansTime, timeRangeOf } from '../../options/past-time.ts';
 import { findVmVersions } from '../vm/versions.ts';
 import { withBindMountCheck } from './bind-mounts.ts';
 import { type FileReadContext, type FoundVersions, findAllVersions, refuseWithoutVersions } from './find.ts';
-import { damagedVersionLines, damageOfVersion, isReliableVersion, meansCurrentVersion } from './version.ts';
+import {
+  damagedVersionLines,
+  damageOfVersion,
+  isReliableVersion,
+  listVersions,
+  meansCurrentVersion,
+} from './version.ts';
 
 /** Finds the versions of a container's or a VM's file. Backups from `before` on, in epoch seconds, are not opened. */
 export function searchVersions(
@@ -31,7 +38,7 @@ export interface NamedVersion {
   readonly unchecked: readonly string[];
 }
 
-/** Turns `latest`, `yesterday` or a date into the newest version of that time. Any other `from:` is a name already. */
+/** Finds the version that a label such as `older 1` or a time stands for. Any other `from:` names its source already. */
 export async function nameVersionByTime(
   guest: Guest,
   path: FilePath,
@@ -40,8 +47,9 @@ export async function nameVersionByTime(
   context: FileReadContext & Pick<ReadContext, 'zone'>,
 ): Promise<NamedVersion> {
   const asTyped = { name: wanted, unchecked: [] };
-  if (meansCurrentVersion(wanted) || !meansTime(wanted, context)) return asTyped;
-  const range = timeRangeOf(wanted, what, context);
+  const label = readVersionLabel(wanted);
+  if (meansCurrentVersion(wanted) || !(label || meansTime(wanted, context))) return asTyped;
+  const range = timeRangeOf(label ? 'latest' : wanted, what, context);
   const found = await searchVersions(guest, path, what, context, range.to + 1);
   if (await isSnapshotName(wanted, found, context)) return asTyped;
   const fitting = found.versions.filter(
@@ -49,8 +57,9 @@ export async function nameVersionByTime(
   );
   const intact = fitting.filter((candidate) => !damageOfVersion(candidate));
   // Replication deletes its snapshots within minutes, often before anybody has approved.
-  const version =
+  const newest =
     intact.find((candidate) => candidate.kind !== 'replication' && isReliableVersion(candidate)) ?? intact[0];
+  const version = label ? listVersions(found.versions).rows.find((row) => row[1] === label)?.[0] : newest;
   const olderMayFit = (found.unopened ?? 0) > (version?.taken ?? range.from);
   const unchecked = found.missing
     .filter((line) => olderMayFit || line !== found.unopenedLine)

@@ -2,6 +2,7 @@ import type { Backup } from '../../../src/core/backups/backups.ts';
 import { describeBackupDamage, isUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { FileVersion, FileVersions } from '../../../src/core/node-program/nodes.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { readVersionLabel } from '../../options/files.ts';
 
 /** One version of a file, wherever it is. */
 export interface SourcedVersion {
@@ -175,7 +176,7 @@ export function labelContents(versions: readonly SourcedVersion[]): readonly str
 export const isGuessed = (version: SourcedVersion): boolean => version.source === 'backup' && isComparable(version);
 
 export const shownLabel = (version: SourcedVersion, label: string): string =>
-  isGuessed(version) ? `${label}?` : label;
+  isGuessed(version) && label !== version.name ? `${label}?` : label;
 
 /** Lists the keys by which each comparable version's content is known. A backup borrows those of a version like it. */
 function contentKeys(versions: readonly SourcedVersion[]): ReadonlyMap<SourcedVersion, readonly string[]> {
@@ -326,4 +327,44 @@ export function thinOutVersions(
     alike += 1;
   }
   return { kept: rows.slice(0, limit).map(({ index }) => index), alike };
+}
+
+/** A card lists so many versions, and only counts the rest. */
+const MAX_LISTED = 24;
+
+/** Gives the rows of `file versions`. `from:` looks a label up in the same rows, so that both mean one version. */
+export function listVersions(versions: readonly SourcedVersion[]) {
+  const labelled = withLabels(versions, labelContents(versions));
+  const shown = labelled.map((row) => shownLabel(...row));
+  const { kept, alike } = thinOutVersions(shown, MAX_LISTED);
+  const listed = labelled.filter((_, index) => kept.includes(index));
+  const [sources, labels] = [listed.map(([version]) => version), listed.map(([, label]) => label)];
+  const perContent = oneVersionPerContent(sources, labels);
+  return { labelled, kept, alike, listed, perContent, rows: withSourceLabels(perContent) };
+}
+
+/** Gives `older 1 (by-hand)` where a label was typed. Labels move on as the file changes, so the source is named too. */
+export const withTypedLabel = (name: string, typed = name): string =>
+  typed !== name && readVersionLabel(typed) ? `${readVersionLabel(typed)} (${name})` : name;
+
+/** A version with its label. */
+export type Row = readonly [SourcedVersion, string];
+
+export const isUnopened = ({ type }: SourcedVersion): boolean => type === 'unopened';
+
+/** So many unopened snapshots get a row, and as many backups. The details name the others. */
+const MAX_UNOPENED_ROWS = 4;
+
+/** Labels folders and what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
+function withSourceLabels(rows: readonly Row[]): readonly Row[] {
+  const counts = new Map<string, number>();
+  return rows.flatMap(([version, label]): Row[] => {
+    if (version.source === 'live') return [[version, 'current']];
+    // Replication deletes its snapshots within minutes.
+    const isOldFolder = version.type === 'directory' && version.kind !== 'replication';
+    if (!isOldFolder && !isUnopened(version)) return [[version, label]];
+    const number = (counts.get(version.source) ?? 0) + 1;
+    counts.set(version.source, number);
+    return isUnopened(version) && number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];
+  });
 }

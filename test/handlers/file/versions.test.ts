@@ -27,7 +27,7 @@ const refusal = (asked: Promise<unknown>): Promise<Failure> =>
 const sources = ({ table }: Card) => table!.rows.map(([version, , , from]) => from || version);
 /** The names of all versions, from the details. */
 const all = ({ details = [] }: Card) =>
-  details.flatMap((line) => /^(\S+) .*(?:saved|changed|not checked)/.exec(cardTextAsString(line))?.[1] ?? []);
+  details.flatMap((line) => /^(\S+?),? .*(?:saved|changed|not checked)/.exec(cardTextAsString(line))?.[1] ?? []);
 const text = (card: Card): string => [card.title, ...(card.lines ?? []), ...(card.code ?? []), card.footer].join('\n');
 const versions = (around: Around = {}, world = withBackups(), path = CONF, more: Record<string, string> = {}) =>
   answerOf('file versions', { vmid: '103', path, ...more }, world, { nodes: filesOn(files), ...around });
@@ -86,7 +86,23 @@ describe('file versions', () => {
       ]
     `);
     expect(card).toMatchObject({ private: true, tone: 'plain' });
-    expect(card.footer).toBe(`/pve file show vmid:103 path:${CONF} from:by-hand`);
+    expect(card.footer).toBe(`/pve file show vmid:103 path:${CONF} from:"older 1"`);
+  });
+
+  test.each([
+    ['older 1', 'older 1 (by-hand)'],
+    ['Older-2', 'older 2 (ovh3:gone)'],
+    ['older 1?', 'older 1 (by-hand)'],
+  ])('from:%s means the version that the list calls so', async (from, named) => {
+    expect((await show({ from })).title).toBe(`${CONF} in CT 103 robotoff, ${named}`);
+  });
+
+  test('a label that the list lacks is refused, and a page of older versions uses no labels', async () => {
+    expect((await refusal(show({ from: 'older 3' }))).next).toContain('/pve file versions vmid:103');
+    const page = await versions({}, withBackups(), CONF, { before: '2026-11-01' });
+    expect(page.table?.rows.map(([version]) => version)).toEqual(['ovh3:gone']);
+    expect(page.footer).toMatch(/from:"?ovh3:gone/);
+    expect(JSON.stringify(page)).not.toContain('older 1');
   });
 
   test('has buttons to compare and to restore the newest older contents, for those who may', async () => {
@@ -130,10 +146,10 @@ describe('file versions', () => {
 
   test('without access to nodes tells what Proxmox and the backups know, and what access would gain', async () => {
     const card = await versions({ nodes: fakeNodes([]) });
-    expect(card.table?.rows.map(([version, , , from]) => [version, from])).toEqual([
-      ['not checked', 'before-upgrade'],
-      ['not checked', 'autodaily261114020001'],
-      ['older 1?', 'pbs:2026-11-14T01:00:01Z'],
+    expect(card.table?.rows.map(([version, , size]) => [version, size])).toEqual([
+      ['before-upgrade', 'not checked'],
+      ['autodaily261114020001', 'not checked'],
+      ['older 1?', '12 B'],
     ]);
     expect(text(card)).toContain('ovh1: the bot has no SSH access to it, so it cannot look into snapshots');
     expect(text(card)).toContain('ovh3 (replica): the bot has no SSH access');
