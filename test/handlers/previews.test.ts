@@ -88,6 +88,20 @@ test('ssh grant speaks of a missing jump host only where the site has one', asyn
   expect(bothCards(chosen)).not.toMatch(/jump host/i);
 });
 
+test('a drain names where guests go as far as they fit, none that is hidden, and the choice of HA as a forecast', () => {
+  const plan = goldenPlanOf('node drain');
+  const moves = Array.from({ length: 15 }, (_, at) => ({
+    ...{ vmid: 100 + at, to: at < 3 ? 'ovh2' : 'ovh3', pinned: at === 1 },
+    guest: at === 2 ? null : `${100 + at} g`,
+  }));
+  expect(commandOf(plan).preview({ ...plan, intent: { ...plan.intent, moves } }).lines).toEqual([
+    'To ovh2: 100 g',
+    'Probably to ovh2 (HA decides): 101 g',
+    expect.stringMatching(/^To ovh3: 103 g, .*, 112 g$/),
+    '… and 2 more guests, under Details',
+  ]);
+});
+
 test('the result of a restore as a copy says in its title that the guest is unchanged', () => {
   expect(resultOf(goldenPlanOf('ct restore')).title).toMatch(/^Copy restored, CT 103 robotoff unchanged: 100 /);
 });

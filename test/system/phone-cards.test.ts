@@ -13,7 +13,8 @@ const PLATFORMS = ['slack', 'discord'] as const;
 const LINES = [
   ['help', 'What you can do'],
   ['quorum', QUORUM_OK],
-  ['ct list', '117 wiki'],
+  ['list', 'CT 117 wiki'],
+  ['node drain ovh1', 'To ovh'],
   ['backup list', '117 wiki'],
   ['file versions nutrition /etc/nginx/nginx.conf', 'older 2'],
   ['ct create robotoff', APPROVAL_NEEDED],
@@ -26,7 +27,7 @@ const ALERTS = [
 ] as const;
 
 test.skipIf(!CHROMIUM)(
-  'at a width of 390 px, the ten commonest cards reach their buttons within 700 px on Slack and Discord',
+  'at a width of 390 px, the commonest cards reach their buttons within 700 px on Slack and Discord',
   async () => {
     const screen = await openScreen(390);
     onTestFinished(() => screen.close());

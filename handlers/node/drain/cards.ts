@@ -41,7 +41,19 @@ export function drainPreview(plan: Plan<DrainIntent>): PlanPreview {
   if (quiet === null) details.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
   else
     details.push(`Switching ${node} off raises no alert ${quiet}. If it is still off after that, an alert is posted.`);
-  return previewCard(plan, [], { summary, details });
+  return previewCard(plan, destinationLines(moves), { summary, details });
+}
+
+/** With more, the buttons would not be on the first screen of a phone. */
+const MOST_MOVES_NAMED = 12;
+
+function destinationLines(moves: DrainIntent['moves']): readonly string[] {
+  const visible = moves.filter(({ guest }) => guest);
+  const named = visible.slice(0, MOST_MOVES_NAMED);
+  const groups = Map.groupBy(named, ({ pinned, to }) => (pinned ? `Probably to ${to} (HA decides)` : `To ${to}`));
+  const lines = [...groups].map(([where, group]) => `${where}: ${group.map(({ guest }) => guest).join(', ')}`);
+  const more = visible.length - named.length;
+  return more > 0 ? [...lines, `… and ${countOf(more, 'more guest')}, under Details`] : lines;
 }
 
 /** Risks with these codes mean that others depend on the node, although no guest runs there. */
