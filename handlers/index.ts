@@ -57,6 +57,7 @@ import { haList } from './ha/list.ts';
 import { haRemove } from './ha/remove.ts';
 import { haSet } from './ha/set.ts';
 import { help } from './help.ts';
+import { guestList } from './list.ts';
 import { nodeDrain } from './node/drain.ts';
 import { nodeList } from './node/list.ts';
 import { nodeReboot } from './node/reboot.ts';
@@ -205,6 +206,7 @@ export const commands: readonly Command[] = [
   haRemove,
   haSet,
   help,
+  guestList,
   nodeDrain,
   nodeList,
   nodeReboot,

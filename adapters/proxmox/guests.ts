@@ -77,6 +77,7 @@ function guestFrom(row: GuestResource, onlineNodes: ReadonlySet<string>, tags = 
     hastate: row.hastate,
     template: false,
     pveIdentity: pveIdentityFrom(row),
+    cpu: row.cpu,
     cores: row.maxcpu,
     memoryUsed: row.mem,
     memoryTotal: row.maxmem,

@@ -19,12 +19,13 @@ import { describeUnknownHaState, haServiceFor, haSid } from '../../src/core/ha/h
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
-import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/systems/zfs-copies.ts';
 import {
   countOf,
   formatAge,
   formatBytes,
+  formatCpuLoad,
   formatMiB,
   formatPercent,
   formatUsedOfTotal,
@@ -33,7 +34,7 @@ import { quoted } from '../../src/core/text/parts.ts';
 import { lastBackupFact, readKnownGuestBackups } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
-import { lastSeenGuestList, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
+import { lastSeenGuestList, listedName, listedWord, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
@@ -48,11 +49,15 @@ export interface GuestFilter {
   readonly tag?: string;
 }
 
-export async function listGuests(type: GuestType, filter: GuestFilter, context: ReadContext): Promise<Card> {
+export async function listGuests(
+  type: GuestType | undefined,
+  filter: GuestFilter,
+  context: ReadContext,
+): Promise<Card> {
   const { reader, root } = context;
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
-  const shown = guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
+  const shown = guests.filter((guest) => matchesFilter(guest, type, filter));
   let [running, unknown] = [0, 0];
   const problems: number[] = [];
   const rows = shown.map((guest, index) => {
@@ -61,12 +66,12 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
     else if (status.startsWith('unknown')) unknown += 1;
     if (toneOf(guest, status) === 'warning' || guest.hastate === 'error') problems.push(index);
     const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
-    return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
+    return [listedName(guest, type), status, guest.node, memory, notesOf(guest)];
   });
   const [first] = shown;
   if (!first) return emptyListCard(type, filter, nodes, context);
   const needsNotes = shown.some(({ lock, hastate }) => Boolean(lock) || hastate === 'error');
-  let counts = `${countOf(shown.length, GUEST_WORD[type])}, ${running} running`;
+  let counts = `${countOf(shown.length, listedWord(type))}, ${running} running`;
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
@@ -78,24 +83,24 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
       rows,
       problems,
     },
-    footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
+    footer: `${root}${GUEST_NOUN[first.type]} show ${first.vmid} for more`,
   };
 }
 
 export function listLastSeenGuests(
-  type: GuestType,
+  type: GuestType | undefined,
   filter: GuestFilter,
   seen: LastSeenCluster,
   context: ReadContext,
 ): Card {
   if (filter.node !== undefined) requireLastSeenNode(seen, filter.node);
-  const shown = seen.guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
+  const shown = seen.guests.filter((guest) => matchesFilter(guest, type, filter));
   return lastSeenGuestList(type, shown, seen, context);
 }
 
 /** An empty list must not come from a misspelt node. */
 function emptyListCard(
-  type: GuestType,
+  type: GuestType | undefined,
   { node, tag }: GuestFilter,
   nodes: readonly Node[],
   { reader }: ReadContext,
@@ -106,10 +111,11 @@ function emptyListCard(
     which += ` on ${name}`;
   }
   if (tag !== undefined) which += ` with the tag ${tag}`;
-  return { title: `No ${GUEST_WORD[type]}${which} was found: cluster ${reader.name}`, tone: 'plain' };
+  return { title: `No ${listedWord(type)}${which} was found: cluster ${reader.name}`, tone: 'plain' };
 }
 
-function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
+function matchesFilter(guest: Guest, type: GuestType | undefined, filter: GuestFilter): boolean {
+  if (type !== undefined && guest.type !== type) return false;
   if (filter.node !== undefined && guest.node.toLowerCase() !== filter.node.toLowerCase()) return false;
   const wanted = filter.tag?.split(/[,;\s]+/);
   return wanted === undefined || guest.tags.some((tag) => wanted.includes(tag.toLowerCase()));
@@ -195,10 +201,12 @@ function toneOf(guest: Guest, status: string): Card['tone'] {
   return status === 'running' ? 'good' : 'plain';
 }
 
-function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest, status: string): readonly Fact[] {
+function usageFacts(guest: Guest, status: string): readonly Fact[] {
+  const { uptime, memoryUsed, memoryTotal, disk, diskTotal } = guest;
   if (status !== 'running') return [];
   const facts: Fact[] = [];
   if (uptime !== undefined) facts.push({ label: 'Up', value: formatAge(uptime) });
+  facts.push({ label: 'CPU', value: formatCpuLoad(guest) });
   facts.push({ label: 'Memory', value: formatUsedOfTotal(memoryUsed, memoryTotal) });
   if (diskTotal && disk !== undefined && disk > 0) {
     facts.push({ label: 'Disk', value: `${formatUsedOfTotal(disk, diskTotal)}, ${formatPercent(disk / diskTotal)}` });

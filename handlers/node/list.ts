@@ -10,7 +10,7 @@ export const nodeList = defineCommand({
   examples: ['node list'],
   options: {},
   action: 'node.list',
-  aliases: ['node', 'nodes', 'uptime', 'pvecm nodes …'],
+  aliases: ['node', 'nodes', 'uptime', 'top', 'pvecm nodes …'],
   risk: 'read',
   everyCluster: 'rows',
   async answer(_options, { reader, root }) {
@@ -22,7 +22,7 @@ export const nodeList = defineCommand({
     const total = countOf(nodes.length, 'node');
     const table = {
       columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
-      detailColumns: ['CPU', 'Up', 'Guests'],
+      detailColumns: ['Up', 'Guests'],
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
       problems: nodes.flatMap(({ online, isUnreported }, index) => (!online || isUnreported ? [index] : [])),
     };

@@ -1,10 +1,10 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
 import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
-import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
+import type { Guest, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests, describeUnknownNodeStatus } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
-import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
+import { formatAge, formatBytes, formatCpuLoad, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
 import { lastSeenNodeCard } from '../cluster/last-seen/cards.ts';
 import { type Attempt, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
@@ -42,7 +42,7 @@ export const nodeShow = defineCommand({
       tone: found.isUnreported || found.unknownGuestTypes ? 'warning' : 'good',
       lines: found.unknownGuestTypes && describeUnknownGuests(found),
       facts: [
-        { label: 'CPU', value: cpuText(found) },
+        { label: 'CPU', value: formatCpuLoad(found) },
         { label: 'Memory', value: formatUsedOfTotal(found.memoryUsed, found.memoryTotal) },
         ...detailFacts(detail),
         ...storageFacts(storages),
@@ -67,11 +67,6 @@ function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadC
     lines,
     footer: `${root}quorum shows whether the cluster can lose more nodes`,
   };
-}
-
-function cpuText({ cpu, cores }: Node): string {
-  if (!cores) return formatPercent(cpu);
-  return `${formatPercent(cpu)} of ${countOf(cores, 'core')}`;
 }
 
 function detailFacts(detail: Attempt<NodeDetail>): readonly Fact[] {

@@ -23,6 +23,26 @@ describe('lists', () => {
     expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain('No VM was found');
   });
 
+  test('list has containers and VMs together, and no VM for somebody who may not list those', async () => {
+    const names = (card: Card) => card.table?.rows.map(([name]) => name);
+    const card = await answerOf('list', {}, fourNodes());
+    expect(card.title).toMatch(/^4 guests, /);
+    expect(names(card)).toEqual(['CT 103 robotoff', 'CT 110 metabase', 'CT 117 wiki', 'VM 200 win']);
+    const limited = await answerOf('list', {}, fourNodes(), { may: (action) => action !== 'vm.list' });
+    expect(names(limited)).toEqual(['103 robotoff', '110 metabase', '117 wiki']);
+  });
+
+  test.each([
+    [0.25, /^25 % of \d+ cores?$/],
+    [0, /^0 %/],
+    [undefined, /^unknown$/],
+  ])('the card of a guest shows a CPU load of %s as %s', async (cpu, shown) => {
+    const world = fourNodes();
+    world.guests[0] = { ...world.guests[0]!, cpu };
+    const { facts } = await answerOf('ct show', { vmid: '103' }, world);
+    expect(facts).toContainEqual({ label: 'CPU', value: expect.stringMatching(shown) });
+  });
+
   test('lists narrow by node and tag', async () => {
     const ids = async (options: Record<string, string>) =>
       (await answerOf('ct list', options, fourNodes())).table?.rows.map((row) => row[0]);

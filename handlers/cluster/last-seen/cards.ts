@@ -4,7 +4,7 @@ import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { LastSeenCluster, LastSeenGuest, LastSeenStorage } from '../../../src/core/cluster/last-seen.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { type GuestRef, guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
@@ -31,7 +31,7 @@ function lastSeenCard(seen: LastSeenCluster, scene: Scene, summary: string, body
 
 const tableOf = (columns: Table['columns'], rows: Table['rows']): Table | undefined =>
   rows.length > 0 ? { columns, rows } : undefined;
-const nameOf = ({ vmid, name }: LastSeenGuest): string => `${vmid} ${name || '?'}`;
+const nameOf = ({ vmid, name }: Pick<LastSeenGuest, 'vmid' | 'name'>): string => `${vmid} ${name || '?'}`;
 const stateOf = ({ status }: LastSeenGuest): string => `was ${status}`;
 const countRunning = (guests: readonly LastSeenGuest[]) => guests.filter(({ status }) => status === 'running').length;
 
@@ -44,14 +44,19 @@ function replicasOf({ vmid }: LastSeenGuest, { replicas }: LastSeenCluster, scen
   return own.map(({ target, at }) => `copied to ${target} ${ageOf(at, scene)}`).join('; ') || 'no replica seen';
 }
 
+/** A list without a `type` has containers and VMs, so each row says which it is. */
+export const listedName = (guest: Omit<GuestRef, 'node'>, type?: GuestType) =>
+  type ? nameOf(guest) : guestLabel(guest);
+export const listedWord = (type?: GuestType): string => (type ? GUEST_WORD[type] : 'guest');
+
 export function lastSeenGuestList(
-  type: GuestType,
+  type: GuestType | undefined,
   guests: readonly LastSeenGuest[],
   seen: LastSeenCluster,
   scene: Scene,
 ): Card {
-  const rows = guests.map((guest) => [nameOf(guest), stateOf(guest), guest.node, '', guest.tags.join(' ')]);
-  return lastSeenCard(seen, scene, `${countOf(guests.length, GUEST_WORD[type])}, ${countRunning(guests)} running`, {
+  const rows = guests.map((guest) => [listedName(guest, type), stateOf(guest), guest.node, '', guest.tags.join(' ')]);
+  return lastSeenCard(seen, scene, `${countOf(guests.length, listedWord(type))}, ${countRunning(guests)} running`, {
     table: tableOf(['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows),
   });
 }

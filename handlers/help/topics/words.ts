@@ -34,7 +34,7 @@ export const TOPICS: readonly Topic[] = [
   topic('mute quiet silence noise notification pager', 'alert silence, alert snooze, alert ack, alert unsilence, alert test'),
   topic('new create', 'ct create, vm create, snapshot create'),
   topic('delete remove destroy', 'ct destroy, vm destroy, snapshot delete, backup delete, replication remove, person remove'),
-  topic('guest container lxc', 'ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
+  topic('guest container lxc', 'list, ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
   topic('backup vzdump pbs', 'backup list, backup run, ct restore, vm restore, backup test, backup jobs'),
   topic('job schedule nightly prune retention', 'backup jobs, backup add, backup schedule, backup remove, backup retention, backup cover, replication list'),
   topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person list'),

@@ -23,6 +23,8 @@ export interface Guest {
   readonly template: boolean;
   readonly pveIdentity?: PveIdentity;
   readonly cores?: number;
+  /** The busy fraction of its cores. Only the list of guests has it. */
+  readonly cpu?: number;
   /** These four are in bytes. */
   readonly memoryUsed?: number;
   readonly memoryTotal?: number;

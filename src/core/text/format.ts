@@ -93,6 +93,10 @@ export function formatPercent(fraction: number | undefined): string {
   return `${Math.round(fraction * 100)} %`;
 }
 
+/** Writes `3 % of 2 cores`. */
+export const formatCpuLoad = ({ cpu, cores }: { readonly cpu?: number; readonly cores?: number }): string =>
+  cpu === undefined || !cores ? formatPercent(cpu) : `${formatPercent(cpu)} of ${countOf(cores, 'core')}`;
+
 /** Writes epoch milliseconds as `14:02:11`. */
 export const formatTimeOfDay = (at: number, zone: string): string => formatInZone(at, zone, 'HH:mm:ss');
 

@@ -1,0 +1,20 @@
+import { defineCommand, type ReadContext } from '../src/core/commands/command.ts';
+import { listGuests, listLastSeenGuests } from './guest/list-and-show.ts';
+import { nodeOption, optional, tagOption } from './options/index.ts';
+
+export const guestList = defineCommand({
+  name: 'list',
+  summary: 'The containers and VMs you may see, where they are and whether they run',
+  examples: ['list', 'list node:ovh1', 'list tag:prod'],
+  options: { node: optional(nodeOption, 'Only guests on this node'), tag: optional(tagOption) },
+  positional: ['node'],
+  action: 'ct.list',
+  aliases: ['ls', 'ls {node}', 'guests'],
+  risk: 'read',
+  everyCluster: 'rows',
+  answer: (filter, context) => listGuests(typeFor(context), filter, context),
+  answerFromMemory: (filter, seen, context) => listLastSeenGuests(typeFor(context), filter, seen, context),
+});
+
+/** It has no action of its own, so that a site's policies about `ct.list` and `vm.list` hold here too. */
+const typeFor = ({ may }: ReadContext) => (may('vm.list') ? undefined : 'lxc');
