@@ -11,7 +11,7 @@ import { withoutUntrustedHashes } from '../../src/core/old-programs/untrusted-ha
 import { ProgramVersions } from '../../src/core/old-programs/version-cache.ts';
 import { fillPlaceholders, type Json } from '../../src/core/plans/plan.ts';
 import { NODE_VERBS } from '../../src/core/verbs/index.ts';
-import { awaitAnswer } from '../../src/core/waiting/bystanders.ts';
+import { askAhead, askOnce, awaitAnswer } from '../../src/core/waiting/bystanders.ts';
 import { nodeUpdateReader, type ReadVerb } from './update-answers.ts';
 
 const MiB = 1024 * 1024;
@@ -30,9 +30,10 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     if (ssh?.has(node)) return ssh;
     return failNoAccess(cluster, node, wouldSee);
   }
-  const greet = async (node: string) => requireAccess(node, 'which program is there').hello(node);
+  const sayHello = async (node: string) => requireAccess(node, 'which program is there').hello(node);
   const withinDeadline = <T>(node: string, ask: () => Promise<T>) =>
-    awaitAnswer({ cluster, node, isOverSsh: true, ping: () => greet(node) }, ask);
+    awaitAnswer({ cluster, node, isOverSsh: true, ping: () => sayHello(node) }, ask);
+  const greet = (node: string) => askOnce(JSON.stringify([cluster, node]), () => sayHello(node));
   const hello = (node: string) => withinDeadline(node, () => greet(node));
   const versions = new ProgramVersions(async (node) => (await greet(node)).version, clock, withinDeadline);
   const can = programAbilities(versions);
@@ -42,9 +43,10 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     const access = requireAccess(node, shows);
     const request = { verb, mode: 'run', id: randomId('look'), args } as const;
     const schema = (options.schema ?? NODE_VERBS[verb].schema) as NonNullable<typeof options.schema>;
-    const answer = schema.safeParse(
-      await withinDeadline(node, () => access.ask(node, request, { looks: true, ...READ_LIMITS, seconds })),
-    );
+    const ask = () => access.ask(node, request, { looks: true, ...READ_LIMITS, seconds });
+    const once = () => askOnce(JSON.stringify([cluster, node, verb, args]), ask, isFullyOpened);
+    // Plans and their checks repeat questions about files and accounts. Other verbs may be polled.
+    const answer = schema.safeParse(await withinDeadline(node, /^(?:file\.|ct\.users$)/.test(verb) ? once : ask));
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
     return fail('unavailable', {
@@ -64,8 +66,10 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       (await read(node, 'ct.users', { vmid }, { seconds })).users.map(withReasonOfReleasedUser),
     async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
-      const more = (await can.looksAtHomesAndSshd(node)) && { homes: true, ...(login !== undefined && { login }) };
-      const found = await read(node, 'ct.users', { vmid, ...more }, { seconds });
+      const askAll = () => read(node, 'ct.users', { vmid, homes: true, ...(login && { login }) }, { seconds });
+      if (login) askAhead(askAll);
+      const isCurrent = await can.looksAtHomesAndSshd(node);
+      const found = await (isCurrent ? askAll() : read(node, 'ct.users', { vmid }, { seconds }));
       return { ...found, users: found.users.map(withReasonOfReleasedUser) };
     },
     async accessSupport(node) {
@@ -118,12 +122,15 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       const { args } = fillPlaceholders(call as unknown as Json, { run: id, approvedAt: clock.now() }) as {
         args: Json;
       };
-      return withinDeadline(node, () => access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS));
+      const ask = () => access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS);
+      return withinDeadline(node, () => askOnce(JSON.stringify([cluster, node, verb, call.args]), ask));
     },
   };
 }
 
 const SiteProbeAnswer = z.object({ state: z.enum(['partial', 'absent', 'unknown']) }).catch({ state: 'unknown' });
+
+const isFullyOpened = (answer: Json): boolean => !(answer as { opening?: Json } | null)?.opening;
 
 const randomId = (prefix: string): string => `${prefix}-${randomBytes(6).toString('hex')}`;
 

@@ -11,6 +11,7 @@ import { githubLinkLock, guestLock } from '../../src/core/plans/lock-names.ts';
 import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import { isFixedAddressRule } from '../../src/core/site/address-rule.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
+import { askAhead } from '../../src/core/waiting/bystanders.ts';
 import { addressReservation } from '../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../guest/used-vmids.ts';
@@ -150,6 +151,7 @@ async function resolveContainer(wanted: CreateRequest, context: PlanContext<CtCr
   const patterns = vmidPatterns(request);
   const vmid = await chooseFreeVmid(wanted.vmid, { patterns, taken }, context, what, vmidsToAvoid);
   const where = { vmid, node: place.node.name, bridge: place.link.bridge };
+  askAhead(() => planInitialBackupJob(wanted.backup, { ...where, pool: ct.pool }, context, what));
   const network = await chooseContainerNetwork(request, where, taken, context, what);
   let job: PlannedJob | undefined;
   if (place.replicaOn !== undefined) job = await planReplicationJob(vmid, place.replicaOn, context, what);

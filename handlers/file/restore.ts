@@ -21,6 +21,7 @@ import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.t
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { damagedBackupRisks } from '../backup/inventory/owners.ts';
 import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { askAheadForAccessFiles } from '../checks/files/access-files.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
@@ -160,6 +161,8 @@ async function plan(
   const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   await requireGuestReachable(guest, context, what);
+  // A node takes four calls at once, and a vzdump file needs one of them to be opened.
+  if (wanted.overwrite !== false && !wanted.from?.includes('vzdump')) askAheadForAccessFiles(guest, shown, nodes);
   const { name, unchecked } = await chooseVersion(guest, wanted, what, context);
   const found = await withBindMountCheck({ guest, path: wanted.path, from: name, what }, context, () =>
     findRestorableVersion(guest, wanted.path, name, what, context),
@@ -179,6 +182,7 @@ async function plan(
   const location = { cluster: reader.name, node: guest.node, type: guest.type };
   const call = restoreCall(location, found, guest.vmid, wanted.path, inPlace);
   const detail = await reader.guestDetail(guest);
+  if (inPlace) askAheadForAccessFiles(guest, shown, nodes, true);
   await withRefusalTitle(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
   const leftBeside = inPlace ? live : { type: version.type };
   const isRootOnly =
@@ -207,7 +211,7 @@ async function plan(
       ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
     },
     guards: [sourceGuard(found), targetGuard(inPlace, live !== undefined)],
-    observations: [...restoreObservations(found, guest, context), ...uncheckedFacts(unchecked)],
+    observations: [...(await restoreObservations(found, guest, context)), ...uncheckedFacts(unchecked)],
     risks: [
       ...(found.ownerRisks ?? []),
       ...(found.backup ? damagedBackupRisks(found.backup) : []),
@@ -298,16 +302,16 @@ function restoreRisks(
   return risks;
 }
 
-function restoreObservations(
+async function restoreObservations(
   { version, live, weight, archive, backup }: RestorableVersion,
   { status, type }: Guest,
   { clock, zone }: PlanContext,
-): Plan['observations'] {
+): Promise<Plan['observations']> {
   const current = live ? `${describeType(live)}, changed ${fullDateText(toMs(live.mtime), zone)}` : 'none';
   const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
   const facts: Fact[] = [
     { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
-    { label: 'Type', value: describeType(version, weight) },
+    { label: 'Type', value: describeType(version, await weight) },
     { label: 'Owner', value: ownerText(version) },
     { label: 'Current version', value: current },
   ];
@@ -338,10 +342,7 @@ const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid 
 const lostOwnerAndMode = (version: FileVersion): string =>
   version.uid === 0 && version.gid === 0 ? `mode ${version.mode}` : ownerText(version);
 
-function describeType(
-  { type, size }: Pick<FileVersion, 'type' | 'size'>,
-  weight?: RestorableVersion['weight'],
-): string {
+function describeType({ type, size }: FileVersion, weight?: Awaited<RestorableVersion['weight']>): string {
   if (type === 'file') return `file, ${formatFileSize(size)}`;
   if (type !== 'directory') return type;
   if (!weight) return 'folder';

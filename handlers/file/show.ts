@@ -62,7 +62,7 @@ async function answer(
   const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
   const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
     const chosen = await pickFileVersion(guest, path, from, what, context);
-    const obstacle = chosen.source === 'backup' ? undefined : await findStorageObstacle(guest, path, context);
+    const obstacle = chosen.source !== 'backup' && (await findStorageObstacle(guest, path, context, chosen.source));
     if (obstacle) refuseForObstacle(obstacle, what);
     const read = async () => {
       if (chosen.source === 'vzdump') await openVersionOnNode(guest, path, chosen.from, context);

@@ -1,11 +1,13 @@
 import { posix } from 'node:path';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
+import { askAhead } from '../../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { unlessRefused } from '../../cluster/reading/attempt.ts';
 
 /** This file knows which files of a container decide who gets in, or run as root. */
 
+const SSHD_FOLDER = '/etc/ssh/sshd_config.d';
 const WELL_KNOWN: readonly RegExp[] = [
   // Keys and trusted hosts, in whichever home.
   /\/(?:\.?authorized[_-]?(?:keys|principals)[^/]*|\.[rs]hosts|s?hosts\.(?:equiv|allow|deny)|\.k5login|\.google_authenticator)(?:\/|$)/i,
@@ -47,6 +49,13 @@ export async function findIndirectAccessFiles(guest: Guest, nodes: NodeReader): 
   return found.flat().map(pathPattern);
 }
 
+/** For a plan that may put `path` in place. Until that is certain, only files that lead to further ones are read. */
+export function askAheadForAccessFiles(guest: Guest, path: string, nodes: NodeReader, isCertain = false): void {
+  if (guest.type !== 'lxc' || isAccessFile(path)) return;
+  if (isCertain) askAhead(() => findIndirectAccessFiles(guest, nodes));
+  else for (const first of ['/etc/passwd', SSHD_FOLDER]) askAhead(() => readIfPossible(first, guest, nodes));
+}
+
 async function linkedFromEtc({ node, vmid }: Guest, nodes: NodeReader): Promise<readonly string[]> {
   const listed = await unlessRefused(() => nodes.folderContents(node, vmid, { path: '/etc' }, 'live'));
   const targets: string[] = [];
@@ -74,10 +83,8 @@ async function linkedKeys(guest: Guest, nodes: NodeReader): Promise<readonly str
 }
 
 async function keysOfSshd(guest: Guest, nodes: NodeReader): Promise<readonly string[]> {
-  const folder = '/etc/ssh/sshd_config.d';
-  const includedFiles = ((await readIfPossible(folder, guest, nodes))?.names ?? []).map(
-    ({ name }) => `${folder}/${name}`,
-  );
+  const included = (await readIfPossible(SSHD_FOLDER, guest, nodes))?.names ?? [];
+  const includedFiles = included.map(({ name }) => `${SSHD_FOLDER}/${name}`);
   const files = await Promise.all(
     ['/etc/ssh/sshd_config', ...includedFiles].map((path) => readIfPossible(path, guest, nodes)),
   );

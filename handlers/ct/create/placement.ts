@@ -4,7 +4,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
+import { askAhead, asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -72,6 +72,7 @@ export async function chooseContainerPlacement(
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   // A node that hangs is passed over, unless there is no choice or it was approved.
   involve(candidates.filter(({ name }) => candidates.length === 1 || name === plannedNode).map(({ name }) => name));
+  if (request.mount) for (const { name } of candidates) askAhead(() => context.nodes.hello(name));
   let refusals: NodeRefusal[] = [];
   let isAnyUnread = false;
   let aboutConfig: string | undefined;

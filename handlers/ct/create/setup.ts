@@ -71,7 +71,7 @@ function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }
 
 /**
  * Asks the nodes whether they would do these steps. The container does not exist yet, but a node checks that last. So
- * any other answer is a refusal that would come after the create.
+ * any other answer is a refusal that would come after the create. One account stands for all, whose keys name them.
  */
 export async function dryRunSetupSteps(
   steps: readonly PlannedStep[],
@@ -79,11 +79,12 @@ export async function dryRunSetupSteps(
   what: string,
 ): Promise<void> {
   const calls = steps.map(({ call }) => call).filter(isNodeCall);
+  const repeated = calls.filter(({ verb }) => verb === 'ct.user.ensure').slice(1);
   await Promise.all(
     calls.map(async (call) => {
       const { node, verb } = call;
       try {
-        await nodes.dryRun(call);
+        if (!repeated.includes(call)) await nodes.dryRun(call);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         const { kind, why, next } = error.failure;

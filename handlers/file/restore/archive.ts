@@ -12,6 +12,7 @@ import {
 import type { ArchiveSource, BackupSource } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../../src/core/text/format.ts';
+import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, pathToBytes, typedPath } from '../../guest/file-paths.ts';
 import { backupVersionName, isHardLink } from '../versions/backups.ts';
@@ -36,10 +37,11 @@ export interface ArchiveTransfer {
   readonly guessedOwner?: string | undefined;
 }
 
-interface ArchivedVersion {
+export interface ArchivedVersion {
   readonly version: FileVersion;
   readonly archive: ArchiveTransfer;
-  readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
+  /** How much a folder holds. A node counts that while the plan goes on. */
+  readonly weight?: Promise<Pick<FileFacts, 'entries' | 'bytes' | 'complete'>>;
 }
 
 export async function planArchiveFromBackup(
@@ -99,7 +101,7 @@ export async function planArchiveFromBackup(
   };
   if (owner) return { version: fileVersion, archive };
   // The folder itself is the first of its entries.
-  return { version: fileVersion, archive, weight: { entries: entries - 1, bytes, complete: true } };
+  return { version: fileVersion, archive, weight: Promise.resolve({ entries: entries - 1, bytes, complete: true }) };
 }
 
 const WHY_FOLDERS_ARE_SLOW = 'Bascule checks that every folder in it arrives whole. Hundreds of folders take minutes.';
@@ -118,17 +120,15 @@ export async function planArchiveFromReplica(
   { nodes }: PlanContext,
 ): Promise<ArchivedVersion> {
   const guid: { readonly guid?: string } = from === 'live' ? {} : { guid: version.guid };
-  const packArgs = { vmid: guest.vmid, volume, from, ...guid, ...pathForPlan(pathInVolume) };
+  const packArgs = { vmid: guest.vmid, volume, from, ...pathForPlan(pathInVolume) };
   const { bytes, sha256, sockets } = await withRefusalTitle(what, () => nodes.measureArchive(node, packArgs));
-  let weight: ArchivedVersion['weight'];
-  if (version.type === 'directory')
-    weight = await withRefusalTitle(what, () => nodes.stat(node, guest.vmid, pathInVolume, from, volume));
+  const weigh = () => nodes.stat(node, guest.vmid, pathInVolume, from, volume);
   const socketNote = sockets > 0 ? `; ${countOf(sockets, 'socket')} in it cannot be copied` : '';
   return {
     version: { ...version, from: `${node}:${from}` },
-    weight,
+    weight: version.type === 'directory' ? awaitLater(withRefusalTitle(what, weigh)) : undefined,
     archive: {
-      source: { kind: 'node', node, args: { ...packArgs, bytes } },
+      source: { kind: 'node', node, args: { ...packArgs, ...guid, bytes } },
       bytes,
       sha256,
       keeps: `Owner, mode, times, ACLs, attributes and links are restored too${socketNote}`,

@@ -85,7 +85,9 @@ export async function findStorageObstacle(
   guest: Guest,
   path: FilePath,
   sources: Sources,
+  versionSource?: string,
 ): Promise<RestoreObstacle | undefined> {
+  if (versionSource === 'vzdump') return findVzdumpObstacle(guest, sources);
   if (guest.type !== 'lxc') return undefined;
   const volume = await findVolumeOfPath(guest, path, sources);
   if (volume?.storage === undefined || locateOnVolume([volume], path)) return undefined;

@@ -3,13 +3,7 @@ import { DAY, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type {
-  FileFacts,
-  FilePath,
-  FileVersion,
-  FileVersions,
-  MountSharing,
-} from '../../../src/core/node-program/nodes.ts';
+import type { FilePath, FileVersion, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import type { NodeCall } from '../../../src/core/plans/plan.ts';
 import { formatStamp, type Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
@@ -17,15 +11,17 @@ import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
+import { askAhead } from '../../../src/core/waiting/bystanders.ts';
+import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import { displayPath, splitPath, typedPath } from '../../guest/file-paths.ts';
+import { displayPath, locateOnVolume, pathForPlan, splitPath, typedPath } from '../../guest/file-paths.ts';
 import { needsOpening, openVersionOnNode, shownVersionName } from '../versions/open-on-node.ts';
 import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
 import { meansServerBackup } from '../vm/alternatives.ts';
 import { planFileFromVmBackup, requireWritableVm } from '../vm/restorable.ts';
 import {
-  type ArchiveTransfer,
+  type ArchivedVersion,
   planArchiveFromBackup,
   planArchiveFromReplica,
   refuseRestoreWithoutSsh,
@@ -37,10 +33,9 @@ import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContai
 export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerRisks' | 'backup'> {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
-  readonly archive?: ArchiveTransfer;
+  readonly archive?: ArchivedVersion['archive'];
   readonly live?: FileVersion;
-  /** How much a folder holds. */
-  readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
+  readonly weight?: ArchivedVersion['weight'];
 }
 
 /** The intent of `file restore`. */
@@ -104,14 +99,17 @@ export async function findRestorableVersion(
     return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerRisks, backup };
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   // The node would refuse a locked container too, but only after a whole vzdump file was read.
-  const obstacle = (await findStorageObstacle(guest, path, context)) ?? (await findLockObstacle(guest, context));
+  const lock = await findLockObstacle(guest, context);
+  const listOwn = () => nodes.versions(guest.node, guest.vmid, path);
+  if (!lock) askAhead(listOwn, () => readSource(picked, guest, context));
+  const obstacle = (await findStorageObstacle(guest, path, context, picked.source)) ?? lock;
   if (obstacle) refuseForObstacle(obstacle, what);
-  let ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
+  let ownVersions = await withRefusalTitle(what, listOwn);
   if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);
   const next = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
   const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context), next);
-  if (picked.source !== 'backup' && picked.source !== 'replica' && needsOpening(picked.from, ownVersions))
-    ownVersions = await open(picked.from);
+  const isOpened = picked.source !== 'backup' && picked.source !== 'replica' && needsOpening(picked.from, ownVersions);
+  if (isOpened) ownVersions = await open(picked.from);
   const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
   const found =
     picked.source === 'backup'
@@ -124,7 +122,22 @@ export async function findRestorableVersion(
           context,
         )
       : await resolveVersion(picked, ownVersions, guest, path, what, context);
+  // A snapshot that has to be opened serves one call at a time, and the dry run would give up waiting for it.
+  if (isOpened) await found.weight;
   return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks, backup };
+}
+
+/** The dry run needs these answers too, and they do not depend on the versions that the container's node lists. */
+async function readSource(picked: PickedVersion, guest: Guest, { nodes, reader }: PlanContext): Promise<unknown> {
+  if (picked.source === 'backup') return undefined;
+  const { node, from, path } = picked;
+  if (picked.source === 'replica') {
+    const packArgs = { vmid: guest.vmid, volume: picked.volume, from, ...pathForPlan(path) };
+    return Promise.all([nodes.versions(node, guest.vmid, path, picked.volume), nodes.measureArchive(node, packArgs)]);
+  }
+  const isOnZfs = locateOnVolume((await reader.guestDetail(guest)).volumes, path);
+  const mustOpen = isOnZfs ? picked.source === 'vzdump' : guest.status === 'running';
+  return mustOpen && nodes.openVersion(node, guest.vmid, path, from);
 }
 
 /** Where a backup does not give the owner of a deleted file, the snapshot nearest in time may know it. */
@@ -157,10 +170,8 @@ async function resolveVersion(
   const version = ownVersions.versions.find((candidate) => candidate.from === snapshot);
   if (!version) return refuseMissingVersion(snapshot, ownVersions, guest, path, what, context);
   if (version.type !== 'directory') return { version };
-  return {
-    version,
-    weight: await withRefusalTitle(what, () => context.nodes.stat(guest.node, guest.vmid, path, snapshot)),
-  };
+  const weigh = () => context.nodes.stat(guest.node, guest.vmid, path, snapshot);
+  return { version, weight: awaitLater(withRefusalTitle(what, weigh)) };
 }
 
 /** The node is asked once more, since it says best whether the snapshot is missing or only the file in it. */

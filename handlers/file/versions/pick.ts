@@ -5,10 +5,10 @@ import type { PlanRisk } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
 import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
-import { findVzdumpObstacle, refuseForObstacle } from '../restore/obstacles.ts';
 import { meansServerBackup, refuseOtherSource } from '../vm/alternatives.ts';
 import { assertVmFilesAllowed } from '../vm/current.ts';
 import { splitFileSystem } from '../vm/file-systems.ts';
@@ -133,17 +133,10 @@ async function pickBackup(
   context: FileReadContext,
 ): Promise<PickedVersion> {
   const backup = await requireBackup(guest, wanted, what, context);
-  if (isVzdumpFile(backup.volid)) {
-    const obstacle = await findVzdumpObstacle(guest, context);
-    if (obstacle) refuseForObstacle(obstacle, what);
-    const ownerRisks = await assertBackupOfGuest(guest, backup, wanted, what, context);
-    return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks, backup };
-  }
   // Both are asked side by side, but whose backup it is counts first.
-  const ownerCheck = assertBackupOfGuest(guest, backup, wanted, what, context);
-  const search = findVersionInBackup(guest, backup, path, context);
-  await Promise.allSettled([ownerCheck, search]);
-  const ownerRisks = await ownerCheck;
+  const search = isVzdumpFile(backup.volid) ? undefined : awaitLater(findVersionInBackup(guest, backup, path, context));
+  const ownerRisks = await assertBackupOfGuest(guest, backup, wanted, what, context);
+  if (!search) return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks, backup };
   const version = await search;
   if (version) return { source: 'backup', version, ownerRisks, backup };
   return fail('not-found', {

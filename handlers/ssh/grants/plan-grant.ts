@@ -17,6 +17,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema } from '../../../src/core/store/kept-records.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { askAhead } from '../../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { locksThatPass, requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
@@ -83,7 +84,7 @@ export async function planGrant(wanted: GrantOptions, context: PlanContext): Pro
 }
 
 async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promise<GrantFacts> {
-  const { reader, defaults, github, kept } = context;
+  const { reader, defaults, github, kept, nodes } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const { link, who } = await findGrantee(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
   const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
@@ -96,9 +97,11 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
     await requireGuestReachable(guest, context, what),
     requireUnlocked(guest, what, locksThatPass(context)),
   ];
-  await assertVmAllowed(context.nodes, guest, what);
+  await assertVmAllowed(nodes, guest, what);
+  const readAccounts = () => Promise.all([nodes.hello(guest.node), readAllowedAccounts(guest, nodes, user)]);
+  if (guest.type === 'lxc' && guest.status === 'running') askAhead(readAccounts);
   const [detail, seen] = await Promise.all([reader.guestDetail(guest), fetchLinkedKeys(who, github, what)]);
-  if (guest.type === 'lxc' && countsAsPrivileged(detail)) await assertPrivilegedIsOpen(context.nodes, guest, what);
+  if (guest.type === 'lxc' && countsAsPrivileged(detail)) await assertPrivilegedIsOpen(nodes, guest, what);
   const identity = requireMacAddress(detail, what);
   const before = await readGrant(kept, grantKey(reader.name, guest.vmid, user));
   let route = await chooseSshRoute(detail, context, what, wanted.jump);
@@ -178,7 +181,7 @@ async function planForNow(
     ...grantSteps(withSshPort(access, ready.port), { account: user, adopt: user && !user.ours, before, keepJump }),
     ...(ready.lastSteps ?? []),
   ];
-  await dryRunAccessSteps(steps, user !== undefined, nodes, what);
+  await dryRunAccessSteps(steps, user !== undefined, nodes, what, guest.type === 'lxc');
   const queued = await readQueuedAccess(kept, access);
   if (queued) steps.push(dequeueAccessStep(access, queued, 'queue'));
   const common = commonPlanFields(facts, context);
@@ -195,23 +198,26 @@ async function planForNow(
 
 /**
  * Lets the node program refuse now, before anybody approves, what it would refuse in the run: sudo, vmids, verbs or the
- * jump account.
+ * jump account. Calls for one guest wait for each other on its node, so only a few quick ones may go side by side.
  */
 export async function dryRunAccessSteps(
   steps: readonly PlannedStep[],
   accountExists: boolean,
   nodes: PlanContext['nodes'],
   what: string,
+  isSideBySide = false,
 ): Promise<void> {
   const calls = steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
   const installsSudo = calls.some((call) => call.verb === 'ct.ssh.prepare' && call.args.install.includes('sudo'));
-  for (const call of calls) {
+  const dryRuns = calls.flatMap((call) => {
     // The node program looks for the account whose keys it would write, and would not find a new one yet.
-    if (call.verb === 'ct.keys.set' && !accountExists) continue;
+    if (call.verb === 'ct.keys.set' && !accountExists) return [];
     // Nor would it find a sudo that is still to be installed. That step asks whether the node allows sudo.
     const args = call.verb === 'ct.user.ensure' && installsSudo ? { ...call.args, sudo: false } : call.args;
-    await withRefusalTitle(what, () => nodes.dryRun({ ...call, args }));
-  }
+    return () => nodes.dryRun({ ...call, args });
+  });
+  if (isSideBySide) askAhead(...dryRuns);
+  for (const dryRun of dryRuns) await withRefusalTitle(what, dryRun);
 }
 
 /** The plan changes nothing in the container. The time limit runs from the approval all the same. */

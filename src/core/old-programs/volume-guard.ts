@@ -3,6 +3,7 @@ import { Failed, fail } from '../failure.ts';
 import type { NodeReader, NodeWriter, SshConnection } from '../node-program/nodes.ts';
 import type { NodeCall, NodeSource } from '../plans/plan.ts';
 import { parseZfsVolid } from '../pve/zfs-volumes.ts';
+import { askAhead } from '../waiting/bystanders.ts';
 import {
   correctOldZfsListing,
   findVolumeAmbiguity,
@@ -49,12 +50,13 @@ class OldProgramGuard {
     return correctOldZfsListing(listing);
   }
 
-  /** Does `work` with the volume as that node's program wants it named. */
+  /** Reads with the volume as that node's program wants it named. A current one is assumed until it has answered. */
   async withVolumeName<T>(
     node: string,
     query: VolumeQuery,
     work: (volume: string | undefined) => Promise<T>,
   ): Promise<T> {
+    askAhead(() => work(query.volume));
     const listing = await this.#checkedOldListing(node, query);
     if (!listing) return work(query.volume);
     try {

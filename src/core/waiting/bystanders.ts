@@ -120,6 +120,22 @@ export function awaitAnswer<T>(respondent: Respondent, ask: () => Promise<T>): P
   return marked ? marked.deadline.wait(respondent, marked.need, ask) : ask();
 }
 
+/** All parts of a command share the answer to this question, or its failure. One that is not final is not kept. */
+export async function askOnce<T>(question: string, ask: () => Promise<T>, isFinal = (_answer: T) => true): Promise<T> {
+  const answers = currentDeadline()?.answers;
+  const answer = (answers?.get(question) as Promise<T> | undefined) ?? ask();
+  answers?.set(question, answer);
+  if (!isFinal(await answer)) answers?.delete(question);
+  return answer;
+}
+
+/** Begins reads that use `askOnce`. Whoever needs one asks for it again, and only then waits for it or sees it fail. */
+export function askAhead(...reads: readonly (() => Promise<unknown>)[]): void {
+  const deadline = currentDeadline();
+  if (!deadline?.answers) return;
+  void Promise.allSettled(reads.map(async (read) => current.run({ deadline, need: 'ahead' }, read)));
+}
+
 /** The line of a card about the bystanders that its command went on without. */
 export const describeMissed = (names: readonly string[]): string =>
   `Not checked: ${names.join(', ')}, which ${names.length === 1 ? 'does' : 'do'} not answer.`;

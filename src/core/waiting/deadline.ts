@@ -28,7 +28,7 @@ export interface Awaited {
 export type OnLongWait = (awaited: readonly Awaited[]) => void;
 
 /** How much a command wants an answer. `bystanders.ts` says what each means. */
-export type Need = 'needed' | 'optional' | 'bystander';
+export type Need = 'needed' | 'optional' | 'bystander' | 'ahead';
 
 /** Time is counted in ticks, which are late when the bot itself is busy. So its own load is not held against a node. */
 const TICK_MS = 100;
@@ -80,7 +80,8 @@ export class Deadline {
   #now = 0;
   #lostMs = 0;
   #firstAnswerMs: number | undefined;
-  #hasEnded = false;
+  /** What `askOnce` remembers. It is gone once the command has ended. */
+  answers: Map<string, Promise<unknown>> | undefined = new Map();
 
   /**
    * `onLongWait` is called at each tick at which somebody has kept the command waiting for long. No bystander is given
@@ -116,13 +117,13 @@ export class Deadline {
   }
 
   end(): void {
-    this.#hasEnded = true;
+    this.answers = undefined;
     clearInterval(this.#timer);
   }
 
   /** Returns the answer, or throws Failed as for a node that cannot be reached. */
   async wait<T>(to: Respondent, need: Need, ask: () => Promise<T>): Promise<T> {
-    if (this.#hasEnded) return ask();
+    if (!this.answers || need === 'ahead') return ask();
     const host = this.#hostOf(to);
     const storage = this.#storageOf(to);
     const question = { to, need, host, storage, isComeback: false };

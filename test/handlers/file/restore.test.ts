@@ -118,7 +118,7 @@ describe('file restore', () => {
     };
     const plan = await restore({ from: 'ovh3:gone', overwrite: 'yes' }, { nodes });
     const of = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'gone', guid: expect.any(String), path: CONF };
-    expect(asked).toEqual([['ovh3', of]]);
+    expect(asked).toEqual([['ovh3', { ...of, guid: undefined }]]);
     expect(callOf(plan)).toMatchObject({
       node: 'ovh1',
       verb: 'file.unpack',
