@@ -17,7 +17,7 @@ export const SYNONYMS: Vocabulary['synonyms'] = {
   RESUME: 'resume enable unpause reenable continue reactivate activate',
   END: 'end exit leave finish done over lift clear cancel stop disable off out',
   CHANGE: 'set change edit modify update adjust configure switch make put',
-  GROW: 'resize augment boost grow increase expand extend enlarge bump raise more bigger larger extra scale upgrade shrink reduce decrease lower less smaller double',
+  GROW: 'resize augment boost grow increase expand extend enlarge bump raise more bigger larger extra scale upgrade shrink reduce decrease lower less smaller double halve',
   MOVE: 'migrate move relocate transfer mv shift migration livemigrate vmotion displace',
   REBOOT: 'reboot relaunch restart bounce powercycle cycle',
   SHUTDOWN: 'shutdown shut poweroff powerdown halt',
@@ -31,7 +31,7 @@ export const SYNONYMS: Vocabulary['synonyms'] = {
   BACKUP: 'backup vzdump dump pbs bkp',
   REPLICA: 'replication replicate replica repl pvesr mirror sync synchronise synchronize dr',
   HA: 'ha hamanager highavailability highlyavailable',
-  ALERT: 'alert alarm incident warning notification problem issue',
+  ALERT: 'alert alarm incident warning notification problem issue monitoring',
   MUTE: 'silence mute quiet suppress ignore hush shutup',
   FAILED: 'failed fail failure error broken broke wrong',
   REQUEST: 'request approval plan',
@@ -53,7 +53,7 @@ export const FILLERS = `a an the this that these those it its my our your me us 
   is are am was were be been being do does did has have had can could would will should shall may must there here any
   some all every each everything anything something anyone anybody someone one get got need needs want wants like lets
   let try go ahead right away real up using cluster proxmox pve bascule bot yet other another id
-  help oops sorry urgent urgently actually maybe whole entire anywhere towards says kubectl`;
+  help oops sorry urgent urgently actually maybe whole entire anywhere towards says kubectl both`;
 
 export const USUAL_NAMES = 'notes test web docs data nginx docker cloud temp gateway dashboard';
 
@@ -61,17 +61,19 @@ export const DISTRIBUTIONS =
   'debian ubuntu alpine fedora centos rocky rockylinux alma almalinux arch archlinux opensuse devuan gentoo';
 
 export const OPTION_WORDS: Vocabulary['options'] = {
-  vmid: { labels: 'guest ctid id' },
-  node: { labels: 'on host' },
-  target: { labels: 'to towards onto dest destination' },
-  person: { labels: 'user' },
+  vmid: { labels: 'guest ctid id', synonyms: 'GUEST hostname' },
+  job: { synonyms: 'GUEST vmid id' },
+  id: { synonyms: 'ALERT REQUEST run' },
+  node: { labels: 'on host', synonyms: 'NODE target to' },
+  target: { labels: 'to towards onto dest destination', synonyms: 'NODE' },
+  person: { labels: 'user', synonyms: 'PERSON who' },
   hostname: { labels: 'name as' },
   'rename hostname': { labels: 'name to as' },
-  snapshot: { labels: 'name snap snapname as to' },
+  snapshot: { labels: 'name snap snapname as to', synonyms: 'SNAPSHOT from' },
   template: { labels: 'os distro image ostemplate' },
   image: { labels: 'os distro template' },
-  storage: { labels: 'pool' },
-  'backup run storage': { labels: 'to' },
+  storage: { synonyms: 'STORAGE target to' },
+  'backup run storage': { labels: 'to on' },
   'disk move storage': { labels: 'to pool' },
   cores: { labels: 'CORES cpus vcpus' },
   memory: { kind: 'size', labels: 'MEMORY' },
@@ -80,11 +82,11 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   size: { kind: 'size' },
   volume: { kind: 'volume' },
   instead: { kind: 'volume' },
-  path: { kind: 'path', labels: 'file' },
+  path: { kind: 'path', labels: 'file', synonyms: 'FILE' },
   from: { labels: 'snapshot snap version date' },
-  address: { kind: 'address', labels: 'ip' },
+  address: { kind: 'address', labels: 'ip', synonyms: 'addr ipv4 ip4' },
   gateway: { kind: 'address', labels: 'gw' },
-  domain: { kind: 'domain' },
+  domain: { kind: 'domain', synonyms: 'SITE host' },
   expires: { kind: 'duration', labels: 'for duration ttl expire expiry time' },
   for: { kind: 'duration', labels: 'duration' },
   timeout: { kind: 'duration' },

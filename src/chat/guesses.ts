@@ -2,8 +2,8 @@ import { takesSeveralGuests } from '../commands/guest-lists.ts';
 import type { ParsedCommand } from '../commands/parse.ts';
 import { type Lexicon, makeLexicon } from '../commands/resolver/lexicon.ts';
 import type { Reading } from '../commands/resolver/readings.ts';
-import { hasMisplacedWord, lineOf, resolveLine } from '../commands/resolver/resolve.ts';
-import { type Names, splitLine, type TypedWord } from '../commands/resolver/words.ts';
+import { hasMisplacedWord, lineOf, readingsOf, resolveLine } from '../commands/resolver/resolve.ts';
+import { type Names, namesSomething, recogniseWords, splitLine, type TypedWord } from '../commands/resolver/words.ts';
 import type { Card, CardButton, CardText } from '../core/chat/card.ts';
 import type { IncomingCommand } from '../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
@@ -68,13 +68,16 @@ export class Guesses {
     const resolution = resolveLine(words, this.#lexicon, names);
     if ('limit' in resolution)
       return { card: { title: 'Bascule cannot do that', tone: 'warning', lines: [resolution.limit], private: true } };
-    const readings = 'answer' in resolution ? [resolution.answer] : resolution.offers;
+    const readings = readingsOf(resolution);
     const [best] = readings;
+    const isUnexplained = !best && !parsed && error.failure.why === '' && !this.#beginsAsCommand(words);
+    if (isUnexplained) return { card: notUnderstoodCard(error.failure, words, this.#lexicon, names) };
     if (!best || (parsed && !explainsMore(best, parsed, names))) return undefined;
     if ('answer' in resolution) return { read: best, ask: asIfTyped(best, ask) };
     // The refusal helps somebody who tried to type a command, and not somebody who wrote a sentence.
+    const isSentence = bare.some(([, value]) => this.#lexicon?.fillers.has(value.toLowerCase()));
     const isRefusalRelevant = parsed
-      ? (error.failure.kind === 'not-found' || best.isOneOfSeveral) && hasSameVerb(best, parsed)
+      ? (error.failure.kind === 'not-found' || best.isOneOfSeveral) && hasSameVerb(best, parsed) && !isSentence
       : best.unused.length > 0 && this.#beginsAsCommand(words);
     return { card: this.#offerCard(readings, isRefusalRelevant ? error.failure : undefined, line) };
   }
@@ -87,8 +90,8 @@ export class Guesses {
 
   #beginsAsCommand(words: readonly TypedWord[]): boolean {
     const { aliases, registry } = this.#sources.parts;
-    if (words.some(({ text }) => this.#lexicon?.fillers.has(text.toLowerCase()))) return false;
     const texts = words.map(({ text }) => text.toLowerCase());
+    if (texts.some((text) => this.#lexicon?.fillers.has(text))) return registry.commands.has(`${texts[0]} ${texts[1]}`);
     return registry.menu.some(({ name }) => name.split(' ')[0] === texts[0]) || aliases(texts) !== undefined;
   }
 
@@ -120,6 +123,15 @@ export class Guesses {
       .visibleClusters(person, place)
       .some((cluster) => isJudgedLater || commands.some((one) => contexts.mayRun(one, person, place, cluster)));
   }
+}
+
+function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexicon: Lexicon, names: Names): Card {
+  const [words = []] = recogniseWords(typed, lexicon, names);
+  const unclear = words.filter((word) => !word.isFiller && !namesSomething(word));
+  const topic = unclear.flatMap(({ forms }) => forms).findLast((form) => lexicon.topics.has(form));
+  const card = failureCard({ ...refusal, next: topic ? `{root}help ${topic} lists related commands` : refusal.next });
+  const text = truncate((unclear.length > 0 ? unclear : words).map((word) => word.typed).join(' '), MAX_UNUSED_LENGTH);
+  return { ...card, lines: [cardText`Bascule did not understand “${text}”.`, ...(card.lines ?? [])] };
 }
 
 /** Every reply to a guess shows the exact line. */

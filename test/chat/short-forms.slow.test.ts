@@ -119,10 +119,24 @@ test.each([
   ['run show UPID:ovh1:000A1B2C:0123ABCD:67890ABC:qmstart:200:root@pam', 'Next: /pve task show id:'],
   ['run show id:UPID:ovh1:000A1B2C:0123ABCD:67890ABC:aptupdate::root@pam:', 'It is aptupdate on ovh1'],
   ['pvesr run', 'replication run job:…'],
+  ['shutdown proxy then mongodb', 'shutdown vmid:proxy,mongodb'],
+  ['spin up 3 containers ci-1 ci-2 ci-3', 'ct create hostname:ci-3'],
+  ['cancel that', 'Understood as /pve approval list'],
 ])('%s runs nothing and says: %s', async (typed, says) => {
   const before = await world.asItStands();
   expect(await answer('oscar', typed)).toContain(says);
   expect(await world.asItStands()).toEqual(before);
+});
+
+test.each([
+  ['set 110 dns:192.0.2.53', 'it has no option dns:'],
+  ['file versions 103 /home/anna/My Notes', 'a value with blanks needs quotes'],
+  ['pool create cloud', 'does not create or delete pools'],
+  ['remove tag prod from matomo', 'did not understand “remove tag prod”.\nNext: /pve help tag'],
+])('%s gets no guess, but the explanation: %s', async (typed, says) => {
+  const said = await answer('oscar', typed);
+  expect(said).toContain(says);
+  expect(said).not.toContain('Did you mean');
 });
 
 test('a guessed change calls nobody until its button is pressed, and a viewer gets no button', async () => {

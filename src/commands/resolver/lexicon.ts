@@ -25,6 +25,7 @@ export interface Slot {
   readonly option: CommandOption;
   readonly kind: ValueKind;
   readonly labels: ReadonlySet<string>;
+  readonly synonyms?: ReadonlySet<string>;
   readonly isRequired: boolean;
 }
 
@@ -42,6 +43,7 @@ export interface Lexicon {
   readonly known: ReadonlySet<string>;
   readonly fillers: ReadonlySet<string>;
   readonly asking: ReadonlySet<string>;
+  readonly verbsOfChange: ReadonlySet<string>;
   readonly usualNames: ReadonlySet<string>;
   readonly distributions: ReadonlySet<string>;
   readonly topics: ReadonlySet<string>;
@@ -66,6 +68,7 @@ export function makeLexicon({ commands, shortForms }: CommandRegistry, vocabular
     ...entries.flatMap(({ fitting, slots }) => [fitting, ...slots.map(({ labels }) => labels)]),
     ...limits.flatMap(({ cues }) => cues.flatMap(({ terms }) => terms)),
   ];
+  const changing = entries.filter(({ command }) => command.risk !== 'read').flatMap(({ cues }) => cues);
   return {
     entries,
     limits,
@@ -73,6 +76,7 @@ export function makeLexicon({ commands, shortForms }: CommandRegistry, vocabular
     topics,
     known: new Set([...sets, fillers, topics].flatMap((set) => [...set])),
     asking: wordSet('SHOW', vocabulary),
+    verbsOfChange: new Set(changing.flatMap(({ terms: [verbs = []] }) => [...verbs])),
     usualNames: wordSet(vocabulary.usualNames, vocabulary),
     distributions: wordSet(vocabulary.distributions, vocabulary),
   };
@@ -112,8 +116,7 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   const own = readCues(declared, vocabulary);
   // The bare name must not compete with a cue that has the same words and supplies defaults.
   const hasName = own.some(
-    ({ isWeak, needs, terms }) =>
-      !isWeak &&
+    ({ needs, terms }) =>
       needs.length === 0 &&
       terms.length === verbFirst.length &&
       verbFirst.every((word, index) => terms[index]?.has(word)),
@@ -141,6 +144,7 @@ function slotOf(command: string, name: string, option: CommandOption, vocabulary
     option,
     kind: own?.kind ?? shared?.kind ?? evidentKind(option) ?? (option.takes === 'line' ? 'text' : 'name'),
     labels: wordSet(`${name} ${own?.labels ?? shared?.labels ?? ''}`, vocabulary),
+    synonyms: wordSet(shared?.synonyms ?? '', vocabulary),
     isRequired: isOptionRequired(option),
   };
 }

@@ -3,7 +3,7 @@ import type { ValueKind } from '../../core/commands/vocabulary.ts';
 import { nearestName } from '../suggest-names.ts';
 import { COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
-import { accepts, evidentValue } from './values.ts';
+import { accepts, evidentValue, withDigits } from './values.ts';
 import { isAmong, isUnknown, type Names, namesSomething, type Word } from './words.ts';
 
 /** No date, size or schedule has more words. */
@@ -13,18 +13,20 @@ const AMOUNTS: readonly ValueKind[] = ['size', 'number'];
 /** The bot cannot list all of these, so an unknown word may well be one. */
 const OPEN_KINDS: readonly ValueKind[] = ['name', 'snapshot', 'version', 'unit', 'storage', 'template'];
 /** An unknown word is passed on as one of these, so that the command says that there is none of that name. */
-const LOOKED_UP_KINDS: readonly ValueKind[] = ['guest', 'replication', 'node', 'person'];
+export const LOOKED_UP_KINDS: readonly ValueKind[] = ['guest', 'replication', 'node', 'person'];
 const ID_KINDS: readonly ValueKind[] = ['request', 'run', 'incident', 'silence', 'task'];
-const REMARK_OPENING = /^(?:for|to|since|so|due|while|during|it|we|i|he|she|they)$/;
+const REMARK_OPENING = /^(?:for|to|since|so|due|while|during|before|it|we|i|he|she|they)$/;
 const NO_PROSE = /^-|\d|day\b|tomorrow|night|week|hour|noon|morning/i;
 const NEGATION = /^(?:no|not|dont|without|never|disable)$/;
 
 export const isAmount = ({ kind }: Slot): boolean => AMOUNTS.includes(kind);
+export const isPluralOfGuest = ({ lower }: Word): boolean => /^(?:ct|container|lxc|vm|guest|machine)s$/.test(lower);
 
 /** Gives the words of a line to one cue and to the options of its command, from the surest to the least sure. */
 export class Placement {
   /** An empty value is one that the person still has to give. */
   readonly options: Record<string, string> = {};
+  readonly taken = new Map<Slot, readonly Word[]>();
   readonly free: Set<Word>;
   cost = 0;
   hasCorrectedName = false;
@@ -47,10 +49,12 @@ export class Placement {
     if (!this.#takeNamedOptions()) return false;
     for (const slot of this.#openSlots()) if (slot.kind === 'template') this.#takeEvident(slot);
     for (const word of this.#words) this.#takeLabelled(word);
+    const unlabelled = this.#openSlots();
     for (const slot of this.#openSlots()) if (this.#needsNoLabel(slot)) this.#takeEvident(slot);
     for (const slot of this.#openSlots()) this.#takeMisspelt(slot);
     for (const slot of this.#openSlots()) if (slot.kind !== 'text') this.#takeUnknown(slot);
     for (const slot of this.#openSlots()) if (slot.kind === 'text') this.#takeText(slot);
+    for (const slot of unlabelled) this.#releaseIfMisnamed(slot);
     return this.#cue.needs.every((name) => this.options[name] !== undefined);
   }
 
@@ -87,6 +91,7 @@ export class Placement {
 
   #give(slot: Slot, value: string, words: readonly Word[], cost = 0): true {
     this.options[slot.name] = value;
+    this.taken.set(slot, words);
     for (const word of words) this.free.delete(word);
     this.cost += cost;
     return true;
@@ -102,7 +107,6 @@ export class Placement {
       const isVerbOfChange = index === 0 && this.#entry.command.risk !== 'read';
       if (!exact) this.cost += COSTS.typo;
       else if (isVerbOfChange && !term.has(word.lower.replace(/[-_]/g, ''))) this.cost += COSTS.inflectedVerb;
-      if (word.guest) this.cost += COSTS.fittingWord;
     }
     return true;
   }
@@ -133,13 +137,14 @@ export class Placement {
       const maySelect = !own && isGroupKind(label) && !this.#bareWords().some(({ guest }) => guest);
       const guests = maySelect && slots.find((slot) => slot.kind === 'guest' && accepts(slot, `${label}:${text}`));
       if (guests && this.#give(guests, `${label}:${text}`, [word])) continue;
-      const near = nearestName(
-        label,
-        slots.map(({ name }) => name),
-      );
+      // `nodes:` is a name of its own, and no slip for `notes:`.
+      const open = slots.map(({ name }) => name);
+      const near = word.hasKnownLabel ? undefined : nearestName(label, open);
       const others = slots.filter(
-        ({ labels, name, kind }) =>
-          (labels.has(label) && !word.names.node) || name === near || this.#isOnlyOfKind(word, kind),
+        ({ labels, name, kind, synonyms }) =>
+          (labels.has(label) && (kind === 'node' || !word.names.node)) ||
+          name === near ||
+          (synonyms?.has(label) && word.names[kind]),
       );
       const isTaken = (own ? [own] : others).some(
         (slot) =>
@@ -151,10 +156,17 @@ export class Placement {
     return true;
   }
 
-  #isOnlyOfKind(word: Word, kind: ValueKind): boolean {
-    return (
-      word.label !== 'name' && word.names[kind] !== undefined && !this.#bareWords().some(({ names }) => names[kind])
-    );
+  /** In `dns 192.0.2.53` and `--ostype foo`, the value stands under a name that this command does not have. */
+  #releaseIfMisnamed(slot: Slot): void {
+    const span = this.taken.get(slot) ?? [];
+    if (!span[0]) return;
+    const before = this.#words.slice(0, this.#words.indexOf(span[0]));
+    const hasOnlyShape = isAmount(slot) || slot.kind === 'address';
+    const name = hasOnlyShape ? before.findLast(({ guest, isFiller }) => !guest && !isFiller) : before.at(-1);
+    if (!name || !this.free.has(name) || this.fits(name)) return;
+    if (!hasOnlyShape && (!name.typed.startsWith('-') || span[0].names[slot.kind])) return;
+    delete this.options[slot.name];
+    for (const word of span) this.free.add(word);
   }
 
   /** Takes the longest evident value that begins with this word. */
@@ -170,7 +182,6 @@ export class Placement {
   }
 
   #takeLabelled(label: Word): void {
-    if (label.guest) return;
     for (const slot of this.#openSlots().filter(({ labels }) => isAmong(label, labels))) {
       const isTaken = slot.kind === 'switch' ? this.#takeSwitch(slot, label) : this.#takeBeside(slot, label);
       if (!isTaken) continue;
@@ -181,7 +192,7 @@ export class Placement {
 
   #takeSwitch(slot: Slot, label: Word): boolean {
     const next = this.#beside(label, 1);
-    if (next && /^(?:yes|no|true|false|off|0|1)$/.test(next.lower))
+    if (next && !next.label && /^(?:yes|no|true|false|off|0|1)$/.test(next.lower))
       return this.#give(slot, slot.option.schema.safeParse(next.lower).data ? 'yes' : 'no', [next]);
     const before = this.#words.slice(0, this.#words.indexOf(label)).slice(-4);
     const negation = before.find((word) => this.free.has(word) && (NEGATION.test(word.lower) || word.lower === 'off'));
@@ -192,25 +203,17 @@ export class Placement {
     const at = this.#words.indexOf(label);
     const bare = this.#bareWords();
     const previous = this.#beside(label, -1);
-    if (
-      previous &&
-      NEGATION.test(previous.lower) &&
-      !label.isFiller &&
-      slot.option.schema.safeParse('no').data === false
-    )
-      return this.#give(slot, 'no', [previous]);
+    const isNegated = previous && NEGATION.test(previous.lower) && !label.isFiller;
+    if (isNegated && slot.option.schema.safeParse('no').data === false) return this.#give(slot, 'no', [previous]);
     if (isAmount(slot) && !label.typed.startsWith('-')) {
-      const before = this.#words
-        .slice(0, at)
-        .slice(-4)
-        .filter((word) => bare.includes(word) && !word.guest);
-      if (before.toReversed().some((word) => this.#takeFrom(slot, word))) return true;
+      const before = this.#words.slice(0, at).slice(-4).toReversed();
+      if (before.some((word) => bare.includes(word) && !word.guest && this.#takeFrom(slot, word))) return true;
     }
     for (const word of this.#words.slice(at + 1)) {
-      const isOtherKind = word.guest !== undefined && word.names[slot.kind] === undefined;
+      const isFlagValue = label.typed.startsWith('-') && word === this.#beside(label, 1);
+      const isOtherKind = !isFlagValue && word.guest !== undefined && word.names[slot.kind] === undefined;
       if (bare.includes(word) && !isOtherKind) {
         if (this.#takeFrom(slot, word)) return true;
-        const isFlagValue = label.typed.startsWith('-') && word === this.#beside(label, 1);
         if (isFlagValue && accepts(slot, word.text)) return this.#give(slot, word.text, [word]);
         const isName = OPEN_KINDS.includes(slot.kind) && !word.isFiller && !this.fits(word) && !namesSomething(word);
         // The first unknown word of `snapshot notes v2` is the guest.
@@ -232,26 +235,22 @@ export class Placement {
   #takeEvident(slot: Slot): void {
     const home = this.#words.find(({ guest }) => guest)?.guest?.node;
     const hasGuest = this.#entry.slots.some(({ kind }) => kind === 'guest');
+    const opening = this.#words.find(({ isFiller }) => !isFiller);
     const candidates = this.#bareWords().filter((word) => {
-      const lacksUnit = /^\d+$/.test(word.text) && !/^[mgt]/.test(this.#beside(word, 1)?.lower ?? '');
+      const lacksUnit =
+        /^\d+$/.test(withDigits(word.lower)) && !/^(?!machine|guest)[mgt]/.test(this.#beside(word, 1)?.lower ?? '');
       if (isAmount(slot))
         return (!word.guest || slot.name === 'vmid') && !(slot.kind === 'size' && lacksUnit && !slot.isRequired);
       // In `move wiki off ovh1`, the node only says where the guest is.
-      if (slot.kind === 'node')
-        return (
-          !hasGuest ||
-          word.names.node !== home ||
-          (slot.isRequired &&
-            !this.#words.some((other) => other.lower === 'from' || (other !== word && other.names.node)))
-        );
+      if (slot.kind === 'node') {
+        const hasOther = this.#words.some((other) => other.lower === 'from' || (other !== word && other.names.node));
+        return !hasGuest || word.names.node !== home || (slot.isRequired && !hasOther);
+      }
       // A cluster may be called `off`.
       if (slot.kind === 'cluster') return word.forms.length === 0;
-      return (
-        word.guest !== undefined ||
-        slot.kind === 'choice' ||
-        !namesSomething(word) ||
-        !(word.isFiller || this.fits(word))
-      );
+      // `stop the backup` does not ask for a backup in that mode.
+      if (slot.kind === 'choice') return this.#entry.command.risk === 'read' || word !== opening;
+      return !namesSomething(word) || !(word.isFiller || this.fits(word));
     });
     // A word that can be nothing else comes before one that the vocabulary has too.
     const isAmbiguous = (word: Word) => Number(namesSomething(word) && word.forms.length > 0);
@@ -290,7 +289,7 @@ export class Placement {
     if (word === this.#words[0] || word.typed.startsWith('-')) return false;
     if (slot.kind === 'person' && (this.#cue.isWeak || !/^[a-z]+$/.test(word.lower))) return false;
     if (/^\d/.test(word.text)) return slot.kind === 'guest' && /^\d+$/.test(word.text);
-    if (slot.kind === 'node') return /\d$/.test(word.text);
+    if (slot.kind === 'node') return /\d$/.test(word.text) && !this.#words.some(isPluralOfGuest);
     return (
       this.#isWanted(slot) ||
       (slot.kind === 'guest' && /^(?:of|for|on|to|from)$/.test(this.#beside(word, -1)?.lower ?? ''))
@@ -304,14 +303,18 @@ export class Placement {
       if (isStartOfName(first) && span.length === 1 && word.isFiller) continue;
       const belongs = isStartOfName(first)
         ? !word.isFiller && !namesSomething(word)
-        : isUnknown(word) && slot.isRequired;
+        : isUnknown(word) && slot.isRequired && !this.#words.some(isPluralOfGuest);
       if (!belongs || !this.#bareWords().includes(word) || !/^[a-z]+$/i.test(word.typed)) break;
       span.push(word);
     }
     const name = span.map(({ text }) => text.replaceAll(' ', '-')).join('-');
     if (slot.kind === 'snapshot' && /^(?:yesterday|today|morning)$/.test(first.lower)) return false;
     if (slot.kind === 'unit' && (name !== first.text || first === this.#words[0])) return false;
-    if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(name)) return false;
+    if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(withDigits(name))) return false;
+    // These places are those of verbs: `create pool`, `pool create`, `and reboot`.
+    const followsNoun = first === this.#words[1] && isAmong(this.#words[0]!, slot.labels);
+    const isVerb = followsNoun || /^(?:and|then|please|)$/.test(this.#beside(first, -1)?.lower ?? '');
+    if (isVerb && !first.mayBeName && !isStartOfName(first)) return false;
     if (!accepts(slot, name)) return false;
     this.hasUnknownName ||= slot.kind !== 'name';
     return this.#give(slot, name, span, cost);
@@ -320,13 +323,8 @@ export class Placement {
   /** The end of `reboot wiki for the new kernel` or `stop wiki, it hangs` says why. A number or a time would say more. */
   #closingRemark(): Word[] {
     const bare = this.#bareWords();
-    const isProse = (word: Word) =>
-      bare.includes(word) &&
-      !word.guest &&
-      !word.names.node &&
-      !word.names.person &&
-      !word.names.path &&
-      !NO_PROSE.test(word.typed);
+    const isTarget = ({ names }: Word) => names.guest ?? names.node ?? names.person ?? names.path;
+    const isProse = (word: Word) => bare.includes(word) && !isTarget(word) && !NO_PROSE.test(word.typed);
     const tail = this.#words.slice(this.#words.findLastIndex((word) => !isProse(word)) + 1);
     const start = tail.findIndex(
       (word) => REMARK_OPENING.test(word.lower) || this.#beside(word, -1)?.typed.endsWith(','),

@@ -3,9 +3,9 @@ import type { ListedKind } from '../../core/commands/vocabulary.ts';
 import type { ParsedCommand } from '../parse.ts';
 import { ALLOWANCE_PER_WORD, COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
-import { isAmount, Placement } from './placement.ts';
-import { resultingSize } from './values.ts';
-import { guestNamed, isAmong, type KnownGuest, type Names, namesSomething, type Word } from './words.ts';
+import { isAmount, isPluralOfGuest, LOOKED_UP_KINDS, Placement } from './placement.ts';
+import { accepts, resultingSize, withDigits } from './values.ts';
+import { guestNamed, isAmong, isUnknown, type KnownGuest, type Names, namesSomething, type Word } from './words.ts';
 
 /** One way to understand a line. An option with an empty value is one that the person still has to give. */
 export interface Reading extends ParsedCommand {
@@ -28,18 +28,21 @@ export interface Reading extends ParsedCommand {
 type Variant = Pick<Reading, 'options' | 'about' | 'isOneOfSeveral'>;
 
 export const MAX_READINGS = 3;
+/** What may stand between two targets, with the word before it. After any other, a name has another role. */
+const JOINT = / (?:and|&|\+|plus|first|then|also|next|finally|afterwards|before|the)$|^and (?:to|on|of|for|from)$/;
 
 /** Reads a line by one cue. There are several readings if it names several guests, or leaves a choice. */
 export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
   if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
-  if (words.some((word) => isAmong(word, cue.excluded))) return [];
+  if (words.some((word) => isAmong(word, cue.excluded) || cue.excluded.has(word.label ?? ''))) return [];
   const placement = new Placement(words, entry, cue);
   if (!placement.place(names)) return [];
   const { free, options } = placement;
   const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
   // `102 wiki on ovh1` says the same three times.
-  for (const word of free) if (guest && (word.guest === guest || word.names.node === guest.node)) free.delete(word);
+  for (const word of free)
+    if (guest && (word.guest === guest || (word.names.node === guest.node && !word.label))) free.delete(word);
   if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
   for (const slot of entry.slots) {
     const value = options[slot.name];
@@ -49,12 +52,15 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   for (const [name, value] of Object.entries(cue.defaults)) options[name] ??= value.replace('{now}', names.now);
   for (const { isRequired, name } of entry.slots) if (isRequired) options[name] ??= '';
 
-  const proposed = proposeValues(placement, entry, words, guest, names);
-  const variants = proposed ?? forEachTarget(placement, entry, words);
+  const lacksRequest = entry.slots.some(({ kind, name }) => kind === 'request' && options[name] === '');
+  if (lacksRequest && names.listed.request?.length === 0) return [];
+  const several = forEachTarget(placement, entry, words);
+  const proposed = several ? undefined : proposeValues(placement, entry, words, guest, names);
+  const variants: readonly Variant[] = several ?? proposed ?? [{ options: {} }];
   const unfiltered = [...free].filter((word) =>
     Object.keys(word.names).some((kind) => entry.lackingFilters.has(`{${kind}}`)),
   );
-  const left = [...free].filter((word) => !word.isFiller && !unfiltered.includes(word));
+  const left = words.filter((word) => free.has(word) && !word.isFiller && !unfiltered.includes(word));
   const unused = left.filter((word) => !placement.fits(word));
   // Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything.
   const hasProse = unused.some(({ label, typed }) => label === undefined && !typed.startsWith('-'));
@@ -64,9 +70,8 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
   for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
   cost += unfiltered.length * COSTS.unfilteredName;
-  const explained = words.filter(
-    (word) => !unused.includes(word) && !unfiltered.includes(word) && !(word.isFiller && free.has(word)),
-  ).length;
+  const passedOver = words.filter((word) => word.isFiller && free.has(word));
+  const explained = words.length - new Set([...unused, ...unfiltered, ...passedOver]).size;
   const isProposal = proposed !== undefined || placement.hasCorrectedName;
   return variants
     .map(({ options: own, ...notes }) => {
@@ -114,25 +119,34 @@ function costOfUnused(word: Word): number {
   return word.forms.length > 0 && !word.typed.startsWith('-') ? COSTS.foreignWord : COSTS.unusedWord;
 }
 
-/** `start 115 and 120` becomes a line for each guest, unless the option takes a list. */
-function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: readonly Word[]): readonly Variant[] {
-  // After a preposition, a name has another role than the first.
-  const isListed = (word: Word) =>
-    word.label === undefined && !/^(?:to|from|on|in|into|of|for)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
-  const { free, options } = placement;
-  for (const { isRequired, kind, name, option } of slots) {
-    const first = options[name];
-    if (!first || !['guest', 'replication', 'person', 'node'].includes(kind)) continue;
-    const others = [...free].filter((word) => word.names[kind] && isListed(word) && !placement.fits(word));
-    const values = [first, ...others.flatMap((word) => word.names[kind] ?? [])];
+/** `start 115 and 120` becomes a line for each guest, unless the option takes a list. Both keep the typed order. */
+function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: readonly Word[]) {
+  const { free, options, taken } = placement;
+  let variants: readonly Variant[] | undefined;
+  for (const [slot, [first]] of taken) {
+    const { isRequired, kind, name, option } = slot;
+    const isNew = name === 'hostname' && isRequired && words.some(isPluralOfGuest);
+    if (!first || !options[name] || !(isNew || LOOKED_UP_KINDS.includes(kind))) continue;
+    const nameOf = (word: Word) => {
+      if (word === first) return options[name];
+      if (!isNew) return word.names[kind] ?? word.nearNames?.[kind];
+      return isUnknown(word) && /^[a-z]/.test(withDigits(word.lower)) && accepts(slot, word.text) && word.text;
+    };
+    const targets = words.filter((word) => word === first || (free.has(word) && !word.label && nameOf(word)));
+    const span = words.slice(words.indexOf(targets[0]!), words.indexOf(targets.at(-1)!) + 1);
+    const joins = (word: Word, at: number) =>
+      nameOf(word) || JOINT.test(`${span[at - 1]?.lower} ${word.lower}`) || (placement.fits(word) && !word.isFiller);
+    if (targets.length < 2 || !span.every(joins)) continue;
+    const values = targets.flatMap((word) => nameOf(word) || []);
     const takesList = Array.isArray(option.schema.safeParse(values.join(',')).data);
-    const isDestination = kind === 'node' && slots[0]?.name !== name && !isRequired;
-    if (others.length === 0 || (!takesList && (isDestination || values.length > MAX_READINGS))) continue;
-    for (const word of others) free.delete(word);
-    if (takesList) return [{ options: { [name]: values.join(',') } }];
-    return values.map((value) => ({ options: { [name]: value }, isOneOfSeveral: true }));
+    const isDestination = kind === 'node' && slots[0] !== slot && !isRequired;
+    if (!takesList && (variants || isDestination || values.length > MAX_READINGS)) continue;
+    for (const word of free)
+      if (span.includes(word) || withDigits(word.lower) === `${values.length}`) free.delete(word);
+    if (takesList) options[name] = values.join(',');
+    else variants = values.map((value) => ({ options: { [name]: value }, isOneOfSeveral: true }));
   }
-  return [{ options: {} }];
+  return variants;
 }
 
 /** Where one value is missing and the bot knows the choices, it proposes those that the line describes best. */

@@ -1,4 +1,4 @@
-import { shownCommandName, takesSetTime } from '../../core/commands/command.ts';
+import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
 import { formatCommandLine } from '../format-command-line.ts';
 import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
@@ -19,11 +19,44 @@ export type Resolution =
   /** Why the bot cannot do this. */
   | { readonly limit: string };
 
+const NEGATION = /\b(?:do not|don['’]?t|never|except|excluding|(?:all|everything) but)\b/i;
+const MAX_NAMESAKES = 3;
+
 export const lineOf = ({ command, options }: ParsedCommand): string =>
   formatCommandLine(shownCommandName(command), options);
 
-/** A line that says when is never offered as a change that would run at once. */
+export function readingsOf(resolution: Resolution): readonly Reading[] {
+  if ('limit' in resolution) return [];
+  return 'answer' in resolution ? [resolution.answer] : resolution.offers;
+}
+
+/** A guest may be called `backup`. Such a word is that guest wherever this explains the whole line. */
 export function resolveLine(typed: readonly TypedWord[], lexicon: Lexicon, names: Names): Resolution {
+  const all = withEachRole(typed, lexicon, names).map((words) => resolveWithTime(words, lexicon, names));
+  const whole = all.filter((one) => readingsOf(one)[0]?.unused.length === 0);
+  const [best] = whole.flatMap(readingsOf);
+  // `show backup wiki` and `delete backup wiki` are about a backup, and not about showing or destroying two guests.
+  const yields = best?.isOneOfSeveral && ['read', 'destructive'].includes(best.command.risk);
+  const rival = whole.find((one) => yields && readingsOf(one)[0]?.command !== best.command);
+  return rival ?? whole[0] ?? all.find((one) => 'limit' in one || readingsOf(one).length > 0) ?? { offers: [] };
+}
+
+/** Returns the line, and its variants in which names of guests are words of the vocabulary. Those in a list stay guests. */
+function withEachRole(typed: readonly TypedWord[], lexicon: Lexicon, names: Names) {
+  const isListed = (at: number) => [at - 1, at + 1].some((index) => /^(?:and|then)$/i.test(typed[index]?.text ?? ''));
+  const isKnown = (word: TypedWord) => recogniseWords([{ ...word, isNoGuest: true }], lexicon, names)[0]?.[0]?.forms[0];
+  const namesakes = typed.filter((word, at) => guestNamed(word.text, names.guests) && isKnown(word) && !isListed(at));
+  // A line that opens with `backup wiki` has its verb there.
+  const start = typed.findIndex(({ text }) => !lexicon.fillers.has(text.toLowerCase()));
+  const verb = guestNamed(typed[start + 1]?.text ?? '?', names.guests) && namesakes.find((one) => one === typed[start]);
+  const lines = [typed.map((word) => (word === verb ? { ...word, isNoGuest: true } : word))];
+  for (const word of namesakes.slice(0, MAX_NAMESAKES))
+    lines.push(...lines.map((line) => line.map((one) => (one === word ? { ...one, isNoGuest: true } : one))));
+  return lines;
+}
+
+/** A line that says when is never offered as a change that would run at once. */
+function resolveWithTime(typed: readonly TypedWord[], lexicon: Lexicon, names: Names): Resolution {
   const phrase = findTimePhrase(typed, names);
   const timed = phrase.length > 0 ? readForSetTime(typed, phrase, lexicon, names) : [];
   if (timed.length > 0) return { offers: timed };
@@ -45,10 +78,8 @@ function readForSetTime(typed: readonly TypedWord[], phrase: readonly TypedWord[
   const rest = resolveWords(others, lexicon, { ...names, durationUntil: () => undefined });
   const readings = 'offers' in rest ? rest.offers : [];
   if (!readings[0] || !takesSetTime(readings[0].command)) return [];
-  const time = phrase
-    .map(({ text }) => text)
-    .join(' ')
-    .replace(/^(?:at|on) /i, '');
+  const texts = phrase.map(({ text }) => text);
+  const time = texts.join(' ').replace(/^(?:at|on) /i, '');
   return readings
     .filter(({ command }) => takesSetTime(command))
     .map((reading): Reading => {
@@ -66,23 +97,22 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   const spellings = recogniseWords(typed, lexicon, names);
   const [words = []] = spellings;
   const permission = askedPermission(typed, lexicon, names);
-  const ranked = rankReadings(spellings, lexicon, names);
+  // A line that begins with the noun and verb of a command keeps that command.
+  const opening = `${typed[0]?.typed} ${typed[1]?.typed}`.toLowerCase();
+  const namesOf = (command: Command) => [command.name, shownCommandName(command), ...(command.shortFor ?? [])];
+  const own = lexicon.entries.filter(({ command }) => namesOf(command).includes(opening));
+  const ranked = rankReadings(spellings, own.length > 0 ? { ...lexicon, entries: own } : lexicon, names);
   const [best, second] = ranked;
-  if (!best || best.isWeak || best.unused.length > 0 || hasGaps(best)) {
+  if (own.length === 0 && (!best || best.isWeak || best.unused.length > 0 || hasGaps(best))) {
     const limit = lexicon.limits.find(({ cues }) => cues.some((cue) => meetsLimit(words, cue)));
     if (limit) return { limit: limit.says };
   }
   if (permission) return { offers: permission };
-  if (!best) return helpOnTopic(words, lexicon);
+  if (!best) return own.length > 0 ? { offers: [] } : helpOnTopic(words, lexicon);
   const isQuestion = words.some((word) => isAmong(word, lexicon.asking));
   // `run backup` lacks its guest, but is no question about backups.
-  const unfinished = ranked.find(
-    (one) =>
-      one.command.risk !== 'read' &&
-      hasGaps(one) &&
-      one.unused.length === 0 &&
-      one.cost - COSTS.missingValue < best.cost,
-  );
+  const changes = ranked.filter(({ command, unused }) => command.risk !== 'read' && unused.length === 0);
+  const unfinished = changes.find((one) => (hasGaps(one) || one.about) && one.cost - COSTS.missingValue < best.cost);
   if (unfinished && !isQuestion && best.command.risk === 'read' && !hasGaps(best))
     return { offers: [unfinished, best] };
   // A word beside a path may be a part of it.
@@ -105,31 +135,41 @@ export const hasGaps = ({ options }: ParsedCommand): boolean => Object.values(op
 /** Of each command, only the readings with its lowest cost are kept. */
 function rankReadings(spellings: readonly Word[][], lexicon: Lexicon, names: Names): readonly Reading[] {
   const readings = lexicon.entries.flatMap((entry) => {
-    const all = spellings.flatMap((words) => entry.cues.flatMap((cue) => readByCue(words, entry, cue, names)));
+    const all = spellings.flatMap((words) =>
+      entry.cues.flatMap((cue) => readByCue(words, entry, cue, names)).filter((one) => !isPoor(one, words, lexicon)),
+    );
     const lowest = Math.min(...all.map(({ cost }) => cost));
     return [...new Map(all.filter(({ cost }) => cost === lowest).map((one) => [lineOf(one), one])).values()];
   });
-  const opensAgainstChange = (word: Word) =>
-    spellings.some(([first]) => first === word) && isAmong(word, lexicon.asking);
-  const isAgainstLine = ({ command, unused }: Reading) => {
-    if (command.risk === 'read') return false;
-    // `delete the logs of wiki` is no reason to offer its destruction.
-    if (
-      command.risk === 'destructive' &&
-      unused.some(({ typed }) => /^[a-z/@<]/i.test(typed) && !typed.includes(':')) &&
-      command.shortFor
-    )
-      return true;
-    return unused.some((word) => opensAgainstChange(word) || /^(?:don['’]?t|never)$/i.test(word.typed));
-  };
   // Among equals, the change comes first: a question would have said that it is one.
   const onlyReads = ({ command }: Reading) => Number(command.risk === 'read');
-  const ranked = readings
-    .filter((reading) => !isAgainstLine(reading))
-    .sort((a, b) => a.cost - b.cost || onlyReads(a) - onlyReads(b));
+  const ranked = readings.sort((a, b) => a.cost - b.cost || onlyReads(a) - onlyReads(b));
   // A name that nothing is known to have is no rival for a reading that explains every word without it.
   const isExplained = ranked[0]?.unused.length === 0 && !ranked[0].hasUnknownName;
   return ranked.filter(({ hasUnknownName }) => !(isExplained && hasUnknownName));
+}
+
+/** Such a reading would do something else than the line says, so it is not even offered. */
+function isPoor(reading: Reading, words: readonly Word[], { asking, verbsOfChange }: Lexicon): boolean {
+  const { command, unused } = reading;
+  const [first, second] = words.slice(words.findIndex(({ isFiller }) => !isFiller));
+  const isVerb = (word: Word) => [first, second].includes(word) && verbsOfChange.has(word.typed.toLowerCase());
+  if ((!first?.guest && unused.some(isVerb)) || (unused[0] === words[0] && hasGaps(reading))) return true;
+  // `/srv/Shared Docs` is one path, and its first word would be another file.
+  const next = words.filter(({ typed }) => typed !== 'file').find((_, at, all) => all[at - 1]?.names.path);
+  if (next && (unused.includes(next) ? /^\w[^:]*$/ : /^[A-Z][a-z]+$/).test(next.typed)) return true;
+  if (command.risk === 'read') return unused.some(({ names }) => names.path);
+  const passedOver = words.filter((word) => word.isFiller || unused.includes(word)).map(({ typed }) => typed);
+  if (NEGATION.test(passedOver.join(' ')) || (unused[0] === first && isAmong(first!, asking))) return true;
+  const isEssential = (word: Word) => {
+    const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
+    if (word.guest || (/^(?:not|after)$/.test(word.lower) && (after?.guest || after?.names.node))) return true;
+    // `delete the logs of wiki` and `stop nginx on proxy` are not about the whole guest.
+    if (command.shortFor && command.risk === 'destructive') return /^[a-z/@<][^:]*$/i.test(word.typed);
+    const isPart = /^(?:on|in|of|for)$/.test(after?.lower ?? '') && rest.some(({ guest }) => guest);
+    return (isPart || word.names.unit) && (command.shortFor || word.forms.length > 0);
+  };
+  return (command.shortFor !== undefined || !hasGaps(reading)) && unused.some(isEssential);
 }
 
 /** `can I reboot wiki` asks about a right, or politely for the reboot. `can nina reboot wiki` only asks. */
@@ -157,7 +197,7 @@ function askedPermission([first, who, ...rest]: readonly TypedWord[], lexicon: L
 }
 
 function meetsLimit(words: readonly Word[], { excluded, needs, terms }: Cue): boolean {
-  const hasTerm = (term: ReadonlySet<string>) => words.some((word) => !word.guest && isAmong(word, term));
+  const hasTerm = (term: ReadonlySet<string>) => words.some((word) => isAmong(word, term));
   if (hasTerm(excluded)) return false;
   return terms.every(hasTerm) && needs.every((kind) => words.some(({ names }) => kind in names));
 }

@@ -14,7 +14,7 @@ const TIME = new RegExp(`^(?:${DAY_WORDS}(?:(?: at |[ t])${CLOCK})?|${CLOCK}|lat
 const matching = (shape: RegExp) => (text: string) => (shape.test(text) ? text : undefined);
 
 const NUMBER_WORDS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine', 'ten'];
-const withDigits = (word: string): string => String(NUMBER_WORDS.indexOf(word) + 1 || word);
+export const withDigits = (word: string): string => String(NUMBER_WORDS.indexOf(word) + 1 || word);
 
 function asTime(text: string): string | undefined {
   if (/^(?:last night|overnight)$/.test(text)) return 'yesterday';

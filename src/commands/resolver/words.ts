@@ -6,7 +6,7 @@ import { isNumberWithUnit } from '../option-kinds.ts';
 import { tokenizeCommand } from '../tokens.ts';
 import type { Lexicon } from './lexicon.ts';
 
-/** This file finds all that each word of a line may be. A guest may be called `proxy`, so only a reading decides. */
+/** This file finds all that each word of a line may be. Only a reading decides between them. */
 
 export interface KnownGuest {
   readonly vmid: number;
@@ -40,6 +40,8 @@ export interface TypedWord {
   readonly text: string;
   readonly label?: string | undefined;
   readonly isQuoted?: boolean;
+  /** It is taken for a word of the vocabulary, even if a guest has this name. */
+  readonly isNoGuest?: boolean;
 }
 
 type Values = Partial<Record<ValueKind, string>>;
@@ -50,6 +52,7 @@ export interface Word extends TypedWord {
   readonly forms: readonly string[];
   readonly isFiller: boolean;
   readonly mayBeName: boolean;
+  readonly hasKnownLabel: boolean;
   readonly names: Values;
   readonly guest: KnownGuest | undefined;
   /** What an unknown word would be or name without its typo. */
@@ -174,10 +177,14 @@ function withoutTypo(lower: string, candidates: readonly string[]): string | und
   const digitsOf = (text: string) => text.replace(/\D/g, '');
   const isAlike = (other: string) =>
     other[0] === lower[0] && Math.abs(other.length - lower.length) < 2 && digitsOf(other) === digitsOf(lower);
-  return findClosestMatch(lower, candidates.filter(isAlike));
+  // `strat` is rather `start` than `stat`.
+  const differs = (other: string) => Number([...other].sort().join() !== [...lower].sort().join());
+  const alike = candidates.filter(isAlike).sort((a, b) => differs(a) - differs(b));
+  return findClosestMatch(lower, alike);
 }
 
-function recognise(word: TypedWord, lexicon: Lexicon, names: Names): Word {
+function recognise(word: TypedWord, lexicon: Lexicon, visible: Names): Word {
+  const names = word.isNoGuest ? { ...visible, guests: [] } : visible;
   const lower = word.text.toLowerCase();
   const isPlain = word.label === undefined && !word.isQuoted;
   const forms = isPlain ? formsOf(lower, lexicon) : [];
@@ -187,7 +194,10 @@ function recognise(word: TypedWord, lexicon: Lexicon, names: Names): Word {
   const guest = guestNamed(word.text, names.guests);
   const isFiller = !guest && isPlain && !word.typed.startsWith('-') && lexicon.fillers.has(lower);
   const mayBeName = forms.length === 0 || lexicon.usualNames.has(lower);
-  const found = { ...word, mayBeName, lower, forms, isFiller, guest, names: values };
+  const hasKnownLabel = lexicon.known.has(word.label ?? '');
+  const found = { ...word, mayBeName, hasKnownLabel, lower, forms, isFiller, guest, names: values };
+  // A guest called `backup` keeps nothing by which a rule could take it for that word.
+  if (guest && forms.length > 0) return { ...found, mayBeName: true, forms: [], lower: `#${guest.vmid}` };
   if (!isPlain || forms.length > 0 || namesSomething(found) || !/^[a-z][\w-]{2,40}$/.test(lower)) return found;
   const guestNames = names.guests.map(({ name }) => name);
   const begun = guestNames.filter((name) => lower.length > 3 && name.startsWith(lower));
@@ -213,18 +223,19 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
       const isJoinedCommand =
         index === 0 && parts.length > 1 && parts.every((part) => formsOf(part, lexicon).length > 0);
       if (isJoinedCommand && label === '' && !guestNamed(text, names.guests)) return parts.map(plainWord);
-      const isGuestAndPlace = label !== '' && /^\/|^\d+$/.test(text) && guestNamed(label, names.guests);
+      const isOption = lexicon.entries.some(({ command }) => Object.hasOwn(command.options, label));
+      const isGuestAndPlace = label !== '' && !isOption && /^\/|^\d+$/.test(text) && guestNamed(label, names.guests);
       return isGuestAndPlace ? [label, text].map(plainWord) : [word];
     })
     .map((word) => recognise(word, lexicon, names));
   const joined: Word[] = [];
   for (const word of words) {
     const last = joined.at(-1);
-    const starts = last && !last.label && !word.label ? [last.lower, ...last.forms] : [];
+    const starts = last && !last.label && !word.label && !last.guest && !word.guest ? [last.lower, ...last.forms] : [];
     const forms = starts.flatMap((start) => formsOf(start + word.lower, lexicon));
     if (!last || forms.length === 0) joined.push(word);
     else {
-      const pair = { typed: `${last.typed} ${word.typed}`, text: last.text + word.text };
+      const pair = { typed: `${last.typed} ${word.typed}`, text: last.text + word.text, isNoGuest: true };
       joined[joined.length - 1] = { ...recognise(pair, lexicon, names), forms };
     }
   }

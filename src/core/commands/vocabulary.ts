@@ -44,6 +44,8 @@ export interface OptionWords {
   readonly kind?: ValueKind;
   /** Besides the option's name, these words announce its value. */
   readonly labels?: string;
+  /** These stand for its name only in `name:value`, and only if the value is known to be of its kind. */
+  readonly synonyms?: string;
 }
 
 export interface Vocabulary {

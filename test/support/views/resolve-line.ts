@@ -54,8 +54,10 @@ const describe = (reading: Reading): string =>
   [lineOf(reading), ...reading.unused.map(({ typed }) => `[${typed}]`)].join(' ');
 
 /** `= line` is answered at once, and `line | line` is offered. Words that were left out stand in brackets. */
-export function resolved(line: string): string {
-  const resolution = resolutionOf(line);
+export const resolved = (line: string): string => resolvedAmong(names, line);
+
+export function resolvedAmong(known: Names, line: string): string {
+  const resolution = resolveLine(splitLine(line), lexicon, known);
   if ('limit' in resolution) return `cannot: ${resolution.limit.split('. ')[0]}`;
   if ('answer' in resolution) return `= ${describe(resolution.answer)}`;
   return resolution.offers.map(describe).join(' | ') || 'nothing';
