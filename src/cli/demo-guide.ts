@@ -3,7 +3,7 @@ import type { Guide, GuideStep } from '../../adapters/web/index.ts';
 import type { AuditEntry } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import { RUN_IT } from '../core/text/common-words.ts';
-import { howToCall } from './how-to-call.ts';
+import { howToSetUp } from './how-to-call.ts';
 
 /** Makes the guided tour of the demo. The simulated cluster and the audit show which of its steps are done. */
 export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>): Guide {
@@ -20,7 +20,7 @@ export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>)
       ...updateSteps(audit),
       ...failedNodeSteps(simulator, audit),
     ],
-    afterwards: howToCall('init'),
+    afterwards: howToSetUp(),
   };
 }
 

@@ -21,7 +21,7 @@ import { saveBackupNights } from '../incidents/backup-nights.ts';
 import { connectSsh } from './connect-ssh.ts';
 import { demoGuide } from './demo-guide.ts';
 import { demoPanel } from './demo-panel.ts';
-import { howToCall } from './how-to-call.ts';
+import { howToSetUp } from './how-to-call.ts';
 import { type OptionValues, readPortOption, readPveOption } from './option-values.ts';
 import { print } from './print.ts';
 import { exitOnBrokenStore, stopOnSignal } from './start.ts';
@@ -33,7 +33,7 @@ export async function runDemo(options: OptionValues): Promise<void> {
   stopOnSignal(makeLog('warn'), stop);
   print(`Bascule demo: ${url}`);
   print(`A shell on one of its nodes: bash --rcfile ${join(shells, 'ovh3')}`);
-  print(`For your own cluster: ${howToCall('init')}`);
+  print(`For your own cluster: ${howToSetUp()}`);
 }
 
 const { timeZone: zone } = Intl.DateTimeFormat().resolvedOptions();

@@ -12,6 +12,9 @@ function isOnPath(env: NodeJS.ProcessEnv): boolean {
   return command !== undefined && realpathSync(command) === findProgramFiles().launcher;
 }
 
+/** A checkout runs its sources. */
+const isCheckout = (): boolean => existsSync(join(import.meta.dirname, '../main.ts'));
+
 /** Writes what people type for `bascule` where this runs, so that the line can be copied as it is. */
 export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): string {
   if (isUnderCompose(env)) return `bascule ${verb}`;
@@ -19,10 +22,15 @@ export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): s
   // The command that `bascule init --service` installs sets this.
   if (env['BASCULE_COMMAND'] !== undefined) return `sudo bascule ${verb}`;
   if (isOnPath(env)) return env['SUDO_USER'] === undefined ? `bascule ${verb}` : `sudo bascule ${verb}`;
-  // A checkout runs its sources.
-  const isCheckout = existsSync(join(import.meta.dirname, '../main.ts'));
   // With --no, npx never fetches a package of that name from a registry.
-  return isCheckout ? `npm run --silent bascule -- ${verb}` : `npx --no bascule ${verb}`;
+  return isCheckout() ? `npm run --silent bascule -- ${verb}` : `npx --no bascule ${verb}`;
+}
+
+/** Writes the way from the demo to a real cluster. In a clone it is the README's, which installs the program first. */
+export function howToSetUp(): string {
+  if (!isCheckout()) return howToCall('init');
+  const sudo = process.getuid?.() ? 'sudo ' : '';
+  return `${sudo}npm install --global --install-links . && ${sudo}bascule init`;
 }
 
 /** Says in a sentence how the bot can go on without this terminal. */
