@@ -6,7 +6,7 @@
 const fs = require('fs');
 const path = require('path');
 
-/** The oldest Node that runs Bascule itself. `engines` in package.json says the same. */
+/** The oldest Node that runs Bascule itself. `engines` in package.json names the older ones that can install it. */
 const OLDEST_MAJOR = 24;
 const OLDEST_MINOR = 21;
 const OLDEST_NODE = `${OLDEST_MAJOR}.${OLDEST_MINOR}`;

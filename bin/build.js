@@ -5,6 +5,7 @@
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { hashSources, SOURCE_FOLDERS } from '../src/cli/systemd/build-id.cjs';
+import { isInstallingClone, whyNoPackage } from './packing.js';
 
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
@@ -75,6 +76,12 @@ function copyAssets() {
   }
 }
 
+const refusal = whyNoPackage(root);
+if (refusal) {
+  process.stderr.write(`${refusal}\n`);
+  process.exit(1);
+}
+
 try {
   await compileSources();
   copyAssets();
@@ -83,8 +90,7 @@ try {
   writeFileSync(join(dist, 'main.js'), "#!/usr/bin/env node\nimport './bascule.cjs';\n");
 } catch (error) {
   // `npm ci --omit=dev` runs `prepare` too. It installs no bundler, and needs none: a checkout runs its sources.
-  const isInstall = ['ci', 'install'].includes(process.env['npm_command'] ?? '');
   const { code } = /** @type {NodeJS.ErrnoException} */ (error);
-  if (!isInstall || code !== 'ERR_MODULE_NOT_FOUND') throw error;
+  if (!isInstallingClone(root) || code !== 'ERR_MODULE_NOT_FOUND') throw error;
   process.stdout.write('dist/ was not built, since the development packages are not installed.\n');
 }

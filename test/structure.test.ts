@@ -146,7 +146,7 @@ test('the top level holds only what the design names and what tools demand', ({ 
     'bin src handlers adapters policies test docs .ci .github',
     'README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE bascule.example.yaml',
     'package.json package-lock.json tsconfig.json biome.json .oxlintrc.json .editorconfig Dockerfile .dockerignore',
-    'compose.yaml .git-blame-ignore-revs .gitattributes .gitignore',
+    'compose.yaml .git-blame-ignore-revs .gitattributes .gitignore .npmrc',
   ].flatMap((names) => names.split(' '));
   const topLevel = new Set(tracked.map((file) => file.replace(/\/.*/, '')));
   expect([...topLevel].filter((name) => !allowed.includes(name))).toEqual([]);

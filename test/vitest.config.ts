@@ -6,6 +6,7 @@ import { IS_FULL_RUN } from './setup/extent.ts';
 import { LongestFirst } from './setup/longest-first.ts';
 import { patience, retry, Shaky } from './setup/shaky.ts';
 import { SlowestFiles } from './setup/slowest-files.ts';
+import { TOOLS_FOLDER } from './tools/install.ts';
 
 const MINUTE = 60_000;
 const root = new URL('..', import.meta.url).pathname;
@@ -91,7 +92,8 @@ export default defineConfig({
     reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new Shaky()],
     sequence: { sequencer: LongestFirst },
     coverage: {
-      provider: 'v8',
+      provider: 'custom',
+      customProviderModule: `${TOOLS_FOLDER}/node_modules/@vitest/coverage-v8/dist/index.js`,
       include: ['{src,handlers,policies,adapters}/**/*.ts'],
       exclude: ['adapters/web/page/**'],
       reporter: ['text-summary', 'html', 'json'],

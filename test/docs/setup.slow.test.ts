@@ -51,10 +51,9 @@ test('the right to change storage definitions, which replication takes on PVE 8,
 });
 
 test('package.json names the same Nodes as the launcher', () => {
-  expect(manifest.engines.node).toBe(`>=${launcher.OLDEST_NODE}`);
-  const installed = Object.entries(manifest.optionalDependencies).map(([name, range]) => ({
+  const installed = Object.entries(manifest.optionalDependencies).map(([name, version]) => ({
     name,
-    major: Number.parseInt(range.slice(1), 10),
+    major: Number.parseInt(version, 10),
   }));
   expect(new Set(installed)).toEqual(new Set(launcher.NODE_PACKAGES.values()));
 });

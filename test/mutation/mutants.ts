@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { Instrumenter } from '@stryker-mutator/instrumenter';
+import { importTool } from '../tools/install.ts';
 import type { SourceFile, Span } from './scope.ts';
 
 /** One mistake, as Stryker's instrumenter makes it. */
@@ -20,6 +20,32 @@ export interface Instrumented {
   readonly fileOf: ReadonlyMap<string, string>;
 }
 
+interface Position {
+  readonly line: number;
+  readonly column: number;
+}
+
+/** What we use of Stryker's instrumenter. */
+interface Stryker {
+  readonly Instrumenter: new (
+    logger: object,
+  ) => {
+    instrument(
+      files: readonly { name: string; content: string; mutate: boolean }[],
+      options: object,
+    ): Promise<{
+      readonly files: readonly { name: string; content: string }[];
+      readonly mutants: readonly {
+        id: string;
+        fileName: string;
+        mutatorName: string;
+        replacement: string;
+        location: { start: Position; end: Position };
+      }[];
+    }>;
+  };
+}
+
 const no = () => false;
 const SILENT = {
   ...{ isTraceEnabled: no, isDebugEnabled: no, isInfoEnabled: no },
@@ -31,6 +57,7 @@ const SILENT = {
 const isWording = (literal: string): boolean => /\s/.test(literal) || literal.length === 2;
 
 export async function instrument(sources: readonly SourceFile[]): Promise<Instrumented> {
+  const { Instrumenter } = await importTool<Stryker>('@stryker-mutator/instrumenter');
   const result = await new Instrumenter(SILENT).instrument(
     sources.map(({ name, content }) => ({ name, content, mutate: true })),
     { plugins: null, excludedMutations: [], ignorers: [], noHeader: true },
@@ -38,7 +65,7 @@ export async function instrument(sources: readonly SourceFile[]): Promise<Instru
   const byFile = Map.groupBy(result.mutants, ({ fileName }) => fileName);
   const mutants = sources.flatMap((file) => {
     const lineStarts = [0, ...[...file.content.matchAll(/\n/g)].map(({ index }) => index + 1)];
-    const offsetOf = ({ line, column }: { line: number; column: number }) => (lineStarts[line] ?? 0) + column;
+    const offsetOf = ({ line, column }: Position) => (lineStarts[line] ?? 0) + column;
     return (byFile.get(file.name) ?? []).flatMap(({ id, location, mutatorName, replacement }) => {
       const [start, end] = [offsetOf(location.start), offsetOf(location.end)];
       const original = file.content.slice(start, end);

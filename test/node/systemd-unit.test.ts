@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -7,10 +7,9 @@ import { stringify } from 'yaml';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { auditSealer } from '../../src/app.ts';
-import { root } from '../docs/pages.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { startSlack } from '../support/platforms/slack.ts';
-import { copyRepository, npmAlone } from '../system/clean-install.ts';
+import { copyRepository, lendLibraries, npmAlone } from '../system/clean-install.ts';
 import { container } from './container.ts';
 import { machine, NODE } from './machine.ts';
 
@@ -24,7 +23,7 @@ function installedPackage(): Buffer {
     execFileSync('npm', [...args, '--no-audit', '--no-fund'], { cwd, env: npmAlone, stdio: 'pipe', encoding: 'utf8' });
   try {
     copyRepository(repository);
-    symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
+    lendLibraries(repository);
     const tarball = npm(repository, 'pack', '--pack-destination', place).trim().split('\n').at(-1)!;
     mkdirSync(installed);
     npm(installed, 'install', '--prefix', '.', join(place, tarball));

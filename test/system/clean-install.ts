@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../docs/pages.ts';
 
@@ -13,6 +13,27 @@ export function copyRepository(to: string, wanted: (file: string) => boolean = (
     mkdirSync(dirname(join(to, file)), { recursive: true });
     copyFileSync(join(root, file), join(to, file));
   }
+}
+
+interface LockedPackage {
+  readonly version: string;
+  readonly inBundle?: boolean;
+  readonly optional?: boolean;
+  readonly dev?: boolean;
+  readonly resolved?: string;
+}
+
+export const readLock = (file = 'package-lock.json'): [path: string, LockedPackage][] =>
+  Object.entries<LockedPackage>(JSON.parse(readRoot(file)).packages).filter(([path]) => path !== '');
+
+/** Saves a copy of the repository its `npm ci`. What gets packed is copied, since npm packs nothing behind a link. */
+export function lendLibraries(to: string): void {
+  mkdirSync(join(to, 'node_modules'));
+  const bundled = readLock()
+    .filter(([path, { inBundle }]) => inBundle && !path.includes('/node_modules/') && existsSync(join(root, path)))
+    .map(([path]) => path);
+  execFileSync('cp', ['--recursive', '--parents', ...bundled, to], { cwd: root });
+  symlinkSync(join(root, 'node_modules/rolldown'), join(to, 'node_modules/rolldown'));
 }
 
 /** npm without the internet beyond its registry: ssh2 works without its compiled part, whose headers would be fetched. */

@@ -278,7 +278,8 @@ describe('the Dockerfile', () => {
     );
     expect(needed.size).toBeGreaterThan(8);
     expect([...needed].filter((name) => !(name in manifest.dependencies))).toEqual([]);
-    expect(Object.keys(manifest.dependencies).filter((name) => !needed.has(name))).toEqual([]);
+    // Bolt names this one as a peer, and npm packs no peers: `npm ls` would miss it wherever the package is installed.
+    expect(Object.keys(manifest.dependencies).filter((name) => !needed.has(name))).toEqual(['@types/express']);
   });
 
   test('runs as somebody without rights, with a health check that asks what the bot serves', () => {

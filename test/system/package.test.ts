@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chownSync,
   existsSync,
@@ -8,7 +8,6 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +20,7 @@ import { root } from '../docs/pages.ts';
 import { IS_FULL_RUN } from '../setup/extent.ts';
 import { useRealTime } from '../setup/time.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
-import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './clean-install.ts';
+import { copyRepository, endAll, groupOf, lendLibraries, npmAlone, type Run, readLock, run } from './clean-install.ts';
 import { until } from './crash-world.ts';
 
 // What is installed is started as people start it, with nothing of ours in its environment.
@@ -48,7 +47,7 @@ beforeAll(() => {
   PATH = [join(old, 'node_modules', carrier, 'bin'), ...process.env['PATH']!.split(':').filter(isSystem)].join(':');
 
   const repository = folder('repository');
-  copyRepository(repository);
+  copyRepository(repository, (file) => !file.startsWith('test/'));
   const git = (...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], { cwd: repository });
   git('init', '--quiet');
@@ -60,13 +59,16 @@ beforeAll(() => {
     npm(folders['a git address'], 'install', `git+file://${repository}`);
   }
 
-  symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
-  npm(repository, 'pack', '--pack-destination', place);
-  // This is the line of the manual, with another prefix than the machine's.
-  npm(repository, 'install', '--global', '--install-links', '.', '--prefix', folder('global'));
-  rmSync(repository, { recursive: true });
+  const packed = folder('packed');
+  copyRepository(packed, (file) => !file.startsWith('test/'));
+  lendLibraries(packed);
+  npm(packed, 'pack', '--pack-destination', place);
+  rmSync(packed, { recursive: true });
+  // upgrade.test.ts has the manual's global installation from a clone.
+  const tarball = join(place, `bascule-${manifest.version}.tgz`);
+  npm(place, 'install', '--global', tarball, '--prefix', folder('global'));
   folders['a tarball'] = folder('tarball');
-  npm(folders['a tarball'], 'install', join(place, `bascule-${manifest.version}.tgz`));
+  npm(folders['a tarball'], 'install', tarball);
 }, 900_000);
 afterEach(endAll);
 afterAll(() => rmSync(place, { recursive: true, force: true }));
@@ -83,7 +85,57 @@ const bascule = (args: readonly string[], more: { env?: Readonly<Record<string, 
 
 const SOURCES: (keyof typeof folders)[] = IS_FULL_RUN ? ['a tarball', 'a git address'] : ['a tarball'];
 
+/** The libraries that an installed package lacks, or has in another version than the lock file. */
+const untestedIn = (installed: string) =>
+  readLock()
+    .filter(([, { dev, optional }]) => !dev && !optional)
+    .filter(([path, { version }]) => {
+      const file = join(installed, path, 'package.json');
+      return !existsSync(file) || JSON.parse(readFileSync(file, 'utf8')).version !== version;
+    })
+    .map(([path]) => path);
+
+describe('in a fresh clone, on Node 20', () => {
+  function npm(...args: string[]) {
+    const env = { ...npmAlone, PATH, npm_config_loglevel: 'notice' };
+    return spawnSync('npm', [...args, '--no-audit'], { cwd: join(place, 'repository'), env, encoding: 'utf8' });
+  }
+
+  test('npm ci has nothing to warn of; if it names a library, see bin/generate/lock-file.ts', () => {
+    const { status, stderr } = npm('ci', '--dry-run', '--ignore-scripts');
+    expect(stderr.split('\n').filter((line) => /EBADENGINE|deprecated/.test(line))).toEqual([]);
+    expect(status, stderr).toBe(0);
+  });
+
+  test('no package is made before npm ci', () => {
+    const { status, stderr } = npm('pack', '--dry-run');
+    expect(status).toBe(1);
+    expect(stderr).toMatch(/Type npm ci in \S+ first/);
+  });
+
+  test('a global installation from a git address names the way that works, and leaves no command', () => {
+    const prefix = join(place, 'refused');
+    const { status, stderr } = npm('install', '--global', '--prefix', prefix, `git+file://${place}/repository`);
+    expect(status).toBe(1);
+    expect(stderr).toContain('clone it and type there: npm ci && npm install --global --install-links .');
+    expect(existsSync(join(prefix, 'bin/bascule'))).toBe(false);
+  });
+});
+
+test('the lock files name no registry', () => {
+  const locked = [...readLock(), ...readLock('test/tools/package-lock.json')];
+  expect(locked.filter(([, { resolved }]) => resolved !== undefined)).toEqual([]);
+});
+
+test('a global installation has the libraries that were tested', () => {
+  expect(untestedIn(join(place, 'global/lib/node_modules/bascule'))).toEqual([]);
+});
+
 describe.each(SOURCES)('installed from %s', (source) => {
+  test('it has the libraries that were tested', () => {
+    expect(untestedIn(join(folders[source], 'node_modules/bascule'))).toEqual([]);
+  });
+
   test('npx bascule demo answers, and nothing of it is left when npx is told to end', async () => {
     const demo = run(['npx', 'bascule', 'demo'], { cwd: folders[source], env: { PATH } });
     const page = await fetch(await address(demo));
@@ -94,7 +146,7 @@ describe.each(SOURCES)('installed from %s', (source) => {
   });
 });
 
-test('the installation of the manual gives the command bascule, which outlives the clone and names itself so', async () => {
+test('a global installation gives the command bascule, which outlives the clone and names itself so', async () => {
   const env = { PATH: `${join(place, 'global/bin')}:${PATH}` };
   const { out, ended } = run(['bascule', 'init'], { cwd: place, env });
   expect(await ended, out()).toBe(1);
@@ -253,6 +305,11 @@ describe('npm start in a checkout', () => {
   test.each(['SIGTERM to npm', 'Ctrl-C'])('leaves nothing behind after %s', async (how) => {
     const demo = run(['npm', 'start'], { cwd: root });
     expect((await fetch(await address(demo))).status).toBe(200);
+    const route = await until('it names the way on', () => /^For your own cluster: (.+)\n/m.exec(demo.out())?.[1]);
+    expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(
+      route.replaceAll('sudo ', '').replace(' && ', '\n'),
+    );
+    expect(route).toContain('npm install --global');
     if (how === 'Ctrl-C') process.kill(-demo.child.pid!, 'SIGINT');
     else demo.child.kill('SIGTERM');
     await until('nothing is left', () => groupOf(demo).length === 0);
@@ -267,7 +324,7 @@ test('what people read in the package is there', () => {
   for (const path of links) expect(() => readFileSync(join(installed, path)), path).not.toThrow();
 });
 
-test('the package holds no code of a library, so npm audit beside it sees what runs', () => {
+test('dist holds no code of a library, so npm audit sees what runs', () => {
   const dist = join(folders['a tarball'], 'node_modules/bascule/dist');
   const sources = Object.values<string[]>(JSON.parse(readFileSync(join(dist, 'sources.json'), 'utf8'))).flat();
   expect(sources).toContain('src/main.ts');

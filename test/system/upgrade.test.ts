@@ -13,7 +13,7 @@ import { root as repository } from '../docs/pages.ts';
 import { IS_FULL_RUN } from '../setup/extent.ts';
 import { useRealTime } from '../setup/time.ts';
 import { startSlack } from '../support/platforms/slack.ts';
-import { copyRepository, endAll, npmAlone, readRoot, run } from './clean-install.ts';
+import { copyRepository, endAll, lendLibraries, npmAlone, readRoot, run } from './clean-install.ts';
 
 /** Releases are installed as a service by their own manuals, and upgraded by today's. A folder stands in for `/`. */
 
@@ -117,7 +117,11 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
     const auditKey = readFileSync(at('var/lib/bascule/keys/audit.key'), 'utf8');
 
     copyRepository(at('root/new'), (file) => !file.startsWith('test/'));
-    const said = await type('root/new', withOurLibraries(upgradeLines()));
+    lendLibraries(at('root/new'));
+    const said = await type(
+      'root/new',
+      upgradeLines().filter((line) => line !== 'npm ci'),
+    );
     rmSync(at('root/new'), { recursive: true });
 
     const pid = readFileSync(at('pid'), 'utf8').trim();

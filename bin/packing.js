@@ -1,0 +1,49 @@
+// @ts-check
+// The package holds the libraries of the clone's `node_modules` (`bundleDependencies`), because npm ignores a lock file
+// in a tarball. npm would pack whatever is there, so the build first looks whether a working package can result.
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+
+const { env } = process;
+const isGlobal = env['npm_config_global'] === 'true' || env['npm_config_location'] === 'global';
+
+/** @param {string} file */
+const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'));
+
+/**
+ * Whether npm fills the clone's own `node_modules`, and does not install the clone somewhere else.
+ * @param {string} root
+ */
+export function isInstallingClone(root) {
+  const isInstall = ['ci', 'install'].includes(env['npm_command'] ?? '');
+  return isInstall && !isGlobal && realpathSync(env['npm_config_local_prefix'] ?? root) === root;
+}
+
+/**
+ * Finds a library, or the bundler, that is not installed as the lock file says. npm cannot pack one behind a link.
+ * @param {string} root
+ */
+function findUntestedLibrary(root) {
+  /** @type {Record<string, { version: string, inBundle?: boolean, optional?: boolean }>} */
+  const locked = readJson(join(root, 'package-lock.json')).packages;
+  return Object.entries(locked).find(([path, { version, inBundle, optional }]) => {
+    const manifest = join(root, path, 'package.json');
+    if (!inBundle) return path === 'node_modules/rolldown' && !existsSync(manifest);
+    if (!existsSync(manifest)) return !optional;
+    return readJson(manifest).version !== version || realpathSync(manifest) !== manifest;
+  })?.[0];
+}
+
+/**
+ * Returns one sentence if npm is about to make a package that would not work, or not with the tested libraries.
+ * @param {string} root
+ */
+export function whyNoPackage(root) {
+  if (env['npm_lifecycle_event'] !== 'prepare' || isInstallingClone(root)) return undefined;
+  // To build a git address, npm starts a second npm with this variable. That one inherits --global, so it installs no
+  // libraries and overwrites the target with a link to a temporary folder (https://github.com/npm/cli/issues/6984).
+  if (isGlobal && env['_PACOTE_NO_PREPARE_'])
+    return 'npm cannot install Bascule globally from a git address, so clone it and type there: npm ci && npm install --global --install-links .';
+  const library = findUntestedLibrary(root);
+  return library && `Type npm ci in ${root} first, because ${library} is not installed as package-lock.json says.`;
+}
