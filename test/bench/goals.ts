@@ -13,4 +13,6 @@ export const GOALS = {
   sshCallsADay: 1500,
   /** This is the ratio of a command's calls among ten times the guests. */
   callsAmongTenfoldRatio: 2,
+  /** The card of one of the five jobs waits for so many calls of the node program, one after the other. */
+  callsInARow: 2,
 } as const;

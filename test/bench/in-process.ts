@@ -26,8 +26,8 @@ export function inProcess(file: string, cluster: Cluster) {
   return inProcessWith(config, file);
 }
 
-/** The same with any config in which Alice has her Slack account. `polls`: as of the bot. */
-export async function inProcessWith(config: Config, file: string, polls?: 'by hand') {
+/** The same with any config in which Alice has her Slack account. `polls`: as of the bot. The readers of nodes go by `nodesClock`. */
+export async function inProcessWith(config: Config, file: string, polls?: 'by hand', nodesClock = systemClock) {
   const { promise: desk, resolve } = Promise.withResolvers<ChatListener>();
   let postedPlan = Promise.withResolvers<string>();
   const chat: Chat = {
@@ -50,7 +50,7 @@ export async function inProcessWith(config: Config, file: string, polls?: 'by ha
     clusters: Object.entries(config.clusters).map(([name, { urls, token, fingerprints = [] }]) =>
       connectProxmox({ name, urls, token, tls: { fingerprints }, clock: systemClock }),
     ),
-    ssh: connectSsh(config, systemClock, makeLog('warn')),
+    ssh: connectSsh(config, nodesClock, makeLog('warn'), systemClock),
     polls,
     ...(polls ? { automations: [] } : {}),
     clock: systemClock,

@@ -9,6 +9,7 @@ import { callRows } from './calls.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
+import { fiveJobRows } from './five-jobs.ts';
 import { footprintRows } from './footprint.ts';
 import { GOALS } from './goals.ts';
 import { hangRows } from './hangs.ts';
@@ -31,6 +32,7 @@ const parts = {
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   'round-trips': roundTripRows,
+  'five-jobs': () => fiveJobRows(),
   hangs: hangRows,
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
