@@ -9,7 +9,7 @@ import { shownCommandName } from '../../src/core/commands/command.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { isVerb } from '../../src/core/verbs/index.ts';
 import { ClusterSetups } from '../../src/messages/cluster-setups.ts';
-import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { isWaitingNote, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
@@ -21,10 +21,19 @@ afterEach(async () => {
   await world?.close();
 });
 
+/** The files of `recovery plan` come late, and are no answer to the next line. */
 async function answer(line: string): Promise<string> {
-  const before = world.alice.sees().length;
+  const messages = () => world.slack.messages(OPS, { as: PEOPLE.alice.slack });
+  const before = messages().length;
+  const fresh = () =>
+    messages()
+      .slice(before)
+      .map((message) => world.slack.visibleText(message));
   await world.alice.says(line);
-  const shown = await world.slack.waitFor(() => world.alice.sees()[before], `an answer to ${line}`);
+  const shown = await world.slack.waitFor(
+    () => fresh().find((text) => !isWaitingNote(text) && !text.startsWith('file ')),
+    `an answer to ${line}`,
+  );
   await world.settled();
   return shown;
 }
@@ -43,7 +52,7 @@ async function offByDoctor(): Promise<ReadonlyMap<string, string | undefined>> {
 }
 
 const BLAMES_THE_SETUP =
-  /NOT POSSIBLE|pveum|bascule (init|setup)|no SSH access|only one node|no Ceph|config (names|has) no/;
+  /NOT POSSIBLE|pveum|bascule (init|setup)|bot has no SSH access|only one node|no Ceph|config (names|has) no/;
 
 interface Site {
   readonly options: WorldOptions;
@@ -66,7 +75,11 @@ const SITES: Record<string, Site> = {
     },
   },
   'a single node without SSH access': {
-    options: { github: true, simulator: { world: homeLabWorld('9.2') }, cluster: { house: {} } },
+    options: {
+      github: true,
+      simulator: { world: homeLabWorld('9.2') },
+      cluster: { house: { ct: { storage: 'local-lvm', address: 'dhcp', template: 'debian-12-standard' } } },
+    },
     fit: (line) =>
       line
         .replaceAll(/ovh\d/g, 'pve')
@@ -96,6 +109,8 @@ test.each(Object.entries(SITES))(
     const [tasks = ''] = (await answer('help all')).split(/Not the same|Not available here/);
     const listed = tasks.split(/\n|: |, /);
 
+    // These work on what the bot has granted. Nobody has access here, so their refusals point to `ssh grant`.
+    const aboutGrants = ['ssh keep', 'ssh sync', 'ssh revoke'];
     const wrong: string[] = [];
     const waiting = async () => (await world.store.requests({ states: ['waiting'] }))[0];
     for (const command of commands.filter((each) => !('switchMode' in each) && each.name !== 'help')) {
@@ -106,20 +121,22 @@ test.each(Object.entries(SITES))(
       let said = await answer(line);
       if (off.has(name)) {
         const planExplains = typeof command.needsSsh === 'object' && command.needsSsh.planExplains;
-        if (!planExplains && !/NOT POSSIBLE|There is no/.test(said)) wrong.push(`${line} is off, but: ${said}`);
+        if (!planExplains && !/NOT POSSIBLE|No container with/.test(said)) wrong.push(`${line} is off, but: ${said}`);
         // The early refusal must hold back nothing that would have worked.
         const early = vi.spyOn(ClusterSetups.prototype, 'currentObstacle').mockResolvedValue(undefined);
         said = await answer(line);
         early.mockRestore();
         if (await waiting()) wrong.push(`${line} is off, but can be planned: ${said}`);
       } else if (
-        command.risk === 'read' ? /NOT POSSIBLE/.test(said) : !(await waiting()) && BLAMES_THE_SETUP.test(said)
+        command.risk === 'read' || aboutGrants.includes(name)
+          ? /NOT POSSIBLE/.test(said)
+          : !(await waiting()) && BLAMES_THE_SETUP.test(said)
       )
         wrong.push(`${line} is on, but: ${said}`);
       const request = await waiting();
       if (request) await answer(`run cancel id:${request.id}`);
     }
-    expect(wrong).toEqual([]);
+    expect(wrong, wrong.join('\n')).toEqual([]);
   },
   300_000,
 );
