@@ -121,7 +121,7 @@ test.each([
   ['pvesr run', 'replication run job:…'],
   ['shutdown proxy then mongodb', 'shutdown vmid:proxy,mongodb'],
   ['spin up 3 containers ci-1 ci-2 ci-3', 'ct create hostname:ci-3'],
-  ['cancel that', 'Understood as /pve approval list'],
+  ['cancel that', 'No pending requests'],
 ])('%s runs nothing and says: %s', async (typed, says) => {
   const before = await world.asItStands();
   expect(await answer('oscar', typed)).toContain(says);
@@ -132,7 +132,7 @@ test.each([
   ['set 110 dns:192.0.2.53', 'it has no option dns:'],
   ['file versions 103 /home/anna/My Notes', 'a value with blanks needs quotes'],
   ['pool create cloud', 'does not create or delete pools'],
-  ['remove tag prod from matomo', 'did not understand “remove tag prod”.\nNext: /pve help tag'],
+  ['remove tag prod from matomo', 'did not understand “remove tag prod”.\nNext: {root}help tag'],
 ])('%s gets no guess, but the explanation: %s', async (typed, says) => {
   const said = await answer('oscar', typed);
   expect(said).toContain(says);
