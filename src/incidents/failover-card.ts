@@ -137,7 +137,8 @@ function startErrorsOf(moves: readonly FailoverNews[]): readonly CardText[] {
   const failed = moves.filter(({ facts }) => facts?.error);
   const kinds = Map.groupBy(failed, ({ facts }) => facts?.error?.replace(/\d+/g, ''));
   const shown = failed.length > MAX_GUEST_LINES ? [...kinds.values()].flatMap((alike) => alike.slice(0, 1)) : failed;
-  return shown.slice(0, MAX_GUEST_LINES).flatMap(({ guest, facts }) => startErrorLines(guest, facts?.error));
+  const lines = shown.slice(0, MAX_GUEST_LINES).flatMap(({ guest, facts }) => startErrorLines(guest, facts?.error));
+  return lines.length < failed.length ? [...lines, `${failed.length} starts failed. See the thread for all.`] : lines;
 }
 
 function failedStartLines(move: FailoverNews, isOpen: boolean): readonly CardText[] {

@@ -162,3 +162,8 @@ test.each([
   const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
   expect(drawnCard(of(...moves), scene).lines?.[0]).toBe(line);
 });
+
+test('a card that quotes only some errors of starts says how many there are', () => {
+  const failed = [...'abcdef'].map((name, n) => moved(103 + n, name, T - 60, { facts: { error: `no ${name}` } }));
+  expect(JSON.stringify(drawnCard(of(unreachable, ...failed), scene))).toContain('6 starts failed');
+});

@@ -201,6 +201,11 @@ describe('files that the client of a Backup Server could not read', () => {
     (line) => expect(textOf('OK', ...frozen(201, line))).toMatch(/^Backup OK/),
   );
 
+  test('are said to be more than the card of a failed run shows', () => {
+    const many = [...'abcd'].flatMap((name, n) => frozen(201 + n, `WARN: ${name} is odd`));
+    expect(textOf('job errors', ...many, 'ERROR: Backup of VM 209 failed - locked')).toContain('has more warnings');
+  });
+
   test('are named although another guest failed', () => {
     const text = textOf('job errors', ...frozen(201, denied), 'ERROR: Backup of VM 202 failed - locked');
     expect(text).toContain('Warning for 201 erp: The backup is incomplete: "db"');

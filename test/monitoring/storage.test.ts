@@ -281,6 +281,15 @@ describe('backups', () => {
   ];
   const DAY = 86_400;
 
+  test('of more guests in a disabled job than the alert lists are counted', () => {
+    const watch = new Living();
+    const vmids = Array.from({ length: 12 }, (_, n) => 110 + n);
+    watch.sees(RESOURCES, [...well, ...guests(...vmids)], NOW);
+    watch.sees('/cluster/backup', [{ ...jobs[2], vmid: vmids.join() }], NOW);
+    watch.sees('/cluster/backup-info/not-backed-up', [], NOW);
+    expect(watch.waits(NOW + 1)[0]?.text).toContain('… 2 more lines');
+  });
+
   test('that no job makes are missed, also of guests only in a disabled one; new guests get a day', () => {
     const watch = new Living();
     watch.sees(RESOURCES, [...well, ...guests(101, 110, 117), { ...guests(900)[0], template: 1 }], NOW);

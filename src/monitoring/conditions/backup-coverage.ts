@@ -13,7 +13,7 @@ import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
 import { readUpid } from '../../core/pve/upid.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
-import { countOf } from '../../core/text/format.ts';
+import { countOf, linesAtMost } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { forgetArchives, rememberArchives, rememberLoggedBackups } from '../detectors/backups/archives.ts';
 import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../detectors/backups/jobs.ts';
@@ -218,11 +218,9 @@ function missingJobs(
 function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boolean): Wording {
   const verb = guests.length === 1 ? 'has' : 'have';
   const title = cardText`${guestsPart(guests, countOf(guests.length, 'guest'))} ${verb} no backup job`;
-  const lines = guests
-    .flatMap((guest) =>
-      guest.disabledJob ? [cardText`${guestPart(guest)}: its job ${guest.disabledJob} is disabled`] : [],
-    )
-    .slice(0, 10);
+  const disabled = guests.filter(({ disabledJob }) => disabledJob);
+  const all = disabled.map((guest) => cardText`${guestPart(guest)}: its job ${guest.disabledJob ?? ''} is disabled`);
+  const lines = linesAtMost(all, 10);
   const advice = hasJobToJoin
     ? { id: 'join-backup-job', says: commandText('backup cover'), needs: [] }
     : { id: 'add-backup-job', says: commandText('backup add'), needs: [] };

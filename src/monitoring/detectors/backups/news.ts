@@ -216,10 +216,11 @@ function detailLines(
     lines.push(...linesAtMost(all, MAX_REMARK_LINES, () => 'The task log has more warnings.'));
   } else {
     // The failure of one guest must not hide that the backup of another lacks files.
-    for (const { words, guests: names } of remarks.filter((one) => one.guests.length > 0).slice(0, MAX_REMARK_LINES)) {
+    const all = remarks.flatMap(({ words, guests: names }) => {
       const warned = guests.filter((guest) => guest.warned && names.includes(vmidAndName(guest)));
-      if (warned.length > 0) lines.push(cardText`Warning for ${guestList(warned, 3)}: ${quoted(words)}`);
-    }
+      return warned.length > 0 ? [cardText`Warning for ${guestList(warned, 3)}: ${quoted(words)}`] : [];
+    });
+    lines.push(...linesAtMost(all, MAX_REMARK_LINES, () => 'The task log has more warnings.'));
   }
   if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('The task log could not be read.');
   return lines;
