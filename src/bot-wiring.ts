@@ -159,6 +159,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     onBroken,
   });
   requests.onApproved = () => void (spread ?? runner).wake();
+  requests.onNotRun = (id) => schedules.changed(id);
   const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
   messages.onChanged = () => anchors.anchorNow();
   for (const connection of parts.ssh)

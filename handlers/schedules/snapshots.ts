@@ -26,6 +26,7 @@ export const snapshots = defineSchedule({
   summary: 'Creates the scheduled snapshots that are due, and deletes expired ones',
   schedule: '7 * * * *',
   budget: 24 * 12,
+  asksAgain: true,
   run: (context) => run(context),
 });
 

@@ -59,6 +59,7 @@ export class Requests {
   readonly #parts: RequestsParts;
   /** It wakes the runner. The bot sets it once there is one. */
   onApproved: () => void = () => undefined;
+  onNotRun?: (id: string) => Promise<void>;
 
   constructor(parts: RequestsParts) {
     this.#parts = parts;
@@ -332,6 +333,7 @@ export class Requests {
       { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'expired', note } },
     ]);
     await this.#parts.messages.changed(request.id);
+    await this.onNotRun?.(request.id);
   }
 
   /** Sends a request back to waiting, without the votes that no longer count. */

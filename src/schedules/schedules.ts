@@ -65,6 +65,8 @@ export class Schedules {
   async changed(id: string): Promise<void> {
     const { automations: schedules, store } = this.#parts;
     const request = await store.request(id);
+    const asker = schedules.find(({ asksAgain, name }) => asksAgain && name === request?.actor.id);
+    if (asker && request?.endedAt && !request.startedAt) await this.#postpone(asker, request.cluster, request.endedAt);
     // The finished guests of a joint run stay, however it has ended.
     const endStates = request?.plan.members ? ['done', 'failed', 'in-doubt'] : ['done'];
     if (!request || !endStates.includes(request.state)) return;
@@ -127,7 +129,11 @@ export class Schedules {
   }
 
   async #runOnce(schedule: Schedule, cluster: string, now: number): Promise<void> {
-    if ((await runSchedule(schedule, cluster, this.#parts)) !== 'postponed') return;
+    if ((await runSchedule(schedule, cluster, this.#parts)) === 'postponed')
+      await this.#postpone(schedule, cluster, now);
+  }
+
+  async #postpone(schedule: Schedule, cluster: string, now: number): Promise<void> {
     const { key, pattern, zone } = this.#timing(schedule, cluster);
     const nextAt = nextCronTime(pattern, zone, now);
     if (now + POSTPONED_BY_MS < nextAt) await this.#parts.store.advanceSchedule(key, nextAt, now + POSTPONED_BY_MS);

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
@@ -174,4 +174,24 @@ test('a scheduled snapshot of a busy guest is taken afterwards, and one that is 
   await after(49 * MINUTE);
   await after(50 * MINUTE);
   await world.oscar.reads('Scheduled snapshots NOT possible', 'locked (backup). Overdue since Wed 13 Jan 12:');
+});
+
+test('so is the snapshot of a guest that becomes busy between its plan and its run', async () => {
+  const house = { snapshots: [{ vmids: [120], keep: { hourly: '6h' } }] };
+  await open({ automations: [snapshots], cluster: { alerts: [{ slack: OPS }], house } });
+  await world.runs('snapshots');
+  await world.becomes('done');
+  const { config } = world.guest(120)!;
+  const create = world.store.createRequest.bind(world.store);
+  vi.spyOn(world.store, 'createRequest').mockImplementationOnce((request) => {
+    config['lock'] = 'backup';
+    return create(request);
+  });
+  passes(58 * MINUTE);
+  await world.becomes('failed');
+  await world.settled();
+  delete config['lock'];
+  passes(11 * MINUTE);
+  await world.becomes('done');
+  expect(world.writes().filter((call) => call.endsWith('/120/snapshot'))).toHaveLength(2);
 });

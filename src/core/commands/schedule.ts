@@ -38,6 +38,8 @@ export interface Schedule {
   readonly after?: readonly string[];
   /** It also runs at once when the store may have lost records. */
   readonly runsAfterGap?: true;
+  /** It soon runs again if one of its requests ends before it has begun. */
+  readonly asksAgain?: true;
   /** Runs once for each cluster. If it throws Failed, that is posted once. If it resolves `postponed`, it soon runs again. */
   run(context: ScheduleContext): Promise<void> | Promise<'postponed' | undefined>;
 }
