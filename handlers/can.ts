@@ -51,7 +51,7 @@ export const can = defineCommand({
     let details: string[] | undefined;
     if (verdict.unpermitted) details = [verdict.why];
     else if (verdict.answer === 'denied') lines = [verdict.why];
-    else lines = needs.map((need) => `Needs ${need.replace(/^0 of /, '')}`);
+    else lines = [...needs.map((need) => `Needs ${need.replace(/^0 of /, '')}`), verdict.why].filter(Boolean);
     return {
       title,
       tone: TONES[verdict.answer],

@@ -154,7 +154,12 @@ export function verdictForCommand(
     return ask(requestResource({ cluster, id: '', requester: 'another', command: name, action, risk }), false);
   const first = ask({ type: 'Cluster', cluster }, true);
   if (risk === 'read' || first.answer === 'denied') return first;
-  return judge.decide(policyQuestion(scene, action, risk, guest, { sizes }));
+  const verdict = judge.decide(policyQuestion(scene, action, risk, guest, { sizes }));
+  if (action !== 'person.remove' || !scene.person.roles.includes('admin')) return verdict;
+  const given = { noOtherApprover: true, typed: true, confirmed: true };
+  const alone = judge.decide(policyQuestion(scene, action, risk, guest, given));
+  if (alone.answer !== 'allowed' || !verdict.needs.some(({ kind }) => kind === 'approvals')) return verdict;
+  return { ...verdict, why: 'If only the person concerned could approve, typing their name is enough' };
 }
 
 function describeSubject(risk: string, guest: PolicyGuest, { cores, memoryMiB, diskGiB }: PlannedSizes): string {
@@ -175,7 +180,7 @@ function describeVerdict({ answer, needs, policies, why }: PolicyVerdict, askerN
   const by = policies.length > 0 ? ` [${policies.join(', ')}]` : '';
   if (answer === 'allowed') return `yes${by}`;
   if (answer === 'denied') return `no: ${why}${by}`;
-  return `needs ${needs.map((need) => describePolicyNeed(need, askerName).replace(/^0 of /, '')).join('; ')}${by}`;
+  return `needs ${needs.map((need) => describePolicyNeed(need, askerName).replace(/^0 of /, '')).join('; ')}${by}${why && `. ${why}`}`;
 }
 
 function refuse(why: string, next: string): never {

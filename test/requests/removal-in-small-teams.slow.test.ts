@@ -48,6 +48,11 @@ test('an admin ends the access of the only other approver by typing, and the cha
   expect(notices()).toEqual([expect.stringContaining(id)]);
 });
 
+test('can names that exception', async () => {
+  await world.alice.says('can person.remove');
+  await world.alice.reads('may ask for person remove', 'typing their name is enough');
+});
+
 test('that lifts no rule: a reboot and a grant still need a second person', async () => {
   for (const line of ['ct reboot 103', 'ssh grant @oscar 103'])
     expect((await asks('alice', line)).card).toContain('oscar can approve');

@@ -158,7 +158,7 @@ export interface PolicyVerdict {
   readonly needs: readonly PolicyNeed[];
   /** The `@id` of each policy that decided. */
   readonly policies: readonly string[];
-  /** For a denial, one line that tells people the reason. */
+  /** For a denial, one line that tells people the reason. Beside needs, it names an exception to them. */
   readonly why: string;
   /** The part of a plan that was refused. `why` then begins with its lines. */
   readonly part?: RefusedPart;
