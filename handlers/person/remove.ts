@@ -100,13 +100,14 @@ async function plan(
     ...records.map((record) => deleteRecordStep(id, record)),
   ];
   const requested = perCluster.flatMap(({ held }) => held.requested);
-  const { cancels, facts, steps } = planCancellations(requested, removals, context, what);
+  const { cancels, facts, steps, unknown } = planCancellations(requested, removals, context, what);
   const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
   const vms = await findKeysInVms({ id, login }, context);
   const left = [
     ...keysInVmsLines(vms.found),
     ...perCluster.flatMap(notRemovedOnCluster),
+    ...unknown,
     ...strayRemoval.left,
     ...unmanaged.flatMap((found) =>
       found.left.map((line) => `${NOT_REMOVED}${line}. Next: {root}ssh import, then run this again`),

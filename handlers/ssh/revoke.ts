@@ -1,3 +1,4 @@
+import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
@@ -119,12 +120,15 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const dequeueSteps = dropQueuedGrantSteps(held);
   // Keys can be removed only while their account is there.
   const removals = [...strayRemoval.steps, ...revocations.flatMap(({ steps }) => steps), ...dequeueSteps];
-  const { cancels, facts, steps } = planCancellations(held.requested, removals, context, what);
+  const { cancels, facts, steps, unknown } = planCancellations(held.requested, removals, context, what);
   if (steps.length === 0) {
+    if (unknown.length > 0) fail('conflict', { what, why: unknown.join('\n'), next: '', sparesOthers: true });
     // This fails alike for a hidden number and an unused one.
     if (vmid !== undefined) await reader.findGuest(String(vmid));
     const next = `see which containers you may see: ${root}ct list`;
-    if (hidden > 0) fail('not-found', { what, why: `${name} has no access that you may see`, next });
+    const why = [`${name} has no access that you may see`];
+    if (hidden > 0) why.push(...(await reader.nodes()).flatMap(describeUnknownGuests));
+    if (hidden > 0) fail('not-found', { what, why: why.join('\n'), next });
     refuseWithoutAccess(name, vmid, unmanaged, context, what);
   }
   const runsAt = timeOfRun(context, clock.now());
@@ -147,6 +151,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
       ends: [...revocationLines(revocations, held, runsAt, zone), ...strayRemoval.ends],
       left: [
         ...notRemovedLines(revocations, hidden, reader.name),
+        ...unknown,
         ...strayRemoval.left,
         ...unmanaged.left.map((line) => `${NOT_REMOVED}${line}`),
         ...(await keysInCloudInitLines(strays, context)),

@@ -52,7 +52,8 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
         grant,
         ownerKeys,
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
-        isForEarlierGuest: grant !== undefined && 'value' in detail && !isGrantedGuest(detail.value, grant),
+        isForEarlierGuest: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
+        hasOtherUid: grant !== undefined && 'value' in detail && !isGrantedGuest(detail.value, grant),
         addresses: addresses?.isWhole ? addresses.ips : undefined,
         queuedKind: grant && queuedForGrant(held, grant)?.kind,
       };
@@ -78,7 +79,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
       `${grant.user} (${grant.person}) gets access once it runs, ${describeTimeLimit(grant, clock.now(), zone)}`,
     );
   for (const one of held.requested)
-    lines.push(`${one.person} would get access by ${nameRequest(one)}, which is ${describeRequestState(one.request)}.`);
+    lines.push(`${one.person} would get access by ${nameRequest(one)}: ${describeRequestState(one.request)}.`);
   if (warnings > 0)
     lines.push('Lines marked with ! differ from what Bascule granted, or need attention. Each says why.');
 

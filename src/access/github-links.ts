@@ -29,7 +29,7 @@ export function recordsWithCurrentIds(
     async requested() {
       const found: RequestedAccess[] = [];
       // A plan with a call that this version does not know cannot run.
-      for (const request of await store.requests({ states: ['waiting', 'approved', 'running', 'undoing'] }))
+      for (const request of await store.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] }))
         for (const change of (await unlessFailed(async () => changesOfPlan(request.plan))) ?? []) {
           if (!('givenTo' in change) || change.givenTo === undefined) continue;
           const { cluster = request.cluster, vmid } = change.kind === 'access' ? change : {};

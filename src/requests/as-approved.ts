@@ -1,7 +1,6 @@
-import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
-import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
-import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plans/plan.ts';
+import { membersOfPlan } from '../core/plans/members.ts';
+import { canonicalJson, type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plans/plan.ts';
 import { hasAnotherGuest } from './guest-changes.ts';
 
 /** These functions compare a plan that was made again with the one that people approved. */
@@ -17,13 +16,16 @@ export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   !hasAnotherGuest(approved, plan) &&
   planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
 
-/** A guest that stops or starts before the set time must not save access to the others. Its own steps fail or only queue. */
-export function stillEndsAccess(plan: Plan, approved: Plan): boolean {
-  const isStopped = ({ code }: PlanRisk) => code === 'stopped';
-  const labels = ({ guests }: Plan) => JSON.stringify(guests?.map(({ vmid, tags, pool }) => [vmid, tags, pool]));
-  if (!approved.at || ![...plan.risks, ...approved.risks].some(isStopped)) return false;
-  const isAlike = labels(plan) === labels(approved) && risksNotApproved(plan, approved).every(isStopped);
-  return isAlike && onlyEndsAccess(changesOfPlan(approved));
+/** The steps of these actions only empty and delete, so they give nothing however outdated they are. */
+export const REVOKING_ACTIONS: readonly string[] = ['ssh.revoke', 'person.remove'];
+
+/** Lists the targets of a removal where its approved steps may leave access that the new plan has found. */
+export function outgrownTargets(plan: Plan, approved: Plan): readonly string[] {
+  const findings = ({ intent, steps }: Plan) =>
+    new Set([...steps.map(({ call }) => canonicalJson(call)), ...Reflect.get(intent, 'left')]);
+  const current = new Map(membersOfPlan(plan).map((member) => [member.plan.target.id, findings(member.plan)]));
+  const isCovered = (one: Plan) => current.get(one.target.id)?.isSubsetOf(findings(one));
+  return membersOfPlan(approved).flatMap((member) => (isCovered(member.plan) ? [] : member.plan.target.id));
 }
 
 /** A slow answer must not void an approval. Before one, only a refusal for something missing is worth a longer wait. */

@@ -183,6 +183,7 @@ function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOf
     startedAt,
     endedAt,
     over,
+    isOutgrown: scene.audit?.some(({ body }) => [body['outgrown']].flat().includes(plan.target.id)),
     zone: scene.zone,
   };
   let card: CardWithOffers = scene.command?.result(withEarlierFactsPlaced(plan), run) ?? {

@@ -18,7 +18,8 @@ import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
 import { describeRisks } from '../core/text/say-once.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
-import { isAsApproved, risksNotApproved, stillEndsAccess } from './as-approved.ts';
+import { isAsApproved, outgrownTargets, REVOKING_ACTIONS, risksNotApproved } from './as-approved.ts';
+import { hasAnotherGuest } from './guest-changes.ts';
 import { describePlanChanges } from './plan-changes.ts';
 import { needsSecondFactorFor } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
@@ -119,11 +120,25 @@ export class LastCheck {
       except: request.id,
       previous: request.plan,
     });
-    const replaced = await this.#replaceIfPlanChanged(request, plan, command, person);
-    const result = replaced ?? (await this.#judgeAgain(request, person));
+    const isKept = await this.#keepsRemoval(request, plan, person);
+    const replaced = isKept ? undefined : await this.#replaceIfPlanChanged(request, plan, command, person);
+    const found = isKept ? { outgrown: outgrownTargets(plan, request.plan) } : {};
+    const result = replaced ?? (await this.#judgeAgain(request, person, found));
     // The new plan knows the requests that were made since. What one of them has done shows only in a later plan.
     const begun = result.go && (await requests.cancelFor(request, plan));
     return begun ? { go: false, waits: `waits for run ${begun} to stop, which gives the same access` } : result;
+  }
+
+  /** Nobody stalls their own removal by changing its plan: people are asked again once, and not at a set time. */
+  async #keepsRemoval(request: RequestRecord, plan: Plan, person: Person): Promise<boolean> {
+    const { action, id, place, votes } = request;
+    if (!REVOKING_ACTIONS.includes(action) || person.automation || hasAnotherGuest(request.plan, plan)) return false;
+    if (!plan.at && (await this.#findReplaced(id)) === undefined) return false;
+    return this.#parts.planning.judge({ ...request, plan }, votes, person, place).answer === 'allowed';
+  }
+
+  async #findReplaced(id: string): Promise<unknown> {
+    return (await this.#parts.store.auditOf(id)).find(({ kind }) => kind === 'request')?.body['replaces'];
   }
 
   /** Nobody is asked again in the middle of a run: what the votes do not cover any more is refused. */
@@ -185,7 +200,7 @@ export class LastCheck {
     const verdict = hasForeseen && planning.judge({ ...request, plan }, request.votes, person, request.place);
     if (verdict && verdict.answer !== 'allowed')
       return refuseRun('forbidden', request, verdict.why || describeMissingVotes(verdict.needs));
-    if (isAsApproved(plan, request.plan) || stillEndsAccess(plan, request.plan)) return undefined;
+    if (isAsApproved(plan, request.plan)) return undefined;
     const newRisks = describeRisks(plan, risksNotApproved(plan, request.plan));
     // Only a command that has just made a plan is asked for a preview.
     const preview = (own: Plan) => (registry.commands.get(own.command) as ChangeCommand).preview(own);
@@ -210,13 +225,13 @@ export class LastCheck {
   }
 
   /** Judges the request with the roles that everybody has now. */
-  async #judgeAgain(request: RequestRecord, person: Person): Promise<LastCheckResult> {
+  async #judgeAgain(request: RequestRecord, person: Person, found: object): Promise<LastCheckResult> {
     const { clock, planning, store } = this.#parts;
     const { kept, dropped, doubt } = await this.#recheckVotes(request);
     if (doubt) return this.#awaitRoles(request, doubt);
     const verdict = planning.judge(request, kept, person, request.place);
     const { answer, needs, policies, why } = verdict;
-    const body = { last: true, answer, needs, policies, dropped: dropped.map((vote) => vote.person) };
+    const body = { last: true, answer, needs, policies, dropped: dropped.map((vote) => vote.person), ...found };
     await store.audit([{ at: clock.now(), id: request.id, kind: 'verdict', who: 'bot', body }]);
     if (answer === 'allowed') return { go: true };
     if (answer === 'denied')
@@ -262,8 +277,7 @@ export class LastCheck {
     // The plans are counted however long they took, since a large cluster plans slowly.
     let earlier = id;
     for (let replans = 0; replans < MAX_REPLANS; replans += 1) {
-      const asked = (await this.#parts.store.auditOf(earlier)).find(({ kind }) => kind === 'request');
-      const replaces = asked?.body['replaces'];
+      const replaces = await this.#findReplaced(earlier);
       if (typeof replaces !== 'string') return;
       earlier = replaces;
     }

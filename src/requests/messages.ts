@@ -27,6 +27,7 @@ import {
   requestsSharingLocks,
 } from '../runs/queue.ts';
 import { describeApprovers, lacksOtherAdmin } from './approvers.ts';
+import { REVOKING_ACTIONS } from './as-approved.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
@@ -254,6 +255,7 @@ export class RequestMessages {
     else this.withUnknownRoles.delete(request.id);
     const needsApproval = verdict.needs.some(({ kind }) => kind === 'approvals');
     const isOnlyInDirectMessage = isDirectMessage(request.place) && approvalPlaces(config, request).length === 0;
+    const showsAudit = ['failed', 'in-doubt', 'withdrawn'].includes(request.state);
     const stopping = request.state === 'running' && (await store.stopAsked(request.id));
     return {
       command: commandNamed(request.command),
@@ -271,7 +273,7 @@ export class RequestMessages {
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),
       stopping,
-      audit: ['failed', 'in-doubt', 'withdrawn'].includes(request.state) ? await store.auditOf(request.id) : [],
+      audit: showsAudit || REVOKING_ACTIONS.includes(request.action) ? await store.auditOf(request.id) : [],
       stopNeedsSecondPerson: stopping && (await stopLacksSecondPerson(request, store)),
       rivals: await this.#rivalLines(request),
       log,
@@ -285,7 +287,9 @@ export class RequestMessages {
     const others = await this.#parts.store.requests({ states, cluster: request.cluster });
     const rivals = requestsSharingLocks(request, others);
     if (isRecovery(request)) return rivals.map((rival) => describeRivalRun(request, rival));
-    return rivals.flatMap((rival) => describeSetRival(request, rival));
+    if (rivals.length === 0) return [];
+    const asking = { ...(await this.#parts.people.identify(request.actor)), place: request.place };
+    return rivals.flatMap((rival) => describeSetRival(request, rival, !this.#parts.planning.mayName(rival, asking)));
   }
 
   async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {

@@ -31,7 +31,7 @@ import type { Defaults } from '../core/site/defaults.ts';
 import { describeMissed, namesInOptions, withSecondTry } from '../core/waiting/bystanders.ts';
 import type { Awaited } from '../core/waiting/deadline.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
-import { outdates } from '../runs/queue.ts';
+import { HIDDEN_RIVAL, outdates } from '../runs/queue.ts';
 import { mayLackAnAnswer } from './as-approved.ts';
 import { withLabelChanges } from './label-changes.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
@@ -117,15 +117,24 @@ export class Planning {
     return this.#parts.judge.decide(question).answer === 'denied';
   }
 
+  #maySeeRequest(request: RequestRecord, { person, place }: Pick<Asking, 'person' | 'place'>): boolean {
+    const scene = this.scene(person, place, request.cluster);
+    return singleRequestsOf(request, this.#parts.registry.commands).every((single) =>
+      this.#parts.judge.allows(policyQuestion(scene, 'request.see', 'read', requestResource(single))),
+    );
+  }
+
+  /** Whether a card for this person may name another request. */
+  mayName(other: RequestRecord, asking: Pick<Asking, 'person' | 'place'>): boolean {
+    const scene = this.scene(asking.person, asking.place, other.cluster);
+    const sees = (guest: PolicyResource) => this.#parts.judge.allows(policyQuestion(scene, 'guest.see', 'read', guest));
+    return this.#maySeeRequest(other, asking) && guestsToSee(other.plan).every(sees);
+  }
+
   /** Gives the stored requests and the audit, as far as this person may see them. */
   records(person: Person, place: ChatPlace): RequestHistory {
-    const { config, judge, registry, store } = this.#parts;
-    const sees = (request: RequestRecord): boolean => {
-      const scene = this.scene(person, place, request.cluster);
-      return singleRequestsOf(request, registry.commands).every((single) =>
-        judge.allows(policyQuestion(scene, 'request.see', 'read', requestResource(single))),
-      );
-    };
+    const { config, store } = this.#parts;
+    const sees = (request: RequestRecord) => this.#maySeeRequest(request, { person, place });
     const adminLoginAt = (cluster: string) => config.clusters[cluster]?.admin?.login;
     return visibleRecords(store, sees, () => this.visibleClusters(person, place), adminLoginAt);
   }
@@ -219,9 +228,10 @@ export class Planning {
     const earlier = context.previous ? [] : await context.setEarlier?.();
     const rival = earlier?.find((other) => outdates(other, { plan: made }));
     if (!rival?.plan.at) return this.#withPolicyFacts(made, context);
+    const named = `Request ${rival.id} is approved for ${formatSetTime(rival.plan.at)}`;
     return fail('conflict', {
       what: `Not planned: ${titleInSentence(made)}`,
-      why: `Request ${rival.id} is approved for ${formatSetTime(rival.plan.at)}, and changes what this plan relies on`,
+      why: `${this.mayName(rival, asking) ? named : HIDDEN_RIVAL}, and changes what this plan relies on`,
       next: 'ask for this when that request has run, or cancel it first',
     });
   }

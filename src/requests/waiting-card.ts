@@ -7,6 +7,7 @@ import type { ButtonVerb } from '../core/store/store.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../core/text/common-words.ts';
 import { capitalize } from '../core/text/format.ts';
+import { REVOKING_ACTIONS } from './as-approved.ts';
 import { statusLine } from './missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { fitPlanToCard } from './whole-plan.ts';
@@ -28,9 +29,9 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   else if (scene.refusedButtons?.has('approve') && needs.some(({ kind }) => kind === 'approvals'))
     lines.push('Nobody may approve this here. Next: ask an admin to add somebody who may');
   const { at } = request.plan;
+  const condition = REVOKING_ACTIONS.includes(request.action) ? '' : ', if the plan is still the same then';
   if (why) lines.push(`This cannot run ${at ? 'then' : 'now'}: ${why}`);
-  else if (at)
-    lines.push(cardText`Runs ${{ at: at.epochMs, text: formatSetTime(at) }}, if the plan is still the same then.`);
+  else if (at) lines.push(cardText`Runs ${{ at: at.epochMs, text: formatSetTime(at) }}${condition}.`);
   lines.push(statusLine(request, scene));
   return {
     ...card,

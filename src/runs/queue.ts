@@ -179,10 +179,12 @@ export function describeRivalRun(request: WithPlan, rival: RequestRecord): strin
   return `${run} on this guest ${state}. This waits for it, so that the guest does not run twice.`;
 }
 
+export const HIDDEN_RIVAL = 'A request that you may not see is approved for a set time';
+
 /** A request for later holds no lock, so only this line keeps a colleague from repeating it or changing its plan unawares. */
-export function describeSetRival(request: WithPlan, { command, id, plan }: RequestRecord): readonly string[] {
+export function describeSetRival(request: WithPlan, { command, id, plan }: RequestRecord, isHidden = false): string[] {
   if (!plan.at) return [];
-  const approved = `Request ${id} (${command}) is approved for ${formatSetTime(plan.at)}`;
+  const approved = isHidden ? HIDDEN_RIVAL : `Request ${id} (${command}) is approved for ${formatSetTime(plan.at)}`;
   if (plan.at.epochMs === request.plan.at?.epochMs)
     return [`${approved} too. One waits for the other, and does not run if that takes over 15 min.`];
   const isBefore = (request.plan.at?.epochMs ?? 0) < plan.at.epochMs;

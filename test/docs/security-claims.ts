@@ -111,6 +111,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'their read-only mode',
   },
   {
+    claim: 'by changing its plan',
+    file: 'test/stories/requested-access.slow.test.ts',
+    test: 'nobody stalls their own removal',
+  },
+  {
     claim: 'The alerts channel is notified',
     file: 'test/requests/removal-in-small-teams.slow.test.ts',
     test: 'the only other approver',

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { setIdentity } from '../../adapters/simulator/cluster/identity.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
 import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { type Name, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
@@ -124,6 +125,7 @@ test('a stopped guest keeps no access to the others, and the result is green onl
   stops(110);
   await timeComes(timed);
   await reaches(timed, 'failed');
+  expect(await card(timed, 'FAILED')).not.toContain('some may remain');
   expect([hasKey(110), hasKey(120), await stateOf(later)]).toEqual([true, false, 'withdrawn']);
 });
 
@@ -147,4 +149,47 @@ test('a hidden guest gets the answer of an unused number, and its request stays'
   await world.alice.clicks('Approve', `${revoke} · `);
   await card(revoke, 'NOT all of it');
   expect([await stateOf(visible), await stateOf(hidden)]).toEqual(['withdrawn', 'waiting']);
+
+  const night = await ask('shutdown 110,104 at:22:00');
+  await world.oscar.clicks('Approve', `${night} · `);
+  await reaches(night, 'approved');
+  expect(await card(await ask('reboot 110', 'nina'), 'A request that you may not see')).not.toContain(night);
+  await world.nina.says('reboot 110 at:23:00');
+  expect(await world.nina.reads('Not planned', 'A request that you may not see')).not.toContain(night);
+});
+
+test('nobody stalls their own removal by changing its plan', async () => {
+  await open();
+  await approve(await ask('ssh grant @oscar 103,110 expires:2d'));
+  const timed = await approve(await ask('ssh revoke @oscar at:22:00'), 'approved');
+  await approve(await ask('ssh grant @oscar 104 expires:2d'));
+  await timeComes(timed);
+  await card(timed, 'NOT checked everywhere', 'some may remain');
+  expect([103, 110, 104].map(hasKey)).toEqual([false, false, true]);
+
+  await approve(await ask('ssh grant @oscar 120'));
+  const first = await ask('person remove @oscar');
+  stops(120);
+  await approve(first, 'superseded');
+  const second = await world.request('person remove');
+  world.guest(120)!.running = true;
+  world.simulator.world.reports.catchUp();
+  await approve(second.id);
+  expect(hasKey(104)).toBe(false);
+});
+
+test('a grant whose result is unknown counts as access, and so does one in a guest that has another uid', async () => {
+  await open({ pve: '9.3' });
+  await approve(await ask('ssh grant @oscar 103'));
+  setIdentity(world.simulator.world, world.guest(103)!);
+  await world.alice.says('ssh who 103');
+  expect(await world.alice.reads('has another identity now')).not.toContain('another guest');
+
+  const failure = { kind: 'in-doubt', what: 'No keys', why: 'the file reads differently', next: 'check it' };
+  const call = { node: world.guest(104)!.node, verb: 'ct.keys.set', mode: 'run', times: 3 } as const;
+  world.simulator.onSsh(call, { kind: 'fail', failure });
+  const unknown = await approve(await ask('ssh grant @oscar 104'), 'in-doubt');
+  await card(await approve(await ask('ssh revoke @oscar')), 'NOT all of it', unknown);
+  await world.alice.says('ssh revoke @oscar 104');
+  await world.alice.reads('was not removed', unknown, 'its result is unknown');
 });

@@ -20,6 +20,7 @@ export interface AccountFacts {
   readonly person: string | undefined;
   /** The grant was for another guest of that number. */
   readonly isForEarlierGuest: boolean;
+  readonly hasOtherUid?: boolean;
   /** The addresses of the container, if all are known. */
   readonly addresses?: readonly string[] | undefined;
   readonly ownerKeys?: OwnerKeys | undefined;
@@ -78,6 +79,7 @@ function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string
   if (grant.jump && !ended && facts.addresses && !facts.addresses.includes(grant.jump.address))
     lines.push({ toCheck: `the ${containerOrVm(grant)} no longer has that address: grant the access again` });
   if (facts.isForEarlierGuest) lines.push({ toCheck: 'granted for another guest that had this number before' });
+  else if (facts.hasOtherUid) lines.push({ toCheck: 'the guest has another identity now: grant again, or revoke' });
   if (facts.queuedKind === 'revoke')
     lines.push({ toCheck: 'removing it is approved, and waits until the bot can reach it' });
   if (facts.queuedKind === 'keys') lines.push({ toCheck: 'old keys stay in it until it runs' });

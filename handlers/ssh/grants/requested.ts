@@ -6,6 +6,7 @@ import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { formatSetTime } from '../../../src/core/plans/set-time.ts';
 import { GITHUB_LINK_RECORDS, GRANT_RECORDS, type RequestedAccess } from '../../../src/core/store/kept-records.ts';
 import { listFirstNames } from '../../../src/core/text/format.ts';
+import { NOT_REMOVED } from './revoke-lines.ts';
 
 /** A removal also ends the open requests that would give that access. `Requests.cancelFor` does it before the first step. */
 
@@ -19,11 +20,13 @@ export const nameRequested = (requested: readonly RequestedAccess[]): string =>
 
 /** `others` are the steps that end what the person holds already. */
 export function planCancellations(
-  requested: readonly RequestedAccess[],
+  open: readonly RequestedAccess[],
   others: readonly PlannedStep[],
   { at, previous, root }: PlanContext,
   what: string,
 ) {
+  const requested = open.filter(({ request }) => request.state !== 'in-doubt');
+  const unknown = new Set(open.filter((one) => !requested.includes(one)).map(describeUnknownGrant));
   const earlier = at && requested.find(({ request: { plan } }) => plan.at && plan.at.epochMs <= at.epochMs);
   if (earlier && !previous) {
     const why = `By then ${nameRequest(earlier)} has given access, which this plan cannot cover`;
@@ -41,8 +44,11 @@ export function planCancellations(
   // The approval has cancelled the requests, and the plan must still be the same afterwards.
   const approved = previous?.steps.filter(({ name }) => name.startsWith(STEP)) ?? [];
   const steps = [others, approved].find((some) => some.length > 0) ?? requested.map(nothingRecordedStep);
-  return { facts, steps, cancels: byId.size > 0 ? [...byId.keys()] : undefined };
+  return { facts, steps, unknown: [...unknown], cancels: byId.size > 0 ? [...byId.keys()] : undefined };
 }
+
+const describeUnknownGrant = (one: RequestedAccess): string =>
+  `${NOT_REMOVED}what ${nameRequest(one)} may have given: its result is unknown. Next: check and close it, then ask again`;
 
 /** It deletes no real record. By it, policies judge a plan that only cancels like any other end of that access. */
 function nothingRecordedStep({ cluster, request, vmid }: RequestedAccess, n: number): PlannedStep {

@@ -61,9 +61,10 @@ export function revocationResult(
       `Could not be read: ${unread.join(', ')}. Keys that are not in the bot's records may be left.`,
       'Next: ask again later.',
     );
+  if (run.isOutgrown) lines.unshift('Their access changed after the approval, so some may remain. Next: ask again.');
   const warning = (title: string): Card => ({ ...resultCard(`${title}: ${name}`, run, lines), tone: 'warning' });
   if (left.length > 0) return warning(titles.left);
-  if (unchecked || unread) return warning(titles.unchecked);
+  if (unchecked || unread || run.isOutgrown) return warning(titles.unchecked);
   if (risks.some(({ code }) => code === 'stopped')) return warning(titles.deferred);
   return resultCard(`${titles.whole}: ${name}`, run, lines);
 }

@@ -127,6 +127,8 @@ export interface RunRecord {
   readonly endedAt?: number;
   /** The command that ends this run's result has run since. */
   readonly over?: true;
+  /** A removal ran as approved, although its last check found more access. */
+  readonly isOutgrown?: boolean;
   /** The time zone of its cluster, in which its result states times. */
   readonly zone?: string;
   /** The account with which admins log in to the nodes of its cluster. By default it is root. */
