@@ -91,7 +91,8 @@ export class Guesses {
   #beginsAsCommand(words: readonly TypedWord[]): boolean {
     const { aliases, registry } = this.#sources.parts;
     const texts = words.map(({ text }) => text.toLowerCase());
-    if (texts.some((text) => this.#lexicon?.fillers.has(text))) return registry.commands.has(`${texts[0]} ${texts[1]}`);
+    if (registry.commands.has(texts.slice(0, 2).join(' '))) return true;
+    if (texts.some((text) => this.#lexicon?.fillers.has(text))) return false;
     return registry.menu.some(({ name }) => name.split(' ')[0] === texts[0]) || aliases(texts) !== undefined;
   }
 

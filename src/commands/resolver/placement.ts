@@ -323,7 +323,7 @@ export class Placement {
   /** The end of `reboot wiki for the new kernel` or `stop wiki, it hangs` says why. A number or a time would say more. */
   #closingRemark(): Word[] {
     const bare = this.#bareWords();
-    const isTarget = ({ names }: Word) => names.guest ?? names.node ?? names.person ?? names.path;
+    const isTarget = ({ names }: Word) => names.guest ?? names.node ?? names.person ?? names.path ?? names.domain;
     const isProse = (word: Word) => bare.includes(word) && !isTarget(word) && !NO_PROSE.test(word.typed);
     const tail = this.#words.slice(this.#words.findLastIndex((word) => !isProse(word)) + 1);
     const start = tail.findIndex(

@@ -135,7 +135,7 @@ function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: rea
     const targets = words.filter((word) => word === first || (free.has(word) && !word.label && nameOf(word)));
     const span = words.slice(words.indexOf(targets[0]!), words.indexOf(targets.at(-1)!) + 1);
     const joins = (word: Word, at: number) =>
-      nameOf(word) || JOINT.test(`${span[at - 1]?.lower} ${word.lower}`) || (placement.fits(word) && !word.isFiller);
+      nameOf(word) || JOINT.test(`${span[at - 1]!.lower} ${word.lower}`) || (placement.fits(word) && !word.isFiller);
     if (targets.length < 2 || !span.every(joins)) continue;
     const values = targets.flatMap((word) => nameOf(word) || []);
     const takesList = Array.isArray(option.schema.safeParse(values.join(',')).data);

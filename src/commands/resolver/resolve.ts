@@ -36,7 +36,8 @@ export function resolveLine(typed: readonly TypedWord[], lexicon: Lexicon, names
   const whole = all.filter((one) => readingsOf(one)[0]?.unused.length === 0);
   const [best] = whole.flatMap(readingsOf);
   // `show backup wiki` and `delete backup wiki` are about a backup, and not about showing or destroying two guests.
-  const yields = best?.isOneOfSeveral && ['read', 'destructive'].includes(best.command.risk);
+  const isStrained = best?.isOneOfSeveral ?? best?.options['reason'];
+  const yields = best && isStrained && ['read', 'destructive'].includes(best.command.risk);
   const rival = whole.find((one) => yields && readingsOf(one)[0]?.command !== best.command);
   return rival ?? whole[0] ?? all.find((one) => 'limit' in one || readingsOf(one).length > 0) ?? { offers: [] };
 }
@@ -98,7 +99,7 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   const [words = []] = spellings;
   const permission = askedPermission(typed, lexicon, names);
   // A line that begins with the noun and verb of a command keeps that command.
-  const opening = `${typed[0]?.typed} ${typed[1]?.typed}`.toLowerCase();
+  const opening = [typed[0]?.typed, typed[1]?.typed].join(' ').toLowerCase();
   const namesOf = (command: Command) => [command.name, shownCommandName(command), ...(command.shortFor ?? [])];
   const own = lexicon.entries.filter(({ command }) => namesOf(command).includes(opening));
   const ranked = rankReadings(spellings, own.length > 0 ? { ...lexicon, entries: own } : lexicon, names);
@@ -150,9 +151,9 @@ function rankReadings(spellings: readonly Word[][], lexicon: Lexicon, names: Nam
 }
 
 /** Such a reading would do something else than the line says, so it is not even offered. */
-function isPoor(reading: Reading, words: readonly Word[], { asking, verbsOfChange }: Lexicon): boolean {
+function isPoor(reading: Reading, words: readonly Word[], { asking, entries, verbsOfChange }: Lexicon): boolean {
   const { command, unused } = reading;
-  const [first, second] = words.slice(words.findIndex(({ isFiller }) => !isFiller));
+  const [first, second] = words.slice(words.findIndex(({ isFiller, lower }) => !isFiller && lower !== 'sudo'));
   const isVerb = (word: Word) => [first, second].includes(word) && verbsOfChange.has(word.typed.toLowerCase());
   if ((!first?.guest && unused.some(isVerb)) || (unused[0] === words[0] && hasGaps(reading))) return true;
   // `/srv/Shared Docs` is one path, and its first word would be another file.
@@ -160,7 +161,8 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, verbsOfChang
   if (next && (unused.includes(next) ? /^\w[^:]*$/ : /^[A-Z][a-z]+$/).test(next.typed)) return true;
   if (command.risk === 'read') return unused.some(({ names }) => names.path);
   const passedOver = words.filter((word) => word.isFiller || unused.includes(word)).map(({ typed }) => typed);
-  if (NEGATION.test(passedOver.join(' ')) || (unused[0] === first && isAmong(first!, asking))) return true;
+  const asks = (word: Word) => isAmong(word, asking) || entries.some((entry) => entry.command.name === word.lower);
+  if (NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word))) return true;
   const isEssential = (word: Word) => {
     const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
     if (word.guest || (/^(?:not|after)$/.test(word.lower) && (after?.guest || after?.names.node))) return true;
