@@ -17,7 +17,7 @@ test('the daily looks are answered at once, and list keeps out of the way of oth
 });
 
 test('a file is restored by the name that its list gives the version', async () => {
-  const world = await openWorld({ ssh: true });
+  const world = await openWorld({ ssh: true, simulator: { speed: 0, past: true } });
   onTestFinished(() => world.close());
   await world.oscar.says('file versions 103 /etc/nginx/nginx.conf');
   await world.oscar.reads('older 2', 'from:"older 1"');
