@@ -144,7 +144,7 @@ test('cards name the commands of the short menu on Discord, and those of always 
   alice.uses('help', { command: 'all' });
   expect(await alice.reads('Commands for alice')).toMatch(/^Start, stop and move: .*\bstart\b/m);
   alice.uses('help', { command: 'vm' });
-  expect(await alice.reads('/vm …', 'vm create:')).toMatch(/^start: /m);
+  expect(await alice.reads('/vm …', 'vm list:')).toMatch(/^start: /m);
 });
 
 test('a number field reaches the plan, and the thread is named after the request', async () => {

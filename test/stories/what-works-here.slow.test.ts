@@ -9,7 +9,7 @@ import { shownCommandName } from '../../src/core/commands/command.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { isVerb } from '../../src/core/verbs/index.ts';
 import { ClusterSetups } from '../../src/messages/cluster-setups.ts';
-import { isWaitingNote, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
@@ -21,21 +21,20 @@ afterEach(async () => {
   await world?.close();
 });
 
-/** The files of `recovery plan` come late, and are no answer to the next line. */
+/** All that the bot posts until it has handled the line. */
 async function answer(line: string): Promise<string> {
   const messages = () => world.slack.messages(OPS, { as: PEOPLE.alice.slack });
   const before = messages().length;
-  const fresh = () =>
-    messages()
-      .slice(before)
-      .map((message) => world.slack.visibleText(message));
+  const received = vi.spyOn(world.bot.receiver, 'command');
   await world.alice.says(line);
-  const shown = await world.slack.waitFor(
-    () => fresh().find((text) => !isWaitingNote(text) && !text.startsWith('file ')),
-    `an answer to ${line}`,
-  );
+  await expect.poll(() => received.mock.results.length, { interval: 5 }).toBe(1);
+  await received.mock.results[0]!.value;
+  received.mockRestore();
   await world.settled();
-  return shown;
+  return messages()
+    .slice(before)
+    .map((message) => world.slack.visibleText(message))
+    .join('\n');
 }
 
 /** The remedy of each command that `doctor` calls off. */
