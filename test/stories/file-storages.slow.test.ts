@@ -95,7 +95,7 @@ test('the line to type does not suggest a backup that looks like the current fil
   await carriesOut(world, `file restore 135 ${CONF} from:${newest} overwrite:yes`);
   const card = await answerTo(world, `file versions 135 ${CONF}`);
   expect(card).toContain(`${newest} current?`);
-  expect(card).toContain(`path:${CONF} from:"backup 1"`);
+  expect(card).toContain(`path:${CONF} from:"older 1"`);
 });
 
 test('a deleted folder is put back from a vzdump file', async () => {
