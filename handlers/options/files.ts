@@ -25,8 +25,8 @@ const isTimeText = (text: string): boolean => 'value' in checkTimeText(text, 'pa
 
 /** Returns `older 1` for `Older-1` or `older 1?`, and nothing for what is no label of `file versions`. */
 export function readVersionLabel(text: string): string | undefined {
-  const [, word, number] = /^(older[ -]?|(?:snapshot|replica|backup) )(\d{1,3})\??$/.exec(text.toLowerCase()) ?? [];
-  return word && `${word.replace(/\W/, '')} ${number}`;
+  const [, word, count = ''] = /^(older[ -]?|(?:snapshot|replica|backup) )(\d{1,3})\??$/.exec(text.toLowerCase()) ?? [];
+  return word && `${word.replace(/\W/, '')} ${count}`;
 }
 
 /** Joins the last words of a line into `from:` if they are one time or label, as in `from:yesterday 14:00`. */

@@ -97,8 +97,8 @@ test('a drain names where guests go as far as they fit, none that is hidden, and
   expect(commandOf(plan).preview({ ...plan, intent: { ...plan.intent, moves } }).lines).toEqual([
     'To ovh2: 100 g',
     'Probably to ovh2 (HA decides): 101 g',
-    expect.stringMatching(/^To ovh3: 103 g, .*, 112 g$/),
-    '… and 2 more guests, under Details',
+    expect.stringMatching(/^To ovh3: 103 g, .*, 108 g$/),
+    '… and 6 more guests, under Details',
   ]);
 });
 

@@ -37,8 +37,8 @@ export function missingReplicaFacts(
   place: Pick<ContainerPlacement, 'insteadOf' | 'isOnlyNode' | 'node' | 'replicaOn' | 'storage'>,
   { defaults }: Pick<PlanContext, 'defaults'>,
 ): readonly Fact[] {
-  const value = `the usual node, ${place.insteadOf}, is offline`;
-  if (place.insteadOf) return [{ label: `Replica on ${place.replicaOn}`, value, stands: 'in-summary' }];
+  const { insteadOf: usual, replicaOn: taken = '' } = place;
+  if (usual) return [{ label: `Replica on ${taken}`, value: `${usual} is offline`, stands: 'in-summary' }];
   const isExpected = defaults.ct.replicateTo.length > 0 && !whyNoReplicaIsNeeded(place).needsNoReplica;
   if (!isExpected || place.replicaOn !== undefined) return [];
   return [{ label: NOT_REPLICATED, value: `only ${place.node.name} has its data`, stands: 'among-dangers' }];

@@ -345,7 +345,7 @@ export function listVersions(versions: readonly SourcedVersion[]) {
 
 /** Gives `older 1 (by-hand)` where a label was typed. Labels move on as the file changes, so the source is named too. */
 export const withTypedLabel = (name: string, typed = name): string =>
-  typed !== name && readVersionLabel(typed) ? `${readVersionLabel(typed)} (${name})` : name;
+  typed !== name && readVersionLabel(typed) ? `${readVersionLabel(typed) ?? typed} (${name})` : name;
 
 /** A version with its label. */
 export type Row = readonly [SourcedVersion, string];

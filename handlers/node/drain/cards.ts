@@ -45,7 +45,7 @@ export function drainPreview(plan: Plan<DrainIntent>): PlanPreview {
 }
 
 /** With more, the buttons would not be on the first screen of a phone. */
-const MOST_MOVES_NAMED = 12;
+const MOST_MOVES_NAMED = 8;
 
 function destinationLines(moves: DrainIntent['moves']): readonly string[] {
   const visible = moves.filter(({ guest }) => guest);

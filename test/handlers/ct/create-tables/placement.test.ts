@@ -87,7 +87,7 @@ table('disks and replicas', createOnOvh1, [
   ['yes needs a target', { replicate: 'yes' }, refused('bad-input', 'names no node'), noTargets],
   ['the node itself is none', {}, refused('bad-input', 'only to ovh1'), config({ replicateTo: ['OVH1'] })],
   ['not even when it is typed', { replicate: 'ovh1' }, refused('bad-input', 'replicate:')],
-  ['a target that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3, is offline')] }, off('ovh3')],
+  ['a target that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3 is offline')] }, off('ovh3')],
   ['a later one that is off is no news', {}, { replicateTo: 'ovh3', facts: [FREE, MEMORY] }, off('ovh4')],
   ['the approved target stays when the usual one is back', {}, { replicateTo: 'ovh4' }, approved({ replicateTo: 'ovh4' })],
   ['with all targets off, another node is offered', {}, refused('unavailable', 'ovh3 is offline', 'choose replicate:ovh2 or replicate:no'), off('ovh3', 'ovh4')],
