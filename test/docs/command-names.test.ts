@@ -15,7 +15,7 @@ const bare = new RegExp(
 );
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
 const OTHERWISE =
-  /^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|backup list irc|backup jobs and backups|the backup jobs|pvenode task list|not a file restore/;
+  /^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|backup list irc|backup jobs and backups|(the|change) backup jobs|pvenode task list|not a file restore/;
 const NO_CHAT = new Set([
   // `help` puts the root before the commands of these two tables.
   'handlers/help/topics/goals.ts',
@@ -35,6 +35,8 @@ const NO_CHAT = new Set([
 const bareLines = (source: string): readonly string[] =>
   source
     .replace(/\bexamples?: (\[[^\]]*\]|'[^']*')/g, '')
+    // A pattern that selects commands is no text.
+    .replace(/ \/\^.*?\/(?=[,\]])/g, '')
     .split('\n')
     .map((line) => line.trim().replace(/ \/\/ .*$/, ''))
     .filter((line) => /['"`]/.test(line) && !OTHERWISE.test(line) && bare.test(line));
