@@ -123,9 +123,9 @@ function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadConte
   const byTask = Map.groupBy(usable, (name) => TASKS.find(([, commands]) => commands.test(name)));
   const facts = TASKS.map((task): Fact => ({ label: task[0], value: byTask.get(task)?.join(', ') ?? '' }));
   for (const alike of LOOK_ALIKES) {
-    const known = Object.keys(alike).filter((name) => usable.includes(name) || off.includes(name));
-    if (known.length > 1 && known.some((name) => usable.includes(name)))
-      facts.push({ label: 'Not the same', value: known.map((name) => `${name} ${alike[name]}`).join('; ') });
+    const known = Object.entries(alike).filter(([name]) => usable.includes(name) || off.includes(name));
+    if (known.length > 1 && known.some(([name]) => usable.includes(name)))
+      facts.push({ label: 'Not the same', value: known.map((words) => words.join(' ')).join('; ') });
   }
   facts.push({ label: 'Not available here (see Details)', value: listAtMost(off, MAX_NAMES) });
   return {

@@ -31,7 +31,7 @@ export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObs
   if (!first?.onRequest || !setup.rights || setup.watchesOnly) return { steps, reasons, next: initAdvice(steps) };
   const [privilege = ''] = first.privileges;
   const line = grantCommand(
-    `Bascule${privilege.split('.').at(-1)}`,
+    `Bascule${privilege.replace(/.*\./, '')}`,
     privilege,
     first.path,
     setup.rights,
