@@ -5,7 +5,7 @@
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { hashSources, SOURCE_FOLDERS } from '../src/cli/systemd/build-id.cjs';
-import { isInstallingClone, whyNoPackage } from './packing.js';
+import { isInstallingClone, prepareForPacking } from './packing.js';
 
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
@@ -76,7 +76,7 @@ function copyAssets() {
   }
 }
 
-const refusal = whyNoPackage(root);
+const refusal = prepareForPacking(root);
 if (refusal) {
   process.stderr.write(`${refusal}\n`);
   process.exit(1);

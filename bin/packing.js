@@ -1,7 +1,7 @@
 // @ts-check
 // The package holds the libraries of the clone's `node_modules` (`bundleDependencies`), because npm ignores a lock file
 // in a tarball. npm would pack whatever is there, so the build first looks whether a working package can result.
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 const { env } = process;
@@ -35,15 +35,18 @@ function findUntestedLibrary(root) {
 }
 
 /**
- * Returns one sentence if npm is about to make a package that would not work, or not with the tested libraries.
+ * Readies `node_modules` for packing. Returns one sentence if npm would make a package that does not work as tested.
  * @param {string} root
  */
-export function whyNoPackage(root) {
+export function prepareForPacking(root) {
   if (env['npm_lifecycle_event'] !== 'prepare' || isInstallingClone(root)) return undefined;
   // To build a git address, npm starts a second npm with this variable. That one inherits --global, so it installs no
   // libraries and overwrites the target with a link to a temporary folder (https://github.com/npm/cli/issues/6984).
   if (isGlobal && env['_PACOTE_NO_PREPARE_'])
     return 'npm cannot install Bascule globally from a git address, so clone it and type there: npm ci && npm install --global --install-links .';
   const library = findUntestedLibrary(root);
-  return library && `Type npm ci in ${root} first, because ${library} is not installed as package-lock.json says.`;
+  if (library) return `Type npm ci in ${root} first, because ${library} is not installed as package-lock.json says.`;
+  // ssh2 works without this addon. If it is bundled, a global installation by npm 10 fails where it cannot be compiled.
+  rmSync(join(root, 'node_modules/cpu-features'), { recursive: true, force: true });
+  return undefined;
 }

@@ -131,6 +131,10 @@ test('a global installation has the libraries that were tested', () => {
   expect(untestedIn(join(place, 'global/lib/node_modules/bascule'))).toEqual([]);
 });
 
+test('the package holds no addon that an installation would have to compile', () => {
+  expect(existsSync(join(place, 'global/lib/node_modules/bascule/node_modules/cpu-features'))).toBe(false);
+});
+
 describe.each(SOURCES)('installed from %s', (source) => {
   test('it has the libraries that were tested', () => {
     expect(untestedIn(join(folders[source], 'node_modules/bascule'))).toEqual([]);
