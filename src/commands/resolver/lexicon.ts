@@ -115,12 +115,8 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   const isFiller = wordSet(vocabulary.fillers, vocabulary).has(name);
   const own = readCues(declared, vocabulary);
   // The bare name must not compete with a cue that has the same words and supplies defaults.
-  const hasName = own.some(
-    ({ needs, terms }) =>
-      needs.length === 0 &&
-      terms.length === verbFirst.length &&
-      verbFirst.every((word, index) => terms[index]?.has(word)),
-  );
+  const sameLength = own.filter(({ needs, terms }) => needs.length === 0 && terms.length === verbFirst.length);
+  const hasName = sameLength.some(({ terms }) => verbFirst.every((word, index) => terms[index]?.has(word)));
   const cues = isFiller || hasName ? own : [...own, ...readCues(verbFirst.join(' '), vocabulary)];
   const slots = Object.entries(command.options).map(([option, definition]) =>
     slotOf(name, option, definition, vocabulary),
