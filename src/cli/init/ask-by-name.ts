@@ -45,7 +45,7 @@ export async function askByName<T extends NamedChatEntity>(prompter: Prompter, q
     if (exact.length > 1) return `${found.length} have this name: ${listNames(found, sign)}. Type another, or its id.`;
     if (found.length > 1)
       return `${missing}\n${found.length} have this name or a part of it: ${listNames(found, sign)}.`;
-    if (exact.length === 0) {
+    if (exact.length === 0 && !(isFlag && isFirstName(typed, first))) {
       if (!isFlag) proposed = `${sign}${first.handle ?? first.name}`;
       return `${missing}\nIf you mean ${listNames(found, sign)}, ${isFlag ? 'write that name in full' : 'type yes'}.`;
     }
@@ -68,6 +68,10 @@ export async function askByName<T extends NamedChatEntity>(prompter: Prompter, q
 }
 
 const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
+
+/** Scripts name a person by the first name, and nobody is there to confirm it. Only people have a handle. */
+const isFirstName = (typed: string, { handle, name }: NamedChatEntity): boolean =>
+  handle !== undefined && name.toLowerCase().startsWith(`${withoutSign(typed).toLowerCase()} `);
 
 export function exactMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
   const text = withoutSign(typed).toLowerCase();

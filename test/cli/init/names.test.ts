@@ -49,6 +49,17 @@ test('a script that gives a part of a name is refused, and nothing is joined', a
   expect(await askForServer(prompterWith({ 'discord-server': 'Non-Prod' }).prompter)).toBe('non-prod');
 });
 
+test('a script may name the only Alice by her first name, but not by a part of it', async () => {
+  const find = async () => [{ id: 'U1', name: 'Alice Martin', handle: 'amartin' }];
+  const ask = (typed: string) =>
+    askByName(prompterWith({ 'slack-person': typed }).prompter, {
+      ...{ name: 'slack-person', asks: 'Who?', sign: '@', absent: '' },
+      find,
+    });
+  expect((await ask('alice')).id).toBe('U1');
+  await expect(ask('ali')).rejects.toMatchObject(refusal('write that name in full'));
+});
+
 test('a yes takes the match, and the whole name is saved for a run that goes on later', async () => {
   const { prompter, saved } = prompterWith({}, ['ops', 'yes']);
   expect((await askForChannel(prompter)).name).toBe('devops');
