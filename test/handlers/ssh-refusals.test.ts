@@ -84,6 +84,7 @@ const table: readonly Row[] = [
   ['a helper that is missing', 'ssh grant', ask, nothing, 'unavailable', /bascule-node is not installed/, /setup node/, nodes(['unavailable', { what: 'ovh1 was not asked', why: 'bascule-node is not installed', next: 'bascule setup node' }])],
   ['a connection that was lost', 'ssh grant', ask, (there) => delete there.users[103], 'unavailable', /connection was lost/, /try again/],
   ['somebody who was granted nothing', 'ssh revoke', { person: '@bob' }, nothing, 'not-found', /Bob has no access on cluster off/, /person list/],
+  ['access in a guest of an unknown type', 'ssh revoke', { person: '@alice' }, (there, world) => { Object.assign(there, accessGranted()); world.nodes = world.nodes.map((node) => ({ ...node, unknownGuestTypes: ['jail'] })) }, 'not-found', /type that Bascule does not know/, /./, { sees: (vmid) => vmid !== 103 }],
   ['nobody of that name to revoke', 'ssh revoke', { person: '@zoe', vmid: '103' }, nothing, 'not-found', /zoe has no access to guest 103/, /ssh who/],
   ['removing an account that somebody else made', 'ssh revoke', { ...ask, account: 'remove' }, (there) => { Object.assign(there, accessGranted()); users(['alice-hub', { ours: false }])(there) }, 'conflict', /The bot did not make the account alice-hub/, /account:keep/],
   ['extending without an end', 'ssh extend', { ...ask, expires: '0h' }, nothing, 'bad-input', /./, /./],
