@@ -101,7 +101,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'disk attach': by('attach|reattach DISK, attach|reattach {volume}', 'unused'),
   'disk move': by('MOVE DISK|storage, MOVE {vmid} {storage}, movedisk|movevolume', 'root'),
   'disk remove': by('DELETE|detach DISK, DELETE {volume}', 'unused old'),
-  'storage space': by('STORAGE, DISK|full|fill', 'h free usage use eat take taking running out low biggest largest most remaining'),
+  'storage space': by('STORAGE, space|room|capacity left|free|remaining {storage}, DISK|full|fill', 'h free usage use eat take taking running out low biggest largest most remaining'),
   'service restart': by('REBOOT|reload service|systemctl|unit|daemon, REBOOT|reload {vmid} {unit}'),
   'service log': by('LOG, systemctl|service status, line {unit}', 'u error line'),
   'proxy add': by('publish|expose, NEW SITE, NEW|point|route|forward|serve|map|proxy|host|put {domain}', 'web https ssl certificate internet public'),

@@ -78,7 +78,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   cores: { labels: 'CORES cpus vcpus' },
   memory: { kind: 'size', labels: 'MEMORY' },
   swap: { kind: 'size' },
-  disk: { kind: 'size', labels: 'size space storage drive ssd' },
+  disk: { kind: 'size', labels: 'size space storage drive ssd hdd' },
   size: { kind: 'size' },
   volume: { kind: 'volume' },
   instead: { kind: 'volume' },

@@ -356,10 +356,12 @@ class LineReader {
     assertQuoteClosed(token, this.#text);
     const unused = Object.keys(this.#command.options).filter((name) => this.#given[name] === undefined);
     const labels = unused.map((name) => `${name}:`).join(' ');
+    const asPath =
+      'path' in this.#given ? 'if it is part of the path, quote that, as in "/srv/My Notes". If not, ' : '';
     fail('bad-input', {
       what: `${shownCommandName(this.#command)} ${WAS_NOT_RUN}: "${token.value.slice(0, 40)}" is one word too many`,
       why: 'Options are written name:value, and a value with blanks needs quotes',
-      next: labels === '' ? 'leave it out' : `leave it out, or write what it is: ${labels}`,
+      next: asPath + (labels === '' ? 'leave it out' : `leave it out, or write what it is: ${labels}`),
     });
   }
 

@@ -186,6 +186,7 @@ describe('reading a command', () => {
     ['ct create name:blog', 'it has no option name:', 'did you mean hostname:?'],
     ['whoami zzz:1', 'it has no option zzz:', 'no options: /pve whoami'],
     ['ct create a b c', '"c" is one word too many', 'leave it out, or write what it is: vmid: template:'],
+    ['file versions 103 /srv/Shared Docs', '"Docs" is one word too many', 'part of the path, quote that'],
     ['qm clone 100', 'commands of its own', 'vm create clones a VM template'],
     ['hostname:robotoff', 'No command was given', '/pve help lists'],
   ];

@@ -121,6 +121,7 @@ test.each([
   ['take a snapshot of backup', 'snapshot create vmid:backup snapshot:manual-20270113-1010'],
   ['restore mongodb from backup', 'restore vmid:mongodb'],
   ['delete backup mongodb', 'backup delete vmid:mongodb volume:""'],
+  ['bakup list 103', '= backup list vmid:103'],
   ['please reboot reboot', 'reboot vmid:reboot'],
 ])('beside guests called backup, snapshot and reboot, “%s” keeps its meaning', (line, first) => {
   expect(resolvedAmong(withGuestsCalled('backup', 'snapshot', 'reboot'), line).split(' | ')[0]).toBe(first);

@@ -1,4 +1,5 @@
 import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
+import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import { formatCommandLine } from '../format-command-line.ts';
 import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
@@ -165,7 +166,8 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   if (NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word))) return true;
   const isEssential = (word: Word) => {
     const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
-    if (word.guest || (/^(?:not|after)$/.test(word.lower) && (after?.guest || after?.names.node))) return true;
+    const isTarget = after?.guest || after?.names.node || isGroupKind(after?.label);
+    if (word.guest || (/^(?:not|after)$/.test(word.lower) && isTarget)) return true;
     // `delete the logs of wiki` and `stop nginx on proxy` are not about the whole guest.
     if (command.shortFor && command.risk === 'destructive') return /^[a-z/@<][^:]*$/i.test(word.typed);
     const isPart = /^(?:on|in|of|for)$/.test(after?.lower ?? '') && rest.some(({ guest }) => guest);

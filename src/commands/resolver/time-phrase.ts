@@ -14,9 +14,13 @@ export function findTimePhrase(words: readonly TypedWord[], { guests, nodes }: N
     return label !== undefined || isQuoted || isName ? '' : text.toLowerCase();
   });
   const text = (index: number) => texts[index] ?? '';
+  // Beside these words, `delay:30s` is the start-up delay of a guest.
+  const isAboutBoot = words.some(({ label }, at) => /^(?:set|onboot|startup|autostart)$/.test(label ?? text(at)));
   const lengthAt = (index: number): number => {
     const [word, next] = [text(index), text(index + 1)];
-    if (/^(?:at|when)$/.test(words[index]?.label ?? '') || isTimeWord(word)) return 1;
+    const { label = '', text: value = '' } = words[index] ?? {};
+    if (/^(?:at|when)$/.test(label) || isTimeWord(word)) return 1;
+    if (!isAboutBoot && /^(?:in|after|delay)$/.test(label) && readDuration(value) !== undefined) return 1;
     if (/^(?:at \d\d?(?:h|\.?\d\d)?|\d\d? [ap]\.?m|next week)$/.test(`${word} ${next}`)) return 2;
     if (word !== 'in' && word !== 'after') return 0;
     return [2, 3].find((length) => readDuration(texts.slice(index + 1, index + length).join(' ')) !== undefined) ?? 0;

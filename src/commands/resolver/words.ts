@@ -62,6 +62,9 @@ export interface Word extends TypedWord {
 
 const MAX_WORDS = 30;
 const FREE_TEXT_LABEL = /^(?:reason|description|notes|seen|comment)$/;
+/** `/srv/Main Page.txt` and `/srv/old models/best.pt` are one path each. */
+const PATH_WITHOUT_ENDING = /^\/(?:.*\/)?[^/.,]+$/;
+const REST_OF_PATH = /^(?!(?:ct|vm|lxc)\/\d+$)(?:[\w-]+\/[\w./-]+|[\w-]+\.[a-z]\w{0,3})$/i;
 /** These openings make a question of what is a request. */
 const POLITE_OPENING =
   /^(?:how (?:do|can|would|should) (?:i|we|you)|how to|(?:can|could|would|will) (?:you|u|someone|somebody)|is it possible to)\s+/i;
@@ -82,14 +85,16 @@ export function splitLine(line: string): readonly TypedWord[] {
     const typed = text.slice(from, to);
     const last = words.at(-1);
     const goesOn = last?.label && (FREE_TEXT_LABEL.test(last.label) || isNumberWithUnit(`${last.text} ${typed}`));
-    if (last && goesOn && !last.isQuoted && !name && !typed.startsWith('--')) {
+    const endsPath = PATH_WITHOUT_ENDING.test(last?.text ?? '') && REST_OF_PATH.test(typed);
+    if (last && (goesOn || endsPath) && !last.isQuoted && !name && !typed.startsWith('--')) {
       words[words.length - 1] = { ...last, typed: `${last.typed} ${typed}`, text: `${last.text} ${typed}` };
       continue;
     }
+    if (pendingLabel === 'tag' && /^(?:with|as)$/i.test(typed)) continue;
     if (unclosed || name === 'upid' || (!quoted && /;|&&|^\|/.test(value))) return [];
     const [, assigned, rest = value] = (!name && !quoted && /^-{0,2}([a-z][\w-]*)=(.+)$/i.exec(value)) || [];
     const label = name ?? assigned?.toLowerCase() ?? pendingLabel;
-    pendingLabel = value === '' ? name : labelOfNextWord(typed);
+    pendingLabel = value === '' ? name : labelOfNextWord(typed, last?.text);
     if (pendingLabel !== undefined) continue;
     const isVerbatim = quoted || FREE_TEXT_LABEL.test(label ?? '');
     const word = { typed, label, isQuoted: quoted, text: isVerbatim ? rest : withoutPunctuation(rest) };
@@ -99,8 +104,11 @@ export function splitLine(line: string): readonly TypedWord[] {
   return words.length > MAX_WORDS || text.includes('\n') || new Set(labels).size < labels.length ? [] : words;
 }
 
-function labelOfNextWord(word: string): string | undefined {
+function labelOfNextWord(word: string, previous = ''): string | undefined {
   if (/^(?:called|named)$/i.test(word)) return 'name';
+  if (/^-+delay$/i.test(word)) return 'delay';
+  // A tag selects both kinds of guest, so `containers tagged dev` is no such selection.
+  if (/^(?:all|everything|guests) tagged$/i.test(`${previous} ${word}`)) return 'tag';
   return /^(?:because|-*reason)$/i.test(word) ? 'reason' : undefined;
 }
 
@@ -214,6 +222,8 @@ export const namesSomething = ({ names }: Word): boolean => Object.keys(names).l
 export const isUnknown = (word: Word): boolean => word.mayBeName && !namesSomething(word);
 export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.forms.some((form) => set.has(form));
 
+const isSlipForBoth = ({ nearForm, nearNames }: Word) => nearForm !== undefined && nearNames?.guest === nearForm;
+
 /** Returns the line, and the line with `back up` or `read only` as one word if it has such a pair. */
 export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Names): readonly Word[][] {
   const words = typed
@@ -227,7 +237,9 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
       const isGuestAndPlace = label !== '' && !isOption && /^\/|^\d+$/.test(text) && guestNamed(label, names.guests);
       return isGuestAndPlace ? [label, text].map(plainWord) : [word];
     })
-    .map((word) => recognise(word, lexicon, names));
+    .map((word) => recognise(word, lexicon, names))
+    // `bakup list` opens with a slip for the command, even if a guest is called `backup`.
+    .map((word, at) => (at === 0 && isSlipForBoth(word) ? { ...word, nearNames: {} } : word));
   const joined: Word[] = [];
   for (const word of words) {
     const last = joined.at(-1);
