@@ -66,7 +66,8 @@ export async function listGuests(
     else if (status.startsWith('unknown')) unknown += 1;
     if (toneOf(guest, status) === 'warning' || guest.hastate === 'error') problems.push(index);
     const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
-    return [listedName(guest, type), status, guest.node, memory, notesOf(guest)];
+    const cpu = status === 'running' ? formatPercent(guest.cpu) : '';
+    return [listedName(guest, type), status, guest.node, cpu, memory, notesOf(guest)];
   });
   const [first] = shown;
   if (!first) return emptyListCard(type, filter, nodes, context);
@@ -78,8 +79,8 @@ export async function listGuests(
     nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
     tone: unknown > 0 ? 'warning' : 'plain',
     table: {
-      columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'],
-      detailColumns: needsNotes ? ['Memory'] : ['Memory', 'Notes'],
+      columns: ['Guest', 'Status', 'Node', 'CPU', 'Memory', 'Notes'],
+      detailColumns: needsNotes ? ['CPU', 'Memory'] : ['CPU', 'Memory', 'Notes'],
       rows,
       problems,
     },

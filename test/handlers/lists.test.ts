@@ -13,7 +13,25 @@ describe('lists', () => {
   test('guests of a dead node are unknown, not running', async () => {
     const card = await answerOf('ct list', {}, off(fourNodes(), 'ovh2'));
     expect(card.title).toBe('3 containers, 1 running, 1 UNKNOWN: cluster off');
-    expect(card.table?.rows[2]).toEqual(['117 wiki', 'unknown (node unreachable)', 'ovh2', '', 'prod']);
+    expect(card.table?.rows[2]).toEqual(['117 wiki', 'unknown (node unreachable)', 'ovh2', '', '', 'prod']);
+  });
+
+  test('the list has the CPU load of each running guest, and an unknown load is not zero', async () => {
+    const world = fourNodes();
+    const loadOf = async (cpu: number | undefined) => {
+      world.guests[0] = { ...world.guests[0]!, cpu };
+      const { table } = await answerOf('list', {}, world);
+      return table?.rows[0]?.[table.columns.indexOf('CPU')];
+    };
+    expect([await loadOf(0.25), await loadOf(undefined)]).toEqual(['25 %', 'unknown']);
+  });
+
+  test.each([
+    ['top', 'node list'],
+    ['df', 'storage space'],
+    ['ls', 'list'],
+  ])('help for the habit %s names %s first', async (command, label) => {
+    expect((await answerOf('help', { command }, fourNodes())).facts?.[0]).toMatchObject({ label });
   });
 
   test('only what the asker may see is listed and counted', async () => {

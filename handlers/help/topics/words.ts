@@ -15,13 +15,14 @@ const topic = (words: string, commands: string, elsewhere?: string): Topic => ({
 
 // biome-ignore format: a table reads best with one row on each line
 export const TOPICS: readonly Topic[] = [
-  topic('disk space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
+  topic('disk df space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
   topic('smart drive zfs pool raid ceph osd san nfs vpn kubernetes', 'system list, system show, alert list, storage space'),
   topic('pool', 'set'),
   topic('later tonight', 'ct reboot, vm reboot, node update, node drain, approval list'),
   topic('mount volume unused attach reattach', 'disk list, disk add, disk attach, disk move, disk remove'),
   topic('protection', 'ct protect, vm protect, ct unprotect, vm unprotect'),
   topic('memory ram cpu core swap bigger smaller', 'ct resize, vm resize, ct show, vm show, node show'),
+  topic('top uptime', 'node list, list'),
   topic('slow load graph performance busy', 'ct show, vm show, node show, node list'),
   topic('reboot', 'ct reboot, vm reboot, node reboot, node drain, node return'),
   topic('restart', 'ct reboot, vm reboot, service restart, node reboot, node drain, node return'),
@@ -34,7 +35,7 @@ export const TOPICS: readonly Topic[] = [
   topic('mute quiet silence noise notification pager', 'alert silence, alert snooze, alert ack, alert unsilence, alert test'),
   topic('new create', 'ct create, vm create, snapshot create'),
   topic('delete remove destroy', 'ct destroy, vm destroy, snapshot delete, backup delete, replication remove, person remove'),
-  topic('guest container lxc', 'list, ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
+  topic('guest container lxc ls', 'list, ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
   topic('backup vzdump pbs', 'backup list, backup run, ct restore, vm restore, backup test, backup jobs'),
   topic('job schedule nightly prune retention', 'backup jobs, backup add, backup schedule, backup remove, backup retention, backup cover, replication list'),
   topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person list'),
