@@ -192,7 +192,7 @@ function advice(holders: readonly UsageRow[], commands: readonly string[], nodeN
   if (holders.length === 0) return ['The bot sees no disks, backups or templates there.'];
   const largest = holders.find(({ go }) => go);
   if (!largest?.go) return ['Nothing here is clearly safe to delete.'];
-  const lines = [`Consider deleting first: ${largest.what}, ${sizeOf(largest)}: ${largest.go.why}.`];
+  const lines = [`If you need room, consider deleting: ${largest.what}, ${sizeOf(largest)}: ${largest.go.why}.`];
   if (commands.length > 0)
     lines.push(`Next: look at what you delete, then type on ${nodeName}. Deleting cannot be undone.`);
   return lines;

@@ -139,7 +139,7 @@ test('an old backup does not hide behind guests without a job, and each has its 
   const uncovered = storage({ kind: 'backup-not-covered', incident: 'backup-coverage', guests: [{ vmid: 110 }] });
   const facts = { oldOn: ['nas', 'pbs'], oldBackups: [{ vmid: 102, storage: 'pbs' }] };
   const old = storage({ kind: 'backup-too-old', incident: 'backup-age', guests: [{ vmid: 102 }], facts });
-  expect(shown(groupNews([], [uncovered, old], T0).changed[0]).title).toBe('No backup job: 110; Backup TOO OLD: 102');
+  expect(shown(groupNews([], [uncovered, old], T0).changed[0]).title).toBe('No backup job: 110; No RECENT backup: 102');
   expect(commandsOn(uncovered, old)).toEqual([
     ['Add 110 to a backup job', { vmid: '110' }],
     ['Retry 102', { vmid: '102', storage: 'pbs' }],

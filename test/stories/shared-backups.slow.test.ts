@@ -218,7 +218,7 @@ describe('on an ordinary site, neither the overview nor monitoring doubts', () =
     await answer('backup list', 'Backups OK');
     await answer('backup calendar', 'Backups of 1 guest');
     await monitors(4);
-    expect(world.alice.sees().join()).not.toMatch(/UNKNOWN|TOO OLD|another cluster/);
+    expect(world.alice.sees().join()).not.toMatch(/UNKNOWN|TOO OLD|No RECENT|another cluster/);
   }
 
   test('a note of one word that somebody wrote by hand, again and again', async () => {

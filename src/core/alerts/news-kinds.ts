@@ -67,7 +67,7 @@ export const KINDS = {
   'backup-node-died': row('backup', 'backup', 'Backup ABORTED', 'failedRun'),
   'backup-not-covered': row('backup', 'backup-age', 'No backup job', 'lasting'),
   'backup-covered': row('backup', 'backup', 'Backup covered'),
-  'backup-too-old': row('backup', 'backup-age', 'Backup TOO OLD', 'lasting', 'sideEffect'),
+  'backup-too-old': row('backup', 'backup-age', 'No RECENT backup', 'lasting', 'sideEffect'),
   'backup-recent': row('backup', 'backup', 'Backup recent', 'sideEffect'),
   'backup-hangs': row('backup', 'backup', 'Backup HANGS'),
   'backup-verify-failed': row('backup', 'backup', 'Verification FAILED', 'counted'),
