@@ -26,7 +26,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   set: by('set ?, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, start|CHANGE boot|startup !order|delay {onboot}, CHANGE|give|assign {address}, CHANGE gateway|gw {gateway}, pool {pool}, CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:', 'add enable turn move'),
   'ct create': by('PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?', 'small running'),
   'vm create': by('PROVISION VM, PROVISION VM {disk}, PROVISION VM {memory}, PROVISION VM {vmid}, PROVISION {hostname} ?, PROVISION guest|server|machine|box, give VM {hostname} ?', 'small running'),
-  list: by('list|ls !NODE|CT|VM, guest|machine|instance|inventory|running|stopped|ps !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid', 'run not LOAD most', 'running stopped down offline off'),
+  list: by('list|ls !NODE|CT|VM, guest|machine|instance|inventory|running|stopped|ps !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid, most|highest|eat|hog MEMORY|CORES|load !NODE|CT|VM', 'run not LOAD most', 'running stopped down offline off'),
   'ct list': by('CT, pod', 'guest run not LOAD most', 'running stopped down offline off'),
   'vm list': by('VM', 'guest machine run not LOAD most', 'running stopped down offline off'),
 
@@ -59,7 +59,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
 
   quorum: by('quorum|quorate|vote|corosync|pvecm|qdevice|splitbrain, lose|survive|afford|tolerate NODE, many NODE fail|die, safe|safely REBOOT|SHUTDOWN|down|offline, majority|consensus|witness|tiebreaker', 'verify keep without lost more safe safely enough failure down expected count link ring'),
   'cluster status': by('cluster, status|overview|health|healthy|summary|dashboard|sitrep|ping, everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?', 'overall general LOAD'),
-  'node list': by('NODE, LOAD, version|pveversion, cluster member|membership', 'free most least running pvecm eat hog', 'online offline down'),
+  'node list': by('NODE, LOAD !most|highest|eat|hog, version|pveversion, cluster member|membership', 'free most highest least running pvecm eat hog', 'online offline down'),
   'node show': by('{node}, SHOW|LOAD|version {node}, graph|chart {node} graph:day', 'online offline down dead free running run guest kernel reachable unreachable ping wrong'),
   'node drain': by('drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance {node}, MOVE|clear {node}', 'GUEST put enter start enable begin mode off prepare set take hamanager crmcommand'),
   'node return': by('undrain|uncordon, return|back|resume {node}, END maintenance|nodemaintenance|drain, start {node} ?', 'GUEST MOVE bring put take mode service online hamanager crmcommand'),

@@ -1,6 +1,7 @@
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import type { ValueKind } from '../../core/commands/vocabulary.ts';
 import { nearestName } from '../suggest-names.ts';
+import { isTimeWord } from '../time-words.ts';
 import { COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { accepts, evidentValue, withDigits } from './values.ts';
@@ -309,6 +310,7 @@ export class Placement {
     }
     const name = span.map(({ text }) => text.replaceAll(' ', '-')).join('-');
     if (slot.kind === 'snapshot' && /^(?:yesterday|today|morning)$/.test(first.lower)) return false;
+    if ((slot.kind === 'unit' || slot.kind === 'storage') && isTimeWord(name)) return false;
     if (slot.kind === 'unit' && (name !== first.text || first === this.#words[0])) return false;
     if (first.typed.startsWith('-') || /^[\d.]+[mgt]?b?$/i.test(withDigits(name))) return false;
     // These places are those of verbs: `create pool`, `pool create`, `and reboot`.

@@ -1,5 +1,6 @@
 import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
+import { countTypos } from '../../core/text/closest-match.ts';
 import { formatCommandLine } from '../format-command-line.ts';
 import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
@@ -7,7 +8,7 @@ import { isTimeWord, NO_SET_TIME } from '../time-words.ts';
 import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
-import { findTimePhrase } from './time-phrase.ts';
+import { findTimePhrase, saysHowLong } from './time-phrase.ts';
 import { guestNamed, isAmong, type Names, recogniseWords, type TypedWord, valuesNamedBy, type Word } from './words.ts';
 
 /** Finds what a line that is no command may mean. It asks nobody and runs nothing. */
@@ -64,7 +65,8 @@ function resolveWithTime(typed: readonly TypedWord[], lexicon: Lexicon, names: N
   if (timed.length > 0) return { offers: timed };
   const resolution = resolveWords(typed, lexicon, names);
   if (!('offers' in resolution)) return resolution;
-  const saysWhen = (word: Word) => isTimeWord(word.text) || phrase.some((one) => one.typed === word.typed);
+  const saysWhen = (word: Word) =>
+    (isTimeWord(word.text) && !saysHowLong(word, typed)) || phrase.some((one) => one.typed === word.typed);
   const losesTime = ({ command, hasUnknownName, unused }: Reading) =>
     'plan' in command && (unused.some(saysWhen) || (phrase.length > 0 && (hasUnknownName || takesSetTime(command))));
   const [best] = resolution.offers;
@@ -99,8 +101,10 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   const spellings = recogniseWords(typed, lexicon, names);
   const [words = []] = spellings;
   const permission = askedPermission(typed, lexicon, names);
-  // A line that begins with the noun and verb of a command keeps that command.
-  const opening = [typed[0]?.typed, typed[1]?.typed].join(' ').toLowerCase();
+  // A line that begins with the noun and verb of a command keeps that command, also with one typo in the verb.
+  const { lower = '', nearForm } = words[1] ?? {};
+  const verb = nearForm && countTypos(lower, nearForm) === 1 ? nearForm : typed[1]?.typed;
+  const opening = [typed[0]?.typed, verb].join(' ').toLowerCase();
   const namesOf = (command: Command) => [command.name, shownCommandName(command), ...(command.shortFor ?? [])];
   const own = lexicon.entries.filter(({ command }) => namesOf(command).includes(opening));
   const ranked = rankReadings(spellings, own.length > 0 ? { ...lexicon, entries: own } : lexicon, names);

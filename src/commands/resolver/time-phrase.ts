@@ -7,6 +7,13 @@ const OTHER_ROLE = /^(?:until|till?|through|since|from|to|of|last|every|each|dai
 const BEFORE_TIME = /^(?:at|on|in|this|today|next|before|after)$/i;
 const WITHIN_TIME = /^(?:at|today|[ap]\.?m|utc|gmt\S*|[cew]es?t|[a-z]+\/[a-z_/]+|[+-]\d\d:?\d\d)$/i;
 
+/** `for the afternoon` says how long, unless something is scheduled for it. */
+export function saysHowLong(word: TypedWord, words: readonly TypedWord[]): boolean {
+  const at = words.findIndex(({ typed }) => typed === word.typed);
+  const before = words.slice(0, at).map(({ text }) => text);
+  return /^(?!.*\b(?:schedul|plan|queue)).* for the(?: whole| rest of the)?$/i.test(before.join(' '));
+}
+
 /** Finds the words of a sentence that say when: `tomorrow at 3am`, `in 2 hours`, `tonight`. */
 export function findTimePhrase(words: readonly TypedWord[], { guests, nodes }: Names): readonly TypedWord[] {
   const texts = words.map(({ isQuoted, label, text }) => {
@@ -27,7 +34,7 @@ export function findTimePhrase(words: readonly TypedWord[], { guests, nodes }: N
   };
   const phrase: TypedWord[] = [];
   for (let end = 0; end < words.length; end += 1) {
-    if (lengthAt(end) === 0) continue;
+    if (lengthAt(end) === 0 || saysHowLong(words[end]!, words)) continue;
     let start = end;
     while (BEFORE_TIME.test(text(start - 1))) start -= 1;
     while (lengthAt(end) > 0 || WITHIN_TIME.test(text(end))) end += lengthAt(end) || 1;

@@ -17,7 +17,7 @@ export function findClosestMatch(typed: string, candidates: readonly string[]): 
 }
 
 /** Counts wrong, missing and extra letters. Two neighbours that changed places are one typo. */
-function countTypos(typed: string, candidate: string): number {
+export function countTypos(typed: string, candidate: string): number {
   const withOneSwap = [...typed.slice(1)].map((_, index) => 1 + distance(swapWithNext(typed, index), candidate));
   return Math.min(distance(typed, candidate), ...withOneSwap);
 }
