@@ -210,12 +210,14 @@ describe('somebody who may see only some guests', () => {
 
   test('may empty a node, and its cards name nobody that was on it', async () => {
     await answer('alice', `run cancel id:${ids['drain']}`);
-    const before = new Set(world.oscar.sees());
+    // An alert in the channel is for everybody, and may be edited meanwhile, so messages are told apart by their ids.
+    const messages = () => world.slack.messages(OPS, { as: PEOPLE.oscar.slack });
+    const before = new Set(messages().map(({ ts }) => ts));
     await answer('oscar', 'node drain ovh1');
     await world.nina.clicks('Approve', (await world.request()).id);
     await world.becomes('done');
     await world.settled();
-    const shown = world.oscar.sees().filter((text) => !before.has(text));
+    const shown = messages().flatMap((message) => (before.has(message.ts) ? [] : world.slack.visibleText(message)));
     expect(shown.join('\n')).toContain('(hidden)');
     expect(leaksIn(shown.join('\n'))).toEqual([]);
   });
