@@ -153,8 +153,8 @@ test('one node with LVM-thin and DHCP', async () => {
     await site.alice.says(command);
     await site.alice.reads(answer);
   }
-  // How much swap a container has is part of its size, and no advice.
-  const heard = [site.initSaid, ...site.alice.sees()].join('\n').replace(/^Size: .*/m, '');
+  // How much swap a container has, and which commands are off, is no advice.
+  const heard = [site.initSaid, ...site.alice.sees()].join('\n').replace(/^(Size: |OFF +commands: ).*/gm, '');
   expect(heard.match(/.*(drain|quorum|replica|\bHA\b|swap).*/gi)).toBeNull();
 });
 

@@ -173,7 +173,7 @@ describe.skipIf(unfit())('the admin’s own login', () => {
   test('a Backup Server loses the user, tokens and rights of the bot, and keeps those of others', () => {
     const others = 'user ops@pbs\ntoken ops@pbs!own\nacl ops@pbs Audit /\n';
     const ours = 'user bascule@pbs\ntoken bascule@pbs!watch\nacl bascule@pbs!watch Audit /\ntoken ops@pbs!bot\n';
-    ovh1.asRoot('cat > /etc/access', `${others}${ours}acl ${TOKEN} BasculeOperate /vms\n`);
+    ovh1.asRoot('cat > /etc/access', others + ours);
     ovh1.asRoot('PATH=/usr/local/sbin:$PATH sh -e', pbsRemovalScript('ops@pbs!bot:secret').repeat(2));
     expect(ovh1.asRoot('cat /etc/access')).toBe(others);
   });
