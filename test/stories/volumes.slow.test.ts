@@ -66,7 +66,7 @@ test('of two volumes of one name, the one that holds the path is read and restor
   addSecondPool();
   putNamesakes();
   await answer('snapshot list 104', OLD, 'hidden; rootfs, mp0');
-  await answer('file versions 104 /srv/data/etc/x.conf', 'versions of /srv/data/etc/x.conf', `from:"${OLD}"`);
+  await answer('file versions 104 /srv/data/etc/x.conf', 'versions of /srv/data/etc/x.conf', OLD, 'from:"older 1"');
   await answer(restore(OLD), APPROVAL_NEEDED);
   await world.nina.clicks('Approve');
   await world.becomes('done', 'file restore');
