@@ -106,8 +106,8 @@ function subjectNames(news: News): readonly string[] {
   const storage = facts?.storage ?? facts?.pool;
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
   // The end of an alert about all guests names none of them.
-  if (isKind(kind, 'backup-recent', 'backup-too-old')) return ['age of backups'];
-  if (isKind(kind, 'backup-covered', 'backup-not-covered')) return ['backup coverage'];
+  if (incident === 'backup-age') return ['age of backups'];
+  if (incident === 'backup-coverage') return ['backup coverage'];
   return [datastoreTask(news)?.target ?? facts?.jobName ?? jobId ?? ALERT_KEYS.any.read(incident)?.subject ?? incident];
 }
 
