@@ -88,7 +88,7 @@ export function planCard(
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
   const showsScript = preview.code?.some((block) => block.startsWith('#!'));
   const code = showsScript ? preview.code : preview.code?.map(withRunId);
-  const lastTurn = plan.target.vmid === undefined && lastTurnOf(plan);
+  const lastTurn = plan.at && plan.target.vmid === undefined && lastTurnOf(plan);
   const bound = lastTurn
     ? [`No further guest${plan.members ? '' : ' or node'} is begun after ${formatSetTime(lastTurn)}.`]
     : [];
