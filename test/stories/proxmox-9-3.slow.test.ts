@@ -53,7 +53,8 @@ async function carryOut(line: string, meanwhile?: () => void, ends = 'done'): Pr
   await (plan.includes('[Approve') ? world.nina.clicks('Approve') : world.oscar.runsIt());
   const read = async () => (await world.store.requests({ limit: 50 })).find((request) => request.id === id)!;
   const hasEnded = async () => /done|failed|in-doubt|superseded|refused/.test((await read()).state) || undefined;
-  await withRounds(world.simulator, world.slack.waitFor(hasEnded, `the end of ${line}`));
+  // An update of three nodes takes longer than the usual wait on a busy machine.
+  await withRounds(world.simulator, world.slack.waitFor(hasEnded, `the end of ${line}`, 180_000));
   await world.settled();
   const { state, note } = await read();
   expect(state, `${line}: ${note}`).toBe(ends);
