@@ -297,7 +297,7 @@ const house = z.strictObject({
       z.string(),
     )
     .default({})
-    .describe('Scripts that new containers can run once: a name and the path of the file.'),
+    .describe('Scripts that new guests can run once: a name and the path of the file.'),
   units: unitRulesSchema,
   proxy: proxy.optional(),
   snapshots: z.array(snapshotRule).default([]).describe('Snapshots on a schedule.'),

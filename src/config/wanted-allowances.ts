@@ -3,6 +3,7 @@ import { BACKUP_CHECK_SCRIPT } from '../core/backups/backup-check.ts';
 import type { AllowedArgument, WantedAllowances } from '../core/node-program/node-allowances.ts';
 import type { SiteTemplate } from '../core/site/defaults.ts';
 import type { SiteScriptOption } from '../core/site/site-scripts.ts';
+import { CLOUD_INIT_WAIT, listedSetupScript } from '../core/site/vm-setup.ts';
 import { readDefaults } from './defaults.ts';
 import type { Config } from './schema.ts';
 import { readSiteScripts } from './site-scripts.ts';
@@ -13,18 +14,31 @@ const ALL_GUESTS = ['100-999999999'];
 export function wantedAllowances(config: Pick<Config, 'scripts' | 'clusters'>, cluster: string): WantedAllowances {
   const entry = config.clusters[cluster];
   const scripts = readSiteScripts(config).filter(({ clusters }) => clusters.includes(cluster));
+  const declared = scripts.map(({ name, sha256, guests = [], nodes = [], timeout, options }) => ({
+    name,
+    sha256,
+    guests: guests === 'all' ? ALL_GUESTS : guests.map(String),
+    nodes: nodes === 'all' ? Object.keys(entry?.shell?.nodes ?? {}) : nodes,
+    seconds: timeout,
+    args: options.map(allowedArgumentOf),
+  }));
   return {
-    siteScripts: scripts.map(({ name, sha256, guests = [], nodes = [], timeout, options }) => ({
-      name,
-      sha256,
-      guests: guests === 'all' ? ALL_GUESTS : guests.map(String),
-      nodes: nodes === 'all' ? Object.keys(entry?.shell?.nodes ?? {}) : nodes,
-      seconds: timeout,
-      args: options.map(allowedArgumentOf),
-    })),
+    siteScripts: [...declared, ...vmSetupEntries(config, cluster)],
     scripts: wantedScriptHashes(config, cluster),
     units: (entry?.house.units ?? []).map(({ guests, restart, log }) => ({ guests: guests.map(String), restart, log })),
   };
+}
+
+/** A node cannot tell a new VM from an old one. Without a range, these entries would open every VM to the scripts. */
+function vmSetupEntries(config: Pick<Config, 'clusters'>, cluster: string): WantedAllowances['siteScripts'] {
+  const { scripts = {}, vm } = readDefaults(config).get(cluster) ?? {};
+  const listed = Object.entries(scripts).map(([name, { text }]) => listedSetupScript(name, text));
+  if (!vm?.range || listed.length === 0) return [];
+  const guests = [vm.range.join('-')];
+  return [CLOUD_INIT_WAIT, ...listed].map(({ name, text, seconds }) => {
+    const sha256 = createHash('sha256').update(text).digest('hex');
+    return { name, sha256, guests, nodes: [], seconds, args: [] };
+  });
 }
 
 /** The SHA-256 of every text that the bot sends with `ct.script` or `proxy.site`, by its name for people. */

@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
+import { SETUP_MINUTES } from '../../../src/core/site/vm-setup.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
@@ -41,8 +42,6 @@ export interface ContainerSetupScript {
   readonly bytes: number;
 }
 
-/** A script may take this long, since packages come over the network. */
-const SETUP_MINUTES = 20;
 /** The program on the node takes no script with more characters. */
 const LONGEST_SCRIPT = 65_000;
 
@@ -70,7 +69,7 @@ function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }
 }
 
 /**
- * Asks the nodes whether they would do these steps. The container does not exist yet, but a node checks that last. So
+ * Asks the nodes whether they would do these steps. The guest does not exist yet, but a node checks that last. So
  * any other answer is a refusal that would come after the create. One account stands for all, whose keys name them.
  */
 export async function dryRunSetupSteps(
@@ -88,7 +87,8 @@ export async function dryRunSetupSteps(
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         const { kind, why, next } = error.failure;
-        if (kind !== 'not-found' || !verb.startsWith('ct.')) fail(kind, { what, why: `${node}: ${why}`, next }, error);
+        const isInGuest = verb.startsWith('ct.') || verb === 'script.run';
+        if (kind !== 'not-found' || !isInGuest) fail(kind, { what, why: `${node}: ${why}`, next }, error);
       }
     }),
   );

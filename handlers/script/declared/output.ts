@@ -1,9 +1,10 @@
 import { defineCommand } from '../../../src/core/commands/command.ts';
 import type { ReadContext, SuggestionContext } from '../../../src/core/commands/command-contexts.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type Plan } from '../../../src/core/plans/plan.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
 import { titleInSentence } from '../../../src/core/plans/plan-title.ts';
 import { describeRequestState } from '../../../src/core/plans/request.ts';
+import { runsSiteScript } from '../../../src/core/plans/script-stop.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site/site-scripts.ts';
 import { optional, requestIdOption } from '../../options/index.ts';
 import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
@@ -21,8 +22,8 @@ export const scriptOutput = defineCommand({
   async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
     const { id, plan, cluster, left, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
-    if (!runsScript(plan))
-      fail('bad-input', { what, why: 'The request ran no script', next: `${root}run show id:${id}` });
+    if (!runsSiteScript(plan))
+      fail('bad-input', { what, why: 'The request ran no script command', next: `${root}run show id:${id}` });
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `The request ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
@@ -49,13 +50,10 @@ export const scriptOutput = defineCommand({
   },
 });
 
-const runsScript = ({ steps }: Plan): boolean =>
-  steps.some(({ call }) => isNodeCall(call) && call.verb === 'script.run');
-
 async function hasOutputToShow(id: string, context: SuggestionContext): Promise<boolean> {
   const { records, reader } = context;
   const { plan, cluster } = await records.request(id);
-  if (!runsScript(plan) || cluster !== reader.name) return false;
+  if (!runsSiteScript(plan) || cluster !== reader.name) return false;
   return scriptResultOf(await records.run(id)) !== undefined && mayReadOutput(plan, context);
 }
 

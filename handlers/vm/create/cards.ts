@@ -12,6 +12,7 @@ import { redundancyLine } from '../../ct/create/cards.ts';
 import { describePlannedAddresses, networkDetailLines } from '../../ct/create/network-lines.ts';
 import { missingReplicaLines } from '../../ct/create/replication.ts';
 import type { VmCreateIntent } from './intent.ts';
+import { vmSetupLines } from './setup.ts';
 
 /** These are the cards of `vm create`: the plan that people approve, and the result. */
 
@@ -26,7 +27,7 @@ export function vmCreatePreview(plan: CreatePlan): PlanPreview {
   const access = `${owner.user} gets SSH access with their GitHub keys.`;
   const keys = owner.keys.map((key) => `Key of ${owner.user}: ${key}`);
   const details = [sourceLine(intent), ...keys, ...configurationLines(intent)];
-  const lines = [redundancyLine(plan), access];
+  const lines = [redundancyLine(plan), access, ...vmSetupLines(intent)];
   if (source.kind === 'template')
     lines.push('The VM inherits the template’s accounts, keys, files and firewall rules.');
   return previewCard(plan, lines, { summary, details });
@@ -70,7 +71,7 @@ export function vmCreateResult(plan: CreatePlan, run: RunRecord): Card {
 }
 
 function answerLine(
-  { node, start, vmid }: VmCreateIntent,
+  { node, setup, start, vmid }: VmCreateIntent,
   ip: string | undefined,
   seen: z.infer<typeof pingSchema> | undefined,
 ): CardText {
@@ -79,12 +80,14 @@ function answerLine(
     return `The VM answers a ping from ${node}. The login was not tried, and may need a minute more.`;
   if (seen?.ping === 'silent')
     return `The VM did not answer pings from ${node}. It may still be booting, or a firewall may block them. If the login fails, open its console in Proxmox.`;
+  if (setup) return 'The VM has booted. The login was not tried.';
   let why = seen?.why ?? `the bot has no SSH access to ${node}`;
   if (ip === undefined) why = 'its address is not known';
   return `The bot could not check whether the VM has booted: ${why}.`;
 }
 
-function laterUseLines({ node, upgrade, vmid }: VmCreateIntent): readonly string[] {
+function laterUseLines({ node, setup, upgrade, vmid }: VmCreateIntent): readonly string[] {
+  if (setup) return [`SSH access for others and file restores need root’s permission: ${allowVmsLine(vmid, node)}`];
   const lines = [
     `SSH access for others and file restores need qemu-guest-agent in the VM, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
   ];
@@ -97,6 +100,7 @@ function aftercareLines(plan: CreatePlan, ip: string | undefined): readonly Card
   const { intent } = plan;
   const { backupJobs, mac, owner, vmid } = intent;
   const lines: CardText[] = [`${owner.user} has permanent SSH access, with sudo.`];
+  if (intent.setup) lines.push(`The script ${intent.setup.name} ended with exit code 0; its output is in the thread.`);
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
   if (intent.hasJumpHost)
     lines.push('The jump host does not accept these keys, so log in from a network that reaches the VM.');

@@ -1,4 +1,4 @@
-import type { CtCreateIntent, NetworkIntent, RedundancyIntent } from '../../ct/create/intent.ts';
+import type { CtCreateIntent, NetworkIntent, RedundancyIntent, SetupScriptIntent } from '../../ct/create/intent.ts';
 
 /** This is everything that people approve of a new VM. It is stored with the plan, so its names stay. */
 export type VmCreateIntent = NetworkIntent &
@@ -18,6 +18,7 @@ export type VmCreateIntent = NetworkIntent &
     readonly pool: string | null;
     readonly start: boolean;
     readonly upgrade: boolean;
+    readonly setup?: SetupScriptIntent;
     readonly mac: string;
     readonly owner: { readonly id: string; readonly user: string; readonly keys: readonly string[] };
     /** The site has a jump host, which this plan does not open. */

@@ -24,6 +24,7 @@ import type { TemplateSource, VmSource } from './source.ts';
 export interface VmPlacementRequest {
   readonly node?: string;
   readonly storage?: string;
+  readonly setup?: string;
   readonly replicate?: boolean | string;
   readonly network: NetworkRequest;
   readonly source: VmSource;
@@ -87,6 +88,10 @@ async function requirePlacementOn(
 ): Promise<VmPlacement> {
   const { cores, rules, source } = request;
   const guards = [requireNodeOnline(node, nodes, what)];
+  if (request.setup !== undefined && !context.nodes.has(node.name)) {
+    const why = `setup: needs SSH access to ${node.name}, which the bot lacks`;
+    fail('conflict', { what, why, next: 'leave setup: out, or an admin runs: bascule init --ssh' });
+  }
   if (node.cores !== undefined && cores > node.cores) {
     const why = `${node.name} has ${countOf(node.cores, 'core')}, so a VM with ${cores} would not start`;
     fail('conflict', { what, why, next: `choose at most cores:${node.cores}` });

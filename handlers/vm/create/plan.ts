@@ -29,6 +29,7 @@ import type { VM_CREATE_OPTIONS } from './options.ts';
 import { resolveVmOwner } from './owner.ts';
 import { chooseVmPlacement } from './placement.ts';
 import { assertMayCreateVm } from './rights.ts';
+import { planVmSetup } from './setup.ts';
 import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
 import { type NewVm, vmCreationSteps } from './steps.ts';
 
@@ -49,6 +50,8 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const ofNetwork = await findNetworkRisks(network, node, taken, context);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
   const steps: PlannedStep[] = [...vmCreationSteps(vm, discard, context)];
+  const setup = await planVmSetup(wanted.setup, vm, steps, context, what);
+  steps.push(...setup.steps);
   const reserves = [`vmid/${cluster}/${vmid}`, `hostname/${cluster}/${hostname}`];
   reserves.push(...ips.map((ip) => addressReservation(cluster, ip)));
   const { free, id: storage } = place.storage;
@@ -71,7 +74,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
     refusal: what,
     target: { kind: 'guest', id: String(vmid), name: hostname, node, vmid, tags, pool, protected: intent.protection },
     title: `Create VM ${vmid} ${hostname} on ${node}`,
-    intent: { ...intent, ...backup.intent },
+    intent: { ...intent, ...backup.intent, ...setup.intent },
     guards: [
       ...place.guards,
       `vmid-free:${vmid}`,

@@ -17,7 +17,7 @@ import { DOWNLOAD_IMAGE, DOWNLOAD_TEMPLATE, IMAGE_FITS } from './downloads.ts';
 import { CT_HAS_ADDRESS } from './guest/address.ts';
 import { CONFIGURE_GUEST } from './guest/config.ts';
 import { CREATE_CT, CT_ADDRESSED } from './guest/create-ct.ts';
-import { CREATE_VM, VM_ANSWERS } from './guest/create-vm.ts';
+import { AGENT_READY, CREATE_VM, VM_ANSWERS } from './guest/create-vm.ts';
 import { DESTROY_GUEST } from './guest/destroy.ts';
 import { MIGRATE_GUEST } from './guest/migrate.ts';
 import { CHANGE_POOL } from './guest/pool.ts';
@@ -97,6 +97,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'snapshot-rolled-back': ROLL_BACK,
   'task-ended': STOP_TASK,
   'template-there': DOWNLOAD_TEMPLATE,
+  'agent-ready': AGENT_READY,
   'vm-answers': VM_ANSWERS,
   'vm-created': CREATE_VM,
   'vm-resumed': RESUME_VM,

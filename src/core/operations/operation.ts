@@ -90,7 +90,7 @@ export interface ProbedCluster {
 export interface ProbedRun {
   readonly run: string;
   readonly api: Pick<ClusterWriter, 'probe'>;
-  readonly nodes: Pick<NodeReader, 'systemFacts'>;
+  readonly nodes: Pick<NodeReader, 'systemFacts' | 'dryRun'>;
   readonly store: Pick<Store, 'keptRecord'>;
   readonly nodeWriterFor: (call: NodeCall) => Pick<NodeWriter, 'probe'>;
 }

@@ -1,5 +1,5 @@
 import type { Store } from '../store/store.ts';
-import { type Effect, isNodeCall, type NodeCall } from './plan.ts';
+import { type Effect, isNodeCall, type NodeCall, type Plan } from './plan.ts';
 import type { RequestRecord, StepRecord } from './request.ts';
 
 /** A script is the only step that is cut off when its run is stopped. */
@@ -9,6 +9,10 @@ export const SCRIPT_RUNNING_VERBS: readonly string[] = ['script.run', 'ct.script
 export const isScriptCall = (call: Effect): call is NodeCall =>
   isNodeCall(call) && SCRIPT_RUNNING_VERBS.includes(call.verb);
 
+/** The setup of a new VM uses the same verb, but is undone with that VM. */
+export const runsSiteScript = ({ steps }: Plan): boolean =>
+  steps.some(({ call, goesWith }) => isNodeCall(call) && call.verb === 'script.run' && goesWith === undefined);
+
 export const isScriptUnderWay = ({ plan }: RequestRecord, steps: readonly StepRecord[]): boolean =>
   plan.steps.some(
     ({ call, name }) => isScriptCall(call) && steps.some((row) => row.name === name && row.state === 'intent'),
@@ -16,14 +20,13 @@ export const isScriptUnderWay = ({ plan }: RequestRecord, steps: readonly StepRe
 
 /**
  * Half of a risky script is not what was approved, so its requester cannot decide on that alone. A setup script runs in a
- * container that the stop removes anyway.
+ * guest that the stop removes anyway.
  */
 export async function stopLacksSecondPerson(
   { id, plan, requester, risk, votes }: RequestRecord,
   store: Pick<Store, 'auditOf'>,
 ): Promise<boolean> {
-  const runsSiteScript = plan.steps.some(({ call }) => isNodeCall(call) && call.verb === 'script.run');
-  if (!runsSiteScript || risk === 'routine' || !votes.some(({ kind }) => kind === 'approve')) return false;
+  if (!runsSiteScript(plan) || risk === 'routine' || !votes.some(({ kind }) => kind === 'approve')) return false;
   return !(await store.auditOf(id)).some(({ kind, who }) => kind === 'stop' && who !== requester);
 }
 

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { toMs } from '../../basics/time-units.ts';
 import { createChange } from '../../changes/common-changes.ts';
 import { Failed } from '../../failure.ts';
-import type { ApiCall, PlannedStep } from '../../plans/plan.ts';
+import type { ApiCall, NodeCall, PlannedStep } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { taskSucceeded } from '../../pve/upid.ts';
@@ -29,6 +29,8 @@ declare module '../../plans/probe.ts' {
     };
     /** The VM runs, and answers a ping of its node or has had `seconds` for that. The result is a {@link VmPingResult}. */
     'vm-answers': { readonly node: string; readonly vmid: number; readonly address: string; readonly seconds: number };
+    /** The node would make this call in a VM now. */
+    'agent-ready': { readonly call: NodeCall };
   }
 }
 
@@ -145,6 +147,20 @@ export const VM_ANSWERS = {
     return { state: 'absent', evidence: `${running.evidence}, and does not answer at ${address} yet`, underWay: true };
   },
 } satisfies Condition<'vm-answers'>;
+
+export const AGENT_READY = {
+  onlyWaits: true,
+  /** A dry run asks the agent whether it may run commands, so the token needs no privilege for the agent. */
+  async probeInRun({ nodes }, { call }) {
+    try {
+      await nodes.dryRun(call);
+      return probeAnswer('done', 'the guest agent answers');
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      return probeAnswer('absent', error.failure.why);
+    }
+  },
+} satisfies Condition<'agent-ready'>;
 
 const pingsSchema = z.tuple([z.object({ result: z.string() })]);
 
