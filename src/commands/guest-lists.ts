@@ -66,6 +66,8 @@ export function leadingSelection(command: Command, rest: readonly CommandToken[]
     last = token;
   }
   if (first.name === 'vmid' || !isOwnOption(first)) return taken;
+  // A site's script may have an option `tag` or `pool` that has nothing to do with guests.
+  if (command.name.startsWith('script ')) return [];
   // `set pool:web 110` moves a guest into the pool. The pool selects only if nothing else does, and more is to be set.
   const after = rest.slice(taken.length);
   const setsMore = after.some((token) => isOwnOption(token) && !['reason', 'cluster', 'at'].includes(token.name ?? ''));

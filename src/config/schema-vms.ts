@@ -53,7 +53,7 @@ export const vmDefaultsSchema = z
       .tuple([vmid, vmid])
       .refine(([first, last]) => first <= last, 'must begin with the smaller number')
       .optional()
-      .describe('First and last number for new VMs. Default: house.ct.range.'),
+      .describe('First and last number for new VMs. Default: house.ct.range, but setup: needs this one.'),
     storage: z.string().optional().describe('Storage of the disks. Default: house.ct.storage.'),
     disk: quantitySetting('GiB', z.int().min(1).max(100_000)).prefault(20).describe('Boot disk, GiB.'),
     cores: z.int().min(1).max(512).default(2).describe('CPU cores.'),

@@ -7,6 +7,7 @@ import { splitLeftovers } from '../core/plans/leftover-lines.ts';
 import { wasLeftAlone } from '../core/plans/own-work.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { optionsWithoutSetTime } from '../core/plans/set-time.ts';
 import { listAtMost } from '../core/text/format.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -52,7 +53,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   }
   // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
   const { command } = request;
-  const { at: _past, ...options } = request.options;
+  const options = optionsWithoutSetTime(request);
   const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] !== 'person');
   if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');

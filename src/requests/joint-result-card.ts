@@ -4,6 +4,8 @@ import type { CardWithOffers } from '../core/commands/command.ts';
 import { splitLeftovers } from '../core/plans/leftover-lines.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { runsSiteScript } from '../core/plans/script-stop.ts';
+import { optionsWithoutSetTime } from '../core/plans/set-time.ts';
 import { sameRequestFor } from '../core/plans/some-guests.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
 import { countOf } from '../core/text/format.ts';
@@ -42,14 +44,19 @@ export function jointResultCard(
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
-  const code = [...byHand, ...joinCode(done)];
+  // What a failed script has printed matters most.
+  const failed = inState(runsSiteScript(plan) ? guests : [], 'failed').flatMap((guest) => {
+    const card = ownFailedCard(guest);
+    return card ? [{ ...guest, card }] : [];
+  });
+  const code = [...byHand, ...joinCode([...failed, ...done])];
   const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : 'good';
   const card: CardWithOffers = {
     title: `${resultInWords(request, scene, guests, warned.length)}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',
     lines: [...problems, ...listGuestsByState(inState(guests, 'not-begun')), ...results, ...notes, ...next],
     code: code.length > 0 ? code : undefined,
-    offers: [...offers, ...joinOffers(done, scene)].slice(0, MOST_OFFERS),
+    offers: [...offers, ...joinOffers([...failed, ...done], scene)].slice(0, MOST_OFFERS),
     details: state === 'done' ? joinTexts(done, 'details', guests.length) : begunStepLines(scene.steps),
     footer: requestFooter(request, scene),
   };
@@ -99,10 +106,13 @@ function problemLines({ note, state }: RequestRecord, guests: readonly MemberRes
 const failedRows = ({ steps }: RequestCardContext) =>
   steps.filter((row) => !isUndoStep(row) && (row.state === 'failed' || row.state === 'in-doubt'));
 
+const ownFailedCard = ({ request, scene: { command, steps } }: Pick<MemberResult, 'request' | 'scene'>) =>
+  command?.failedResult?.(request.plan, { ...request, steps });
+
 function troubleLines({ label, request, scene, state }: MemberResult): readonly CardText[] {
   const { command, steps } = scene;
   const run = { ...request, steps };
-  const own = state === 'failed' ? command?.failedResult?.(request.plan, run) : undefined;
+  const own = state === 'failed' ? ownFailedCard({ request, scene }) : undefined;
   const causes = failedRows(scene).flatMap(({ says, note }) => `${says}: ${note}`.split('\n'));
   return [
     state === 'unknown'
@@ -146,6 +156,7 @@ function joinOffers(done: readonly DoneGuest[], scene: RequestCardContext): read
   const groups = Map.groupBy(offers, ({ command, options }) => JSON.stringify([command, { ...options, vmid: '' }]));
   return [...groups.values()].flatMap((same): readonly CommandOffer[] => {
     const [first, second] = same;
+    if (first && same.every(({ options }) => options['vmid'] === undefined)) return [first];
     if (!first || !second || !scene.commandNamed?.(first.command)?.severalGuests) return same;
     const label = first.label.replace(String(first.vmid), `${same.length} guests`);
     return [{ ...sameRequestFor(same, first.options), label }];
@@ -153,8 +164,9 @@ function joinOffers(done: readonly DoneGuest[], scene: RequestCardContext): read
 }
 
 /** A guest whose result is unknown, or that is left half changed, is not offered again: its change could happen twice. */
-function waysToGoOn({ id, options, state }: RequestRecord, guests: readonly MemberResult[], root: string) {
-  const { at: _past, ...typed } = options;
+function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root: string) {
+  const { id, state } = joint;
+  const typed = optionsWithoutSetTime(joint);
   const repeatable = guests.filter(
     ({ request: { left, plan }, scene }) =>
       left.length === 0 || scene.steps.length === 0 || plan.steps.every(({ alone }) => alone),

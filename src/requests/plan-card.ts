@@ -5,6 +5,7 @@ import { lastTurnOf } from '../core/plans/due.ts';
 import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import type { AuditEntry, RequestRecord, StepRecord } from '../core/plans/request.ts';
+import { runsSiteScript } from '../core/plans/script-stop.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
@@ -73,12 +74,15 @@ export function planCard(
   );
   // The risks of a joint plan are those of its members, and are shown with them.
   let content = contentOfPlan({ ...request, plan: plan.members ? { ...plan, risks: [] } : plan }, preview, isAlone);
+  let blocks = preview.code;
   if (plan.members) {
     const members = membersOfPlan(plan).map(({ plan: own }) => {
       const shown = previewOf(own, scene.commandNamed?.(own.command));
-      return { plan: own, ...contentOfPlan({ ...request, plan: own }, shown, isAlone) };
+      return { plan: own, code: shown.code, ...contentOfPlan({ ...request, plan: own }, shown, isAlone) };
     });
     content = joinContents(plan, content, members);
+    // All guests get the same script and arguments.
+    if (runsSiteScript(plan)) blocks = members[0]?.code;
   }
   const { labelChanges } = scene.verdict;
   const { tone, lines, details } = layOutPlan(request, content, { labelChanges, rivals: scene.rivals });
@@ -86,8 +90,8 @@ export function planCard(
   const withRunId = (text: string) => text.replaceAll('{run}', request.id);
   const fill = (line: CardText) => mapCardTextWords(line, withRunId);
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
-  const showsScript = preview.code?.some((block) => block.startsWith('#!'));
-  const code = showsScript ? preview.code : preview.code?.map(withRunId);
+  const showsScript = blocks?.some((block) => block.startsWith('#!'));
+  const code = showsScript ? blocks : blocks?.map(withRunId);
   const lastTurn = plan.at && plan.target.vmid === undefined && lastTurnOf(plan);
   const bound = lastTurn
     ? [`No further guest${plan.members ? '' : ' or node'} is begun after ${formatSetTime(lastTurn)}.`]

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { discordCommands } from '../../adapters/discord/commands.ts';
+import { countCommandCharacters, discordCommands } from '../../adapters/discord/commands.ts';
 import { commands } from '../../handlers/index.ts';
 import { loadCommands } from '../../src/app.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
@@ -85,7 +85,7 @@ test('a form calls an option what the site calls it', async () => {
   const config = withScript(withOption("name: { summary: Which database, pattern: '[a-z]+' }"), 'create');
   const { menu } = commandRegistryFor(config, await loadCommands(config));
   const fields = formFields(menu.find(({ name }) => name === 'script create')!, ['vmid'], {});
-  expect(fields.map(({ label }) => label)).toEqual(['Which database', 'Guest', 'Reason']);
+  expect(fields.map(({ label }) => label)).toEqual(['Which database', 'Guest', 'When', 'Reason']);
 });
 
 test.each([
@@ -124,3 +124,17 @@ test('a literal secret in a script gets a remark with its line, and without its 
   ]);
   expect(remarks.join()).not.toContain('hunter2');
 });
+
+test.each(['guests: all', 'guests: [103]', 'nodes: all', 'nodes: [ovh1]'])(
+  'with %s, the bot adds no more to Discord’s menu than released configs leave free',
+  async (targets) => {
+    const names = ['a', 'b', 'c'].map((letter) => letter.repeat(32));
+    const scripts = names.map((name) => `  ${name}: { summary: x, file: a.sh, clusters: [a], ${targets} }`);
+    const config = parse(DISCORD, `clusters: { a: ${CLUSTER}, b: ${CLUSTER} }`, 'scripts:', ...scripts);
+    const { menu } = commandRegistryFor(config, await loadCommands(config));
+    const root = discordCommands(menu).find(({ name }) => name === 'script')!;
+    const each = countCommandCharacters(root.options!.find(({ name }) => name === names[0])!);
+    expect(each - 33).toBeLessThanOrEqual(130);
+    expect(countCommandCharacters(root) - 3 * each).toBeLessThanOrEqual(400);
+  },
+);

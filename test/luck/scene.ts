@@ -3,11 +3,10 @@ import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../adapters/simul
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
 import { ALL_RULES, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withConfusingNames } from '../support/fakes/confusing-names.ts';
-import { listMount } from './wishes.ts';
+import { listMount, SERVERS } from './wishes.ts';
 
 const DAY = 86_400;
 
-const SERVERS = [101, 102, 104, 117, 120, 404, 502];
 const SCRIPT = { summary: 'Tidy the cache', file: join(import.meta.dirname, 'tidy.sh'), guests: SERVERS };
 const HOUSE = {
   ct: { replicateTo: ['backup', 'pve'] },

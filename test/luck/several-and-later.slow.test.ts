@@ -8,7 +8,7 @@ import { tellStoryUntil } from './story.ts';
 const SAMPLE = [...FATES, 'several at a set time', 'mount', REMOVAL];
 const ALL = [
   ...['start', 'shutdown', 'reboot', 'migrate', 'resize', 'set', 'snapshot', 'backup', 'replication', 'grant'],
-  ...['revoke', 'stopped half way', 'several at once', 'a node at a set time', 'a tag has spread'],
+  ...['revoke', 'script', 'stopped half way', 'several at once', 'a node at a set time', 'a tag has spread'],
   ...SAMPLE,
 ];
 

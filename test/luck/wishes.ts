@@ -18,6 +18,8 @@ interface Aim extends Pick<Wish, 'isMet'> {
   fits(guest: SimulatedGuest): boolean;
 }
 
+export const SERVERS = [101, 102, 104, 117, 120, 404, 502];
+
 export const tagsOf = ({ config }: SimulatedGuest): string[] => String(config['tags'] ?? '').match(/[^;]+/g) ?? [];
 
 const runs = ({ running }: SimulatedGuest): boolean => running;
@@ -65,6 +67,12 @@ function aimsIn(simulator: Simulator, dice: Dice) {
       line: `replication add GUESTS target:${target} rate:${amount}`,
       fits: (guest) => guest.node !== target && !jobOf(guest),
       isMet: (guest) => Number(jobOf(guest)?.rate) === amount,
+    },
+    script: {
+      line: 'script tidy GUESTS',
+      fits: (guest) => guest.kind === 'lxc' && runs(guest) && SERVERS.includes(guest.vmid),
+      isMet: ({ vmid }) =>
+        effects.all.slice(since).some(({ kind, id }) => kind === 'script.run' && id.startsWith(`${vmid}/`)),
     },
     // A container that is off gets and loses its keys when it starts.
     grant: {

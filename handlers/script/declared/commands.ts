@@ -2,7 +2,7 @@ import { type Command, defineCommand, type PlanContext } from '../../../src/core
 import { type SiteScript, scriptAsCommand, scriptCommandName } from '../../../src/core/site/site-scripts.ts';
 import { failedScriptCard, scriptPreviewCard, scriptResultCard } from './cards.ts';
 import { scriptListCommand } from './list.ts';
-import { exampleValueOf, onlyTargetOf, optionsOfScript, targetOptionName } from './options.ts';
+import { exampleValueOf, onlyTargetOf, optionsOfScript, runsInSeveralGuests, targetOptionName } from './options.ts';
 import { scriptOutput } from './output.ts';
 import { planScript, type ScriptIntent } from './plan.ts';
 
@@ -19,6 +19,7 @@ function commandOfScript(script: SiteScript): Command {
     options: optionsOfScript(script),
     positional: [targetOptionName(script)],
     needsSsh: { verbs: ['script.run'] },
+    severalGuests: runsInSeveralGuests(script),
     version: 1,
     plan: (values, context: PlanContext<ScriptIntent>) => planScript(script, values, context),
     preview: scriptPreviewCard,

@@ -2,6 +2,7 @@ import type { CommandOption } from '../../../src/core/commands/command.ts';
 import { type SiteScript, type SiteScriptOption, whyNotScriptValue } from '../../../src/core/site/site-scripts.ts';
 import { truncate } from '../../../src/core/text/untrusted.ts';
 import { defineOption, guestOption, nodeOption, optional, quoteTyped } from '../../options/index.ts';
+import { setTimeOption } from '../../options/set-time.ts';
 
 /** Turns a script's declaration into the options of its command. Every value is text, as the script gets it. */
 
@@ -15,15 +16,24 @@ export function onlyTargetOf({ guests, nodes }: SiteScript): string | undefined 
   return typeof targets === 'object' && targets.length === 1 ? String(targets[0]) : undefined;
 }
 
+export const runsInSeveralGuests = (script: SiteScript): boolean =>
+  script.guests !== undefined && script.risk !== 'destructive' && onlyTargetOf(script) === undefined;
+
+/**
+ * The summaries of `vmid` and `at` are shorter than elsewhere. Released configs may fill Discord's menu up to the 130
+ * characters that src/config/site-scripts.ts keeps free for each script.
+ */
 export function optionsOfScript(script: SiteScript): ScriptOptions {
   const declared = script.options.map((option) => [option.name, toCommandOption(option)] as const);
-  return { [targetOptionName(script)]: scriptTargetOption(script), ...Object.fromEntries(declared) };
+  const options = { [targetOptionName(script)]: scriptTargetOption(script), ...Object.fromEntries(declared) };
+  if (script.risk === 'destructive' || 'at' in options) return options;
+  return { ...options, at: { ...(setTimeOption as CommandOption<string | undefined>), summary: 'When' } };
 }
 
 function scriptTargetOption(script: SiteScript): CommandOption<string | undefined> {
   const targets = script.guests ?? script.nodes;
   const suggestsOnly = typeof targets === 'object' ? targets.map(String) : undefined;
-  const option = { ...(script.guests ? guestOption : nodeOption), suggestsOnly };
+  const option = { ...(script.guests ? { ...guestOption, summary: 'Guest' } : nodeOption), suggestsOnly };
   if (onlyTargetOf(script) === undefined) return option;
   return optional(option, `${option.summary}; default: its only one`);
 }

@@ -1,12 +1,13 @@
 import { defineCommand } from '../../../src/core/commands/command.ts';
 import type { ReadContext, SuggestionContext } from '../../../src/core/commands/command-contexts.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { membersOfPlan, rowsOfMember } from '../../../src/core/plans/members.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { titleInSentence } from '../../../src/core/plans/plan-title.ts';
-import { describeRequestState } from '../../../src/core/plans/request.ts';
+import { describeRequestState, type RunRecord } from '../../../src/core/plans/request.ts';
 import { runsSiteScript } from '../../../src/core/plans/script-stop.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site/site-scripts.ts';
-import { optional, requestIdOption } from '../../options/index.ts';
+import { guestOption, optional, requestIdOption } from '../../options/index.ts';
 import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
 import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
 import { describeScriptEnd, scriptResultOf } from './cards.ts';
@@ -15,11 +16,15 @@ export const scriptOutput = defineCommand({
   ...SCRIPT_OUTPUT_COMMAND,
   summary: 'What a script has printed, with secrets masked',
   examples: ['script output id:2sjvpvxb'],
-  options: { id: { ...requestIdOption, isSuggested: hasOutputToShow }, back: optional(pagesBackOption) },
+  options: {
+    id: { ...requestIdOption, isSuggested: hasOutputToShow },
+    vmid: optional(guestOption, 'Only this guest'),
+    back: optional(pagesBackOption, 'Pages back from the end'),
+  },
   positional: ['id'],
   judgesItsTarget: true,
   private: true,
-  async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
+  async answer({ id: wanted, vmid, back = 0 }, { records, reader, may, root }) {
     const { id, plan, cluster, left, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
     if (!runsSiteScript(plan))
@@ -27,20 +32,37 @@ export const scriptOutput = defineCommand({
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `The request ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
-    if (!(await mayReadOutput(plan, { reader, may }))) failMayNotReadFiles(what);
-    const result = scriptResultOf(await records.run(id));
-    if (!result)
+    const chosen = (await readOutputs(plan, await records.run(id), { reader, may })).filter(
+      ({ plan: { target } }) =>
+        vmid === undefined || [target.id, target.name.toLowerCase()].includes(vmid.toLowerCase()),
+    );
+    if (chosen.length === 0)
+      fail('not-found', { what, why: `The request is not for guest ${vmid}`, next: 'leave vmid: out' });
+    const readable = chosen.filter(({ mayRead }) => mayRead);
+    if (readable.length === 0) failMayNotReadFiles(what);
+    const ended = readable.flatMap(({ plan: own, result }) => (result ? [{ ...result, plan: own }] : []));
+    const [first, second] = ended;
+    if (!first)
       return fail('not-found', {
         what,
         why: `The bot has none: the request is ${describeRequestState({ state, left })}`,
         next: `${root}run show id:${id}`,
       });
-    const { page, hasEarlier } = pageFromEnd(result.output, back);
-    const lines = [describeScriptEnd(result)];
+    const withHeading = (one: typeof first) => [
+      `# ${one.plan.target.id} ${one.plan.target.name}: ${describeScriptEnd(one)}`,
+      ...one.output,
+    ];
+    const { page, hasEarlier } = pageFromEnd(second ? ended.flatMap(withHeading) : first.output, back);
+    const lines = [second ? `For one guest: ${root}script output id:${id} vmid:…` : describeScriptEnd(first)];
+    if (readable.length < chosen.length) lines.push('Guests whose files you may not read are left out.');
     if (page.length === 0) lines.push('The script printed nothing.');
-    const earlier = { label: 'Earlier lines', command: 'script output', options: { id, back: String(back + 1) } };
+    const earlier = {
+      label: 'Earlier lines',
+      command: 'script output',
+      options: { id, ...(vmid && { vmid }), back: String(back + 1) },
+    };
     return {
-      title: `Output of ${id}: ${titleInSentence(plan)}`,
+      title: `Output of ${id}: ${titleInSentence(second ? plan : first.plan)}`,
       tone: 'plain',
       lines,
       code: page.length > 0 ? [page.join('\n')] : undefined,
@@ -54,7 +76,17 @@ async function hasOutputToShow(id: string, context: SuggestionContext): Promise<
   const { records, reader } = context;
   const { plan, cluster } = await records.request(id);
   if (!runsSiteScript(plan) || cluster !== reader.name) return false;
-  return scriptResultOf(await records.run(id)) !== undefined && mayReadOutput(plan, context);
+  return (await readOutputs(plan, await records.run(id), context)).some(({ mayRead, result }) => mayRead && result);
+}
+
+function readOutputs(plan: Plan, run: RunRecord, context: Pick<ReadContext, 'reader' | 'may'>) {
+  return Promise.all(
+    membersOfPlan(plan).map(async (member) => ({
+      plan: member.plan,
+      result: scriptResultOf(plan.members ? { steps: rowsOfMember(run.steps, member) } : run),
+      mayRead: await mayReadOutput(member.plan, context),
+    })),
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 import { DateTime } from 'luxon';
 import { formatDateAndTime, formatZoneName } from '../text/format.ts';
 import type { Plan, SetTime } from './plan.ts';
+import type { RequestRecord } from './request.ts';
 
 export const MAX_DAYS_AHEAD = 7;
 
@@ -14,3 +15,12 @@ export const setTimeAsTyped = ({ epochMs, zone }: SetTime): string =>
 
 /** The time that policies and forecasts go by: the set time until it has come, and from then on the real one. */
 export const timeOfRun = ({ at }: Pick<Plan, 'at'>, now: number): number => Math.max(now, at?.epochMs ?? now);
+
+/** A time that has come is not asked for again. Without a set time, `at` is an own option of a site's script. */
+export function optionsWithoutSetTime({
+  options,
+  plan,
+}: Pick<RequestRecord, 'options' | 'plan'>): RequestRecord['options'] {
+  const { at: _past, ...others } = options;
+  return plan.at ? others : options;
+}
