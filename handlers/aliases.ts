@@ -1,4 +1,5 @@
 import { type CommandAlias, shownCommandName } from '../src/core/commands/command.ts';
+import { translateSetLine } from './guest/settings/shell-line.ts';
 import { commands } from './index.ts';
 
 /**
@@ -11,7 +12,7 @@ export function translateShellHabit(words: readonly string[]): AliasTranslation 
   const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;
-  const exact = translateExactly(typed);
+  const exact = translateExactly(typed) ?? translateSetLine(typed);
   if (exact) return exact;
   const tool = TOOL_OF[first];
   if (tool === undefined) return fixedHint(typed) ?? translateSameVerb(typed);
@@ -19,14 +20,14 @@ export function translateShellHabit(words: readonly string[]): AliasTranslation 
   if (/^\d+$/.test(second)) return translateVmidFirst(tool, second, rest);
   const asTool = [tool.name, second.toLowerCase(), ...rest];
   if (isCommand(`${tool.noun} ${second}`)) return undefined;
-  return translateExactly(asTool) ?? fixedVerbHint(asTool);
+  return translateExactly(asTool) ?? translateSetLine(asTool) ?? fixedVerbHint(asTool);
 }
 
 /** `sudo /usr/sbin/pct list` becomes `pct list`, and `--memory=2048` two words. Arguments keep their case, tools do not. */
 function normalizeWords(words: readonly string[]): readonly string[] {
   const [tool, ...rest] = words[0]?.toLowerCase() === 'sudo' ? words.slice(1) : words;
   if (tool === undefined) return [];
-  const cut = rest.flatMap((word) => /^(--?[a-z-]+)=(.+)$/i.exec(word)?.slice(1) ?? [word]);
+  const cut = rest.flatMap((word) => /^(--?[a-z][\w-]*)=(.+)$/i.exec(word)?.slice(1) ?? [word]);
   return [tool.toLowerCase().replace(/^(\/usr)?\/s?bin\//, ''), ...cut];
 }
 

@@ -149,9 +149,15 @@ function buildSubcommand(verb: string, entry: MenuEntry): Subcommand {
   return options.length > 0 ? { ...subcommand, options } : subcommand;
 }
 
-/** `ct create` has one option more than Discord takes, and two with several clusters. These get no field then. */
-const optionsWithoutField = ({ options }: MenuEntry): readonly string[] =>
-  ['mount', 'gateway6'].slice(0, Math.max(0, options.length - COMMAND_OPTIONS_MAX));
+/** The picker of members needs a field too, and gets one if that many options can do without theirs. */
+function optionsWithoutField({ options }: MenuEntry): readonly string[] {
+  const spare = options.filter(({ mayLackField }) => mayLackField).map(({ name }) => name);
+  const surplus = options.length - COMMAND_OPTIONS_MAX;
+  // `ct create` has one option more than Discord takes, and two with several clusters.
+  if (spare.length === 0) return ['mount', 'gateway6'].slice(0, Math.max(0, surplus));
+  const picker = options.some(({ takesPerson }) => takesPerson) ? 1 : 0;
+  return spare.toReversed().slice(0, Math.max(0, surplus + picker));
+}
 
 /** An option without a field is typed after the value of another, and arrives as a part of that. */
 export function splitOffOptions(entry: MenuEntry, given: Readonly<Record<string, string>>): Record<string, string> {
@@ -172,7 +178,8 @@ function optionsWithField(entry: MenuEntry): readonly MenuOption[] {
   const without = optionsWithoutField(entry);
   const [first, ...others] = entry.options.filter(({ name }) => !without.includes(name));
   if (!first || without.length === 0) return entry.options;
-  const summary = `${first.summary}; ${without.map((name) => `${name}:…`).join(' and ')} may follow`;
+  const names = without.map((name) => `${name}:…`);
+  const summary = `${first.summary}; ${names.length > 2 ? `${names.at(-1)!} and more` : names.join(' and ')} may follow`;
   return [{ ...first, summary }, ...others];
 }
 
@@ -201,7 +208,8 @@ const PICKER: ValueOption = {
 };
 
 /** The name of the option that the picker fills, if the command has one and room for the picker. */
-export function optionWithPicker({ options }: MenuEntry): string | undefined {
+export function optionWithPicker(entry: MenuEntry): string | undefined {
+  const options = optionsWithField(entry);
   if (options.length >= COMMAND_OPTIONS_MAX) return undefined;
   return options.find(({ takesPerson }) => takesPerson)?.name;
 }

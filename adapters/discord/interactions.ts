@@ -87,9 +87,9 @@ async function handleSlashCommand(context: InteractionContext, interaction: Chat
   const given = context.labels.toValues(interaction.user.id, sent);
   const entry = context.findCommand(root, verb);
   const command = entry?.name ?? [root, verb].filter(Boolean).join(' ');
-  const { [PICKER_OPTION]: member, ...typed } = given;
-  const personOption = entry && optionWithPicker(entry);
   let options = entry ? splitOffOptions(entry, given) : given;
+  const { [PICKER_OPTION]: member, ...typed } = options;
+  const personOption = entry && optionWithPicker(entry);
   if (personOption !== undefined && member !== undefined) {
     if (personOption in typed) return replyPrivately(interaction, PERSON_TWICE);
     options = { ...typed, [personOption]: `<@${member}>` };

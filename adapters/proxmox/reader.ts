@@ -291,6 +291,10 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
     return this.get(apiReads.nodeDns((await this.findNode(node)).name), schema.NodeDnsAnswer);
   }
 
+  async cpuTypes(node: string): Promise<readonly string[]> {
+    return this.get(apiReads.cpuTypes((await this.findNode(node)).name), schema.CpuTypesAnswer);
+  }
+
   async clockAheadMs(node: string): Promise<number> {
     const { name } = await this.findNode(node);
     const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);

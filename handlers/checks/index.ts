@@ -15,6 +15,7 @@ import { fileCopiesCheck } from './file-copies.ts';
 import { fileSharersCheck } from './file-sharers.ts';
 import { firstCopyCheck } from './first-copy.ts';
 import { gatewayCheck } from './gateway.ts';
+import { guestSettingsCheck } from './guest-settings.ts';
 import { haArmedCheck } from './ha-armed.ts';
 import { haCanStartCheck } from './ha-can-start.ts';
 import { haPartnersCheck } from './ha-partners.ts';
@@ -87,10 +88,11 @@ export const checks: readonly PlanCheck[] = [
   haPartnersCheck,
   roomForAllCheck,
 
-  // Whether it can run with new sizes.
+  // Whether it can run with new sizes and settings.
   sizesFitCheck,
   vmLayoutCheck,
   sizesForHaCheck,
+  guestSettingsCheck,
   diskLimitCheck,
   diskStorageCheck,
 

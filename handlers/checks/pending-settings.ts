@@ -8,6 +8,7 @@ import { listAtMost } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { SETTINGS_BY_NAME } from '../guest/settings/table.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 import { makesHaStart, makesHaStop } from './changes/ha-state.ts';
 
@@ -78,10 +79,14 @@ async function tryReadPending(guest: Guest, context: CheckContext): Promise<Gues
 /** Each setting is an item, so one that becomes pending after the approval needs a new one, unless it was set for earlier. */
 function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly PlanChange[], context: CheckContext) {
   const { label, previous, sees } = context;
-  const sizes = guest.type === 'qemu' && guest.status !== 'stopped' ? sizesSetBy(earlier, guest) : [];
-  const coming = previous ? [] : sizes.map(([key, next]) => `${key} ${next}${SHOWN_NUMBERS.get(key)!} (set earlier)`);
+  const set = guest.status === 'stopped' ? [] : waitingValuesOf(earlier, guest);
+  const coming = previous
+    ? []
+    : set.map(([key, next]) => `${key} ${next ? next + (SHOWN_NUMBERS.get(key) ?? '') : 'removed'} (set earlier)`);
   if (pending.size + coming.length === 0) return [];
-  const foreseen = previous ? sizes.filter(([key, next]) => pending.get(key)?.next === next).map(([key]) => key) : [];
+  const foreseen = previous
+    ? set.filter(([key, next]) => pending.get(key)?.next === (next || null)).map(([key]) => key)
+    : [];
   const describe = (keys: string[]) => keys.map((key) => describeSetting(key, pending.get(key)!)).sort(naturalOrder);
   const items = describe([...pending.keys()].filter((key) => !foreseen.includes(key)));
   let risk: Omit<PlanRisk, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
@@ -91,10 +96,18 @@ function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly Pl
   return [{ ...risk, says: `${says}: ${[...describe([...pending.keys()]), ...coming].join(', ')}.`, items }];
 }
 
-const sizesSetBy = (changes: readonly PlanChange[], { vmid }: Guest): readonly (readonly [string, string])[] =>
+const waitingValuesOf = (
+  changes: readonly PlanChange[],
+  { type, vmid }: Guest,
+): readonly (readonly [string, string])[] =>
   changes
     .flatMap((change) => (change.kind === 'configure' && change.vmid === vmid ? Object.entries(change.values) : []))
-    .filter(([key]) => SHOWN_NUMBERS.has(key));
+    .filter(([key]) => (type === 'qemu' && SHOWN_NUMBERS.has(key)) || mayWait(key));
+
+function mayWait(key: string): boolean {
+  const applies = SETTINGS_BY_NAME.get(key)?.applies;
+  return applies === 'at-restart' || typeof applies === 'function';
+}
 
 function describeSetting(key: string, { now, next }: GuestSetting): string {
   if (next === null || next === undefined) return `${key} removed`;

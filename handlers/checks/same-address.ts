@@ -25,7 +25,10 @@ export const sameAddressCheck = defineCheck({
   concerns(change) {
     // A reboot takes up what is pending.
     if (change.kind === 'stop') return change.how === 'reboot';
-    if (change.kind === 'configure') return change.values['onboot'] === '1' || Boolean(change.values['net0']);
+    if (change.kind === 'configure')
+      return (
+        change.values['onboot'] === '1' || Object.keys(change.values).some((key) => /^(net|ipconfig)\d+$/.test(key))
+      );
     return change.kind !== 'ha' || makesHaStart(change);
   },
   async inspect(changes, context) {

@@ -60,7 +60,10 @@ function assertCoresFit(
   fail('conflict', {
     what,
     why,
-    next: `choose cores:${Math.max(1, Math.floor(node.cores / sockets))} or fewer`,
+    next:
+      'sockets' in values
+        ? 'choose fewer sockets, or give it fewer cores first'
+        : `choose cores:${Math.max(1, Math.floor(node.cores / sockets))} or fewer`,
   });
 }
 

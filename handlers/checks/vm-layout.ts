@@ -20,13 +20,14 @@ import { resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 export const vmLayoutCheck = defineCheck({
   name: 'vm-layout',
   kinds: ['configure'],
-  concerns: setsCoresOrMemory,
+  concerns: (change) =>
+    setsCoresOrMemory(change) || ['balloon', 'cpu', 'hotplug', 'numa'].some((key) => key in change.values),
   async inspect(changes, context) {
     const vms = resizedGuests(changes, context).filter(({ guest }) => guest.type === 'qemu');
     const pending = vms.map(async ({ guest, values }) => {
       const { everything } = context;
       const [detail, settings] = await Promise.all([everything.guestDetail(guest), everything.settings(guest)]);
-      const fault = findFault(detail, settings, values);
+      const fault = findLayoutFault(detail, settings, values);
       if (fault) fail('conflict', { what: refusalTitleFor(guest, context), ...fault });
     });
     await Promise.all(pending);
@@ -36,12 +37,16 @@ export const vmLayoutCheck = defineCheck({
 
 type Fault = { readonly why: string; readonly next: string } | undefined;
 
-function findFault({ status }: Guest, settings: GuestSettings, values: Readonly<Record<string, string>>): Fault {
+export function findLayoutFault(
+  { status }: Pick<Guest, 'status'>,
+  settings: GuestSettings,
+  values: Readonly<Record<string, string>>,
+): Fault {
   const next = nextVmLayout(settings, values);
   const layouts = layoutsToSuit(status !== 'stopped' && 'memory' in values, settings, next);
   return (
     coresFault(next) ??
-    balloonFault(settings, next.memory) ??
+    balloonFault(settings, values, next.memory) ??
     layouts.map((layout) => memoryModulesFault(layout, next.memory)).find((fault) => fault !== undefined) ??
     numaFault(next)
   );
@@ -64,13 +69,21 @@ function coresFault({ cores, sockets, vcpus, numa, numaNodes }: VmLayout): Fault
 }
 
 /** While it is pending that ballooning ends, Proxmox still goes by the present value. */
-function balloonFault(settings: GuestSettings, mib: number): Fault {
+function balloonFault(settings: GuestSettings, values: Readonly<Record<string, string>>, mib: number): Fault {
+  if ('balloon' in values) {
+    const wanted = Number(values['balloon']);
+    if (wanted <= mib) return undefined;
+    return {
+      why: `A minimum memory (balloon) of ${formatMiB(wanted)} is more than the VM’s ${formatMiB(mib)}`,
+      next: 'choose less, or give the VM more memory first; {root}vm resize does that for an existing VM',
+    };
+  }
   const { now, next } = settings.get('balloon') ?? {};
   const balloon = Number(next) || Number(now ?? 0);
   if (balloon <= mib) return undefined;
   return {
     why: `The VM’s minimum memory (balloon) is ${formatMiB(balloon)}, more than ${formatMiB(mib)}`,
-    next: 'lower the minimum memory in Proxmox first',
+    next: 'lower it first: {root}set vmid:… balloon:…',
   };
 }
 
@@ -79,23 +92,25 @@ function memoryModulesFault(layout: VmLayout, mib: number): Fault {
   if (!layout.numa || layout.numaNodes.length > 0)
     return {
       why: 'The VM would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
-      next: 'in Proxmox, correct Hardware → Processors → NUMA, or untick Options → Hotplug → Memory',
+      next: 'set numa:yes, or hotplug: without memory',
     };
   if (mib > layout.maxMemory)
     return {
       why: `With ${formatMiB(mib)} memory the VM would not start: with memory hotplug its CPU type takes ${formatMiB(layout.maxMemory)} at most`,
-      next: 'choose less memory, or give it another CPU type in Proxmox first',
+      next: 'choose less memory, or give it another CPU type first',
     };
   const fitting = roundUpToModules(layout, mib);
   if (fitting === mib) return undefined;
   const needs = mib < builtInMemory(layout) ? `at least ${formatMiB(fitting)}` : 'a size of whole memory modules';
   return {
     why: `With ${mib} MiB memory the VM would not start: with memory hotplug it needs ${needs}`,
-    next: `choose memory:${fitting}`,
+    next: `give it memory:${fitting}`,
   };
 }
 
 function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: VmLayout): Fault {
+  if (!numa && hugePageSize > 1)
+    return { why: 'The VM would not start: its huge pages need NUMA', next: 'set numa:yes' };
   if (!numa || hotplug) return undefined;
   if (numaNodes.length > 0) {
     const total = numaNodes.reduce((sum, node) => sum + node.memory, 0);
@@ -111,6 +126,6 @@ function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: 
   const pages = hugePageSize > 1 ? ` in huge pages of ${formatMiB(hugePageSize)}` : '';
   return {
     why: `With ${memory} MiB memory the VM may not start: that cannot be shared evenly among ${countOf(sockets, 'NUMA node')}${pages}`,
-    next: `choose memory:${Math.ceil(memory / step) * step}`,
+    next: `give it memory:${Math.ceil(memory / step) * step}`,
   };
 }

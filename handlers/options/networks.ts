@@ -52,20 +52,15 @@ export const gateway6Option = defineOption({
   read: (text) => readGateway(text, 6),
 });
 
-export const bridgeOption = defineOption({
-  summary: 'Bridge or SDN vnet',
-  example: 'bridge:vmbr1',
-  read: patternReader(/^\w[\w.-]{0,14}$/, 'the name of a bridge or vnet'),
-});
+export const readBridge = patternReader(/^\w[\w.-]{0,14}$/, 'the name of a bridge or vnet');
 
-export const vlanOption = defineOption<number | 'none'>({
-  summary: 'VLAN tag, or none',
-  example: 'vlan:20',
-  read(text) {
-    if (meansNone(text) || /^untagged$/i.test(text)) return { value: 'none' };
-    const tag = Number(/^(?:vlan)?(\d{1,4})$/i.exec(text)?.[1]);
-    return tag >= 1 && tag <= 4094
-      ? { value: tag }
-      : { problem: `${quoteTyped(text)} is not a tag from 1 to 4094, or none` };
-  },
-});
+export const bridgeOption = defineOption({ summary: 'Bridge or SDN vnet', example: 'bridge:vmbr1', read: readBridge });
+
+export function readVlan(text: string): OptionReading<number | 'none'> {
+  if (meansNone(text) || /^untagged$/i.test(text)) return { value: 'none' };
+  const tag = Number(/^(?:vlan)?(\d{1,4})$/i.exec(text)?.[1]);
+  if (tag >= 1 && tag <= 4094) return { value: tag };
+  return { problem: `${quoteTyped(text)} is not a tag from 1 to 4094, or none` };
+}
+
+export const vlanOption = defineOption({ summary: 'VLAN tag, or none', example: 'vlan:20', read: readVlan });

@@ -3,6 +3,7 @@ import { DOWNLOAD_IMAGE } from '../../src/core/operations/downloads.ts';
 import { CREATE_VM } from '../../src/core/operations/guest/create-vm.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
+import { refuseSettingOfProxmox } from '../guest/settings/other-settings.ts';
 import { vmCreatePreview, vmCreateResult } from './create/cards.ts';
 import { VM_CREATE_OPTIONS } from './create/options.ts';
 import { planVmCreate } from './create/plan.ts';
@@ -17,6 +18,7 @@ export const vmCreate = defineCommand({
   ],
   options: VM_CREATE_OPTIONS,
   positional: ['hostname', 'node'],
+  refuseOption: refuseSettingOfProxmox,
   action: 'vm.create',
   byHand: CREATE_VM.byHand,
   privileges: [

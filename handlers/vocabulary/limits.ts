@@ -22,7 +22,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
   limit('NEW|DELETE pool', 'Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. {root}set moves a guest into or out of one.'),
-  limit('dns|nameserver|searchdomain !create|new', 'Bascule does not change DNS settings. In Proxmox: the container or node → DNS.'),
+  limit('dns|nameserver|searchdomain !create|new', 'Bascule changes only the DNS settings of containers, with {root}set. For a node or VM, use Proxmox.'),
   limit('hard|force reset|REBOOT', 'Bascule has no hard reset. Use {root}stop, which loses unsaved data, and then {root}start.'),
   limit('start|stop {unit}, start|stop service|systemctl', 'Bascule does not start or stop services. {root}service restart restarts one.'),
   limit('DELETE|exclude from job, off|disable|pause BACKUP', 'Bascule does not pause a backup job, or take a guest out of one. In Proxmox: Datacenter → Backup.'),

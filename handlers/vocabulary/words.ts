@@ -94,6 +94,13 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   until: { kind: 'time', labels: 'till' },
   before: { kind: 'time' },
   schedule: { kind: 'schedule', labels: 'every interval' },
+  nameserver: { kind: 'address', labels: 'dns nameservers' },
+  balloon: { kind: 'size', labels: 'ballooning' },
+  'set vlan': { kind: 'number' },
+  // In a sentence, these words mostly mean cores, the start at boot, and rules.
+  cpu: { kind: 'explicit' },
+  startup: { kind: 'explicit' },
+  firewall: { kind: 'explicit' },
   rate: { labels: 'bandwidth bwlimit' },
   keep: { kind: 'retention' },
   replicate: { labels: 'REPLICA' },

@@ -18,6 +18,7 @@ const LABELS = new Map(
     backup: 'Backup job',
     before: 'Older than',
     bridge: 'Bridge or vnet',
+    card: 'Network card',
     cluster: 'Cluster',
     command: 'Command, or a word to search for',
     confirm: 'The number again',

@@ -93,6 +93,7 @@ function menuOption(name: string, option: CommandOption): MenuOption {
     choices: option.choices,
     range: option.range,
     completes: option.completes !== undefined,
+    mayLackField: option.mayLackField,
     takesPerson: option.completes === 'person' || undefined,
   };
 }

@@ -36,8 +36,10 @@ function onlyPartialMatch(typed: string, candidates: readonly string[]): string 
 export function assertOptionExists(command: Command, name: string, root: string): void {
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;
   const isSetTime = name === 'at' && 'plan' in command;
+  const what = `${shownCommandName(command)} ${WAS_NOT_RUN}: it has no option ${name}:`;
+  command.refuseOption?.(name, what);
   fail('bad-input', {
-    what: `${shownCommandName(command)} ${WAS_NOT_RUN}: it has no option ${name}:`,
+    what,
     why: isSetTime ? NO_SET_TIME : '',
     next: isSetTime ? 'ask for it when it is due' : adviceForUnknownOption(command, name, root),
   });

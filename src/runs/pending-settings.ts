@@ -1,5 +1,6 @@
 import type { GuestSettings } from '../core/cluster/guest-settings.ts';
 import { type ApiCall, isApiCall, type PlannedStep, type Probe, type UndoCall } from '../core/plans/plan.ts';
+import { isSameSetting } from '../core/pve/stored-setting.ts';
 
 /**
  * Proxmox writes new settings down as pending, and then applies them one by one. It refuses the call when one cannot be
@@ -28,7 +29,7 @@ export function settingsChangeOf({ call, probe, undo = [] }: PlannedStep): Setti
 export function keysLeftPending({ wanted, old }: SettingsChange, settings: GuestSettings): readonly string[] {
   return Object.keys(wanted.values).filter((key) => {
     const { now = '', next } = settings.get(key) ?? {};
-    return next !== undefined && (next ?? '') === wanted.values[key] && now === old[key];
+    return next !== undefined && isSameSetting(key, next ?? '', wanted.values[key] ?? '') && now === old[key];
   });
 }
 
@@ -45,7 +46,8 @@ export function changedSettings({ wanted, old }: SettingsChange, settings: Guest
   for (const [key, wantedValue] of Object.entries(wanted.values)) {
     const { now = '', next } = settings.get(key) ?? {};
     const value = next === undefined ? now : (next ?? '');
-    if (value !== old[key]) changed.push({ key, value, isWanted: value === wantedValue });
+    if (!isSameSetting(key, value, old[key] ?? ''))
+      changed.push({ key, value, isWanted: isSameSetting(key, value, wantedValue) });
   }
   return changed;
 }

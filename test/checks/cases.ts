@@ -133,6 +133,8 @@ const more: Readonly<Record<string, Normal>> = {
   'rules fix': [{ vmid: '110' }, all(mayAll, changed(110, { onboot: false }))],
   'rules fix, of several guests': [{ rule: 'protection' }, nothing],
   set: [{ vmid: '110', tags: 'ignore-space', notes: 'Graphs' }, maySet],
+  'set, of a VM’s hardware': [{ vmid: '200', sockets: '2', cpulimit: '1' }, maySet],
+  'set, of its VLAN': [{ vmid: '103', vlan: '20' }, all(maySet, withCard)],
   'set, of its pool': [{ vmid: '110', pool: 'web' }, maySet],
   'set, of its address': [{ vmid: '103', address: '10.1.0.240' }, all(maySet, withCard)],
   'vm recover': lost(200, 'ovh3', 'vm-200-disk-0', {

@@ -47,4 +47,11 @@ export function isInterrupted({ change, guest }: Scene): boolean {
   return guest !== undefined && !(change.kind === 'move' && guest.type === 'qemu');
 }
 
-export const SET_PRIVILEGES = ['VM.Config.Options', 'VM.Config.Network', 'VM.Allocate', 'Pool.Allocate', 'Pool.Audit'];
+export const SET_PRIVILEGES = [
+  'VM.Config.CPU',
+  'VM.Config.Options',
+  'VM.Config.Network',
+  'VM.Allocate',
+  'Pool.Allocate',
+  'Pool.Audit',
+];

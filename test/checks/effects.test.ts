@@ -49,7 +49,8 @@ const TABLE: readonly Row[] = [
   [['ha set', 'node shutdown'], ['interrupts'], NO_LOCK],
   [[...both('start', 'rename', 'protect', 'unprotect'), 'rules enforce', 'rules except', 'rules fix'], [], ALL],
   [['set'], [], ALL],
-  [['set, of its address'], ['interrupts'], ALL],
+  [['set, of a VM’s hardware'], ['adds-size'], ALL],
+  [['set, of its address', 'set, of its VLAN'], ['interrupts'], ALL],
   // A VM moves while it runs, and a file that is replaced is kept beside the new one.
   [['ha add', 'vm migrate', 'disk move, of a VM', 'file restore', 'file undo'], [], ALL],
   [[...both('stop', 'shutdown', 'reboot'), 'ct migrate', 'disk move'], ['interrupts'], ALL],
@@ -106,6 +107,7 @@ test.each([
   ['node drain', 'overwrites-target', 'deletes'],
   ['vm migrate', 'backups-end', 'ends-backups'],
   ['ha add', 'backups-end', 'ends-backups'],
+  ['set, of a VM’s hardware', 'starved', 'interrupts'],
   ['set, of its pool', 'backups-end', 'ends-backups'],
   ['set, of its pool', 'deletes-backups', 'deletes'],
   ['disk attach', 'not-backed-up', 'ends-backups'],

@@ -263,7 +263,8 @@ describe('one command, however it arrives', () => {
     fc.assert(
       fc.property(filled, ([name, options]) => {
         const text = formatCommandLine(name, options);
-        fc.pre(text.length <= 4000);
+        // In the place of the guest, `pool:` selects guests.
+        fc.pre(text.length <= 4000 && !text.startsWith('set pool:'));
         const fromText = parse(text);
         const fromForm = parseStructuredCommand(name, options, registry, ROOT);
         expect(fromText.command).toBe(fromForm.command);

@@ -106,19 +106,40 @@ describe('commands on Discord', () => {
       ['a', 'b'],
       ['ct create gateway6', 'ct create mount'],
     ],
-  ])('with the clusters %j, Discord has room for every option but %j', (clusters, expected) => {
-    const entries = makeRegistry(commands, clusters, sharedOptions).menu;
-    const surplus = entries.flatMap(({ name, options }) => options.slice(25).map(() => name));
-    const advice =
-      'Discord takes 25 options, cluster: included, and ct create has used them up. Put the new one into the config or ' +
-      'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
-    expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
-    const missing = entries.flatMap((one) => {
-      const registered = JSON.stringify(discordCommands([one]));
-      const left = one.options.filter(({ name }) => !registered.includes(`"name":"${name}","description"`));
-      return left.map(({ name }) => `${one.name} ${name}`);
-    });
-    expect(missing).toEqual(expected);
+  ])(
+    'with the clusters %j, Discord has room for every option but the last settings of guests and %j',
+    (clusters, expected) => {
+      const entries = makeRegistry(commands, clusters, sharedOptions).menu;
+      const surplus = entries.flatMap(({ name, options }) =>
+        options
+          .filter(({ mayLackField }) => !mayLackField)
+          .slice(25)
+          .map(() => name),
+      );
+      const advice =
+        'Discord takes 25 options, cluster: included, and ct create has used them up. Put the new one into the config or ' +
+        'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
+      expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
+      const missing = entries.flatMap((one) => {
+        const registered = JSON.stringify(discordCommands([one]));
+        const left = one.options.filter(
+          ({ name, mayLackField }) => !mayLackField && !registered.includes(`"name":"${name}","description"`),
+        );
+        return left.map(({ name }) => `${one.name} ${name}`);
+      });
+      expect(missing).toEqual(expected);
+    },
+  );
+
+  test.each(['set', 'vm create'])('%s takes every setting, and keeps the fields of its other options', (command) => {
+    const entry = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === command)!;
+    const registered = JSON.stringify(discordCommands([entry]));
+    const without = entry.options.filter(({ name }) => !registered.includes(`"name":"${name}","description"`));
+    const options = Object.fromEntries(without.map(({ name }) => [name, '1']));
+    const typed = ['web', ...without.map(({ name }) => `${name}:1`)].join(' ');
+    expect(splitOffOptions(entry, { vmid: typed })).toEqual({ vmid: 'web', hotplug: '1', ...options });
+    expect(registered).toContain('and more may follow');
+    expect(registered).toContain(command === 'set' ? '"name":"onboot"' : '"name":"member"');
   });
 
   test('an option without a field is named at the first one, and can be typed into any', () => {

@@ -38,6 +38,11 @@ const same: Readonly<Record<string, string>> = {
   'qm disk resize 200 scsi0 +5G': 'vm resize vmid:200 volume:scsi0 disk:"+5G"',
   'pct set 103 --memory 2048': 'ct resize vmid:103 memory:2048',
   'pct set 103 --memory=2048': 'ct resize vmid:103 memory:2048',
+  'pct set 103 --memory 2048 --swap 512': 'ct resize vmid:103 memory:2048 swap:512',
+  'sudo qm set 200 --balloon 0 -numa --cpu=host': 'set vmid:200 balloon:0 numa:yes cpu:host',
+  'pct set 103 --delete nameserver,cpulimit': 'set vmid:103 nameserver:default cpulimit:default',
+  'qm set 200 --ipconfig1 ip=10.1.0.9/24,gw=10.1.0.1': 'set vmid:200 card:net1 address:10.1.0.9/24 gateway:10.1.0.1',
+  'qm set 200 --net0 virtio,bridge=vmbr1,tag=20': 'set vmid:200 card:net0,virtio bridge:vmbr1 vlan:20 firewall:default rate:default',
   'qm set 200 -cores 4': 'vm resize vmid:200 cores:4',
   'pct set 103 --hostname diet': 'ct rename vmid:103 hostname:diet',
   'pct restore 103': 'ct restore vmid:103',
@@ -126,7 +131,6 @@ describe('habits', () => {
 
   test.each([
     ['pct migrate 103', 'migrate vmid:103'],
-    ['pct set 103 --memory 2048 --swap 512', 'resize vmid:103 memory:2048 swap:512'],
     ['ha-manager add vm:200 --state started', 'ha add vmid:200 [--state] [started]'],
     ['vzdump 103 --all', 'backup run vmid:103 [--all]'],
     ['evacuate ovh2', 'node drain node:ovh2'],

@@ -35,7 +35,7 @@ planCases('set', usual, [
   ['needs the right for the start at boot', lacks('VM.Config.Options', '/vms/103'), typed({ onboot: 'no' }), without('VM.Config.Options')],
   ['does not need that right for a pool', PLANNED, typed({ pool: 'web' }), without('VM.Config.Options')],
   ['shows a single change as the summary', { title: /^Change tags of/, preview: { summary: /added: a$/, lines: [] }, result: { lines: [/added: a$/], offers: undefined } }, typed({ tags: 'a' })],
-  ['shows several changes as equals', { title: /tags, start at boot and pool/, preview: { lines: [/added/, /boot: no/, /none → web/, /rights/] }, result: { lines: [/added/, /boot/, /Pool/] } }, typed({ tags: 'a', onboot: 'no', pool: 'web' })],
+  ['shows several changes as equals', { title: /tags, start at boot and pool/, preview: { lines: [/added/, /boot: yes → no/, /none → web/, /rights/] }, result: { lines: [/added/, /boot/, /Pool/] } }, typed({ tags: 'a', onboot: 'no', pool: 'web' })],
   ['switches the start at boot on without a danger', { sent: [{ onboot: '1' }], steps: [{ call: { replaces: { value: '0' } } }], dangers: [], facts: [], preview: { summary: /yes$/ } }, typed({ onboot: 'yes' }), guest(103, { onboot: false })],
   ['switches it off for a stopped guest without a danger', { sent: [{ onboot: '0' }], steps: [{ call: { replaces: { value: '1' } } }], dangers: [] }, typed({ onboot: 'no' }), stopped],
   ['says that HA ignores it', { preview: { lines: [/^HA: .*ignores/] } }, typed({ onboot: 'no' }), underHa(103)],

@@ -222,7 +222,7 @@ describe('an address', () => {
     [{ address: '10.9.0.5' }, 'lacks its prefix length'],
     [{ address: '10.9.0.5/24' }, 'knows no gateway'],
     [{ address: 'none' }, 'no address at all'],
-    [{ address: '10.1.0.240', vmid: '200' }, 'Only the address of a container'],
+    [{ address: '10.1.0.240', vmid: '200' }, 'no network card'],
   ])('%j is refused: %s', async (options, why) => expect((await refusal(options)).why).toContain(why));
 
   test('is refused while another request has it, a change of the card is pending, or Proxmox would not write it', async () => {

@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { GuestLookup } from '../../src/core/cluster/guest-lookup.ts';
 import { protectionStep, renameStep } from '../../src/core/operations/guest/config.ts';
 import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
-import { sizesStep } from '../../src/core/operations/guest/settings.ts';
+import { settingsStep } from '../../src/core/operations/guest/settings.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plans/plan.ts';
@@ -156,7 +156,7 @@ test.each<[string, PlannedStep[], (number[] | Error)[], unknown[][], number, num
 });
 
 describe('an approval of cores and swap', () => {
-  const step = sizesStep(CT, { cores: 4, swap: 0 }, { cores: 2, swap: 512 });
+  const step = settingsStep('sizes', CT, { cores: 4, swap: 0 }, { cores: 2, swap: 512 });
   const call = (more: Partial<ApiCall>): ApiCall => ({ ...step.call, params: { revert: 'cores,swap' }, ...more });
 
   test.each<[Partial<ApiCall>, boolean]>([

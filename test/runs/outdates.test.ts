@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { rebootStep, shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
-import { sizesStep } from '../../src/core/operations/guest/settings.ts';
+import { settingsStep } from '../../src/core/operations/guest/settings.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
 import { outdates } from '../../src/runs/queue.ts';
@@ -9,7 +9,7 @@ import { CT, move, requestOf, VM } from './scripted.ts';
 const planOf = (steps: PlannedStep[], guest: object = {}) =>
   requestOf(steps, { guests: [{ ...CT, ...guest }] as never });
 const [reboot, shutdown, snapshot] = [rebootStep(CT, 60), shutdownStep(CT, 60), createSnapshotStep(CT, 'a', '')];
-const sets = (key: string) => sizesStep(CT, { [key]: 4 }, { [key]: 2 });
+const sets = (key: string) => settingsStep('sizes', CT, { [key]: 4 }, { [key]: 2 });
 
 // biome-ignore format: this is a table
 test.each<[string, boolean, PlannedStep[], PlannedStep, object?]>([

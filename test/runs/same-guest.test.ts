@@ -7,7 +7,7 @@ import { protectionStep, renameStep } from '../../src/core/operations/guest/conf
 import { createCtStep } from '../../src/core/operations/guest/create-ct.ts';
 import { destroyStep } from '../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
-import { sizesStep } from '../../src/core/operations/guest/settings.ts';
+import { settingsStep } from '../../src/core/operations/guest/settings.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { removeReplicationStep, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { rollbackStep } from '../../src/core/operations/snapshots.ts';
@@ -84,7 +84,7 @@ test.each<[string, Scene, RegExp | undefined]>([
   ['it is to be made', { steps: [create] }, undefined],
   ['it is a VM now', { found: is({ type: 'qemu' }) }, ANOTHER],
   ['it has another MAC address', { found: is({ identity: 'other' }) }, ANOTHER],
-  ['the run has given it that address', { steps: after(sizesStep(CT, { cores: 1, net0: 1 }, {})), found: is({ identity: 'other' }) }, undefined],
+  ['the run has given it that address', { steps: after(settingsStep('sizes', CT, { cores: 1, net0: 1 }, {})), found: is({ identity: 'other' }) }, undefined],
   ['the run has set something else', { steps: after(protectionStep(CT, true)), found: is({ identity: 'other' }) }, ANOTHER],
   ['the run has rolled it back', { steps: [protectionStep(CT, true), ...after(rollbackStep(CT, 'a'))], found: is({ identity: 'other', name: 'old' }) }, undefined],
   ['the run has rolled another guest back', { steps: after(rollbackStep(VM, 'a')), found: is({ identity: 'other' }) }, ANOTHER],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { FailedWithResult } from '../../src/core/failure.ts';
 import { destroyStep } from '../../src/core/operations/guest/destroy.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
-import { sizesStep } from '../../src/core/operations/guest/settings.ts';
+import { settingsStep } from '../../src/core/operations/guest/settings.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { CallResult, ProbeAnswer } from '../../src/core/plans/call-result.ts';
@@ -138,7 +138,7 @@ describe('a call that is refused', () => test.each<Case>([
   ['as needless, but the state is not there', { work: START_GUEST, calls: [needless], probes: [absent] }, fails(1)],
   ['as needless, and the trace may be of an earlier run', { calls: [needless], probes: [sees('done')] }, fails(1)],
   ['as needless, and the thing is somebody else’s', { calls: [needless], probes: [sees('already')] }, fails(1)],
-  ['as needless, for settings, which then show as pending', { work: sizesStep(CT, { cores: 2 }, { cores: 1 }), calls: [needless] }, fails(1)],
+  ['as needless, for settings, which then show as pending', { work: settingsStep('sizes', CT, { cores: 2 }, { cores: 1 }), calls: [needless] }, fails(1)],
   ['as an undo of what is gone', { work: { ...destroyStep(CT, 'mac'), settle: undefined, undoes: true }, calls: [refused()], probes: [sees('done')] }, wasSo(1)],
   ['as a repeat, since the first try got through', { stored: AGAIN, calls: [refused()], probes: [sees('done')] }, done(1)],
   ['as a repeat, since the first try still runs', { stored: AGAIN, calls: [refused()], probes: [sees('running', TASK)], tasks: [ended('OK')] }, done(1, TASK)],

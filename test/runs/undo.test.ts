@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sizesStep } from '../../src/core/operations/guest/settings.ts';
+import { settingsStep } from '../../src/core/operations/guest/settings.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import type { ApiCall, PlannedStep, Probe, UndoCall } from '../../src/core/plans/plan.ts';
@@ -64,7 +64,7 @@ const marker = (state: ProbeAnswer['state']) => ({ 'guest-gone': sees(state) });
 const unlocks = one({ undo: [back('unlock', { ifLocked: true }), back('a')] });
 const undoRow = (more: Partial<StoredStep>) => ({ n: 1000, ...more });
 const shared = one({ temporary: true, shared: { shelf: 'claims', key: 'noout' } });
-const sizes = { steps: [sizesStep(CT, { cores: 4, swap: null }, { cores: 2, swap: 512 })] };
+const sizes = { steps: [settingsStep('sizes', CT, { cores: 4, swap: null }, { cores: 2, swap: 512 })] };
 const OLD = { cores: { now: '2' }, swap: { now: '512' } };
 const SET_BACK = '{"cores":2,"swap":512}';
 const addition = { sparesRest: 'the rest stays' };

@@ -118,6 +118,9 @@ const formats: Record<string, FormatCheck> = {
   'pve-qm-ipconfig': matches(/^(?:ip|gw)6?=[^,]+(?:,(?:ip|gw)6?=[^,]+)*$/, 'unable to parse the addresses\n'),
   'pve-qm-boot': matches(/^(?:order=[\w;]+|[acdn]{1,4})$/, 'unable to parse the boot order\n'),
   'pve-vm-cpu-conf': matches(/^\S+$/, 'unable to parse the CPU type\n'),
+  'pve-hotplug-features': listOf(
+    matches(/^(?:[01]|network|disk|cpu|memory|usb|cloudinit)$/, (value) => `invalid hotplug feature '${value}'\n`),
+  ),
   'pve-vmid': vmid,
   'pve-vmid-list': listOf(vmid),
   'pve-node': node,

@@ -100,7 +100,8 @@ function updateContainerConfig(call: RouteCall): null {
 /** Deleting a mount point leaves its volume as an unused disk. Deleting that unused disk destroys the volume. */
 function deleteSetting(call: RouteCall, guest: SimulatedGuest, key: string): void {
   const volid = volidIn(guest.config[key] ?? '');
-  delete guest.config[key];
+  if (/^(mp|unused)\d+$/.test(key)) delete guest.config[key];
+  else setGuestSetting(guest, key, null);
   if (/^unused\d+$/.test(key) && !isInSnapshot(guest, volid)) call.world.dropVolume(volid, guest.node);
   if (!/^mp\d+$/.test(key) || volid.startsWith('/') || volid === '') return;
   let freeIndex = 0;

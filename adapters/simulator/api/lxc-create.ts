@@ -56,7 +56,8 @@ export const NOT_CONTAINER_SETTINGS = new Set([
   'revert',
 ]);
 
-const NUMERIC_KEY = /^(cores|cpuunits|memory|swap|onboot|protection|unprivileged|console|tty|template|debug)$/;
+const NUMERIC_KEY =
+  /^(balloon|numa|sockets|cores|memory|swap|onboot|protection|unprivileged|console|tty|template|debug)$/;
 
 export const randomMacAddress = (): string =>
   ['BC', '24', '11', ...[...randomBytes(3)].map((byte) => byte.toString(16).padStart(2, '0').toUpperCase())].join(':');
@@ -80,6 +81,7 @@ export function storedConfigValue(key: string, value: string, before?: string | 
   if (key === 'description') return value.endsWith('\n') ? value : `${value}\n`;
   if (key === 'tags') return [...new Set(splitList(value.toLowerCase()))].join(';');
   if (/^net\d+$/.test(key)) return storedNetworkLine(value, /hwaddr=([^,]+)/.exec(String(before ?? ''))?.[1]);
+  if (key === 'cpuunits') return Math.min(Number(value), 10_000);
   return NUMERIC_KEY.test(key) ? Number(value) : value;
 }
 

@@ -5,6 +5,7 @@ import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffec
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
 import { enumParam, nodeParam, type ParamRule } from './param-rules.ts';
+import { CPU_TYPES } from './qemu-settings.ts';
 
 const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
 const ovsAndOtherTypes = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];
@@ -146,6 +147,12 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
     rules: { node: nodeParam },
     run: () => ({ 'has-dbus-vmstate': 1 }),
     checkRights: requireNodeAudit,
+  },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/capabilities/qemu/cpu',
+    rules: { node: nodeParam },
+    run: () => CPU_TYPES.map((name) => ({ name, custom: 0, vendor: 'default' })),
   },
   {
     method: 'GET',

@@ -11,6 +11,7 @@ import {
   recordEffect,
   requireAnyPrivilege,
   requireGuestOnNode,
+  requirePrivileges,
   serverError,
   taskSpec,
 } from './call.ts';
@@ -20,15 +21,13 @@ import { requireWritableConfig } from './guest.ts';
 import {
   flagParam,
   formatParam,
-  integerParam,
   nodeParam,
   optionalParam,
   type ParamRules,
-  propertyStringParam,
   textParam,
   vmidParam,
 } from './param-rules.ts';
-import { cloudInitRules, storedVmValue } from './qemu-settings.ts';
+import { cloudInitRules, hardwareRules, requireVmSettingRights, storedVmValue } from './qemu-settings.ts';
 import { requireTagRights, storedTags } from './tags.ts';
 
 /** Changing a VM's settings. Only those that the commands use are imitated. */
@@ -37,16 +36,14 @@ const settings: ParamRules = {
   node: nodeParam,
   vmid: vmidParam,
   ...cloudInitRules,
-  cores: optionalParam(integerParam(1)),
+  ...hardwareRules,
   description: optionalParam(textParam({ maxLength: 8192 })),
-  memory: optionalParam(propertyStringParam({ current: integerParam(16) }, { defaultKey: 'current' })),
   name: optionalParam(formatParam('dns-name')),
   onboot: flagParam,
   protection: flagParam,
   'sata[n]': optionalParam(textParam()),
   'scsi[n]': optionalParam(textParam()),
   'virtio[n]': optionalParam(textParam()),
-  sockets: optionalParam(integerParam(1)),
   tags: optionalParam(formatParam('pve-tag-list')),
   delete: optionalParam(formatParam('pve-configid-list')),
   revert: optionalParam(formatParam('pve-configid-list')),
@@ -65,8 +62,10 @@ function checkUpdate(call: RouteCall): SimulatedGuest {
   }
   if (guest.lock !== undefined) throw serverError(`VM is locked (${guest.lock})`);
   requireTagRights(call, guest);
-  const memory = Number(/\d+/.exec(call.params.memory ?? '')?.[0] ?? Number.NaN);
-  if (Number(guest.pending?.balloon || guest.config.balloon) > memory)
+  for (const key of [...settingNames(call), ...splitList(call.params.delete ?? '')])
+    requireVmSettingRights(call, key, (privilege) => requirePrivileges(call, `/vms/${guest.vmid}`, privilege));
+  const next = (key: string) => call.params[key] ?? (guest.pending?.[key] || guest.config[key]);
+  if ((hasParam(call, 'memory') || hasParam(call, 'balloon')) && Number(next('balloon')) > mebibytesIn(next('memory')))
     throw serverError('balloon value too large (must be smaller than assigned memory)');
   requireWritableConfig(call, 'qemu', guest.vmid);
   return guest;

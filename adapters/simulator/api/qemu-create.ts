@@ -28,7 +28,7 @@ import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
 import { requireBridgeUse } from './networks.ts';
 import { beforeCreation } from './next-id.ts';
 import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
-import { storedVmValue } from './qemu-settings.ts';
+import { requireVmSettingRights, storedVmValue } from './qemu-settings.ts';
 import { diskSizeText } from './resize.ts';
 
 /** A new VM, with imported disks or as a full clone (qemu-server 8.4 and 9.2, source). */
@@ -38,15 +38,6 @@ export const IMPORTED_BYTES = 3 * GIB;
 const CLOUD_INIT_BYTES = 4 * MIB;
 const DRIVE_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 const NOT_SETTINGS = new Set(['node', 'vmid', 'pool']);
-
-const PRIVILEGE_BY_KEY: readonly (readonly [RegExp, string])[] = [
-  [/^(cores|cpu|sockets)$/, 'VM.Config.CPU'],
-  [/^memory$/, 'VM.Config.Memory'],
-  [/^(scsihw|serial\d)$/, 'VM.Config.HWType'],
-  [/^boot$/, 'VM.Config.Disk'],
-  [/^(net\d+|ipconfig\d+|ci\w+|sshkeys|nameserver|searchdomain)$/, 'VM.Config.Network'],
-  [/^(agent|description|name|onboot|ostype|protection|tags)$/, 'VM.Config.Options'],
-];
 
 /** The rights on a pool count for a VM that is made into it. */
 function requireOnNewVm(call: RouteCall, vmid: number, privilege: string): void {
@@ -139,9 +130,7 @@ export function startVmCreation(call: RouteCall): string {
   requireQuorumToWrite(call);
   requireOnNewVm(call, vmid, 'VM.Allocate');
   for (const [key, value] of given) {
-    const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
-    if (privilege) requireOnNewVm(call, vmid, privilege);
-    if (/^net\d+$/.test(key)) requireBridgeUse(call, value);
+    requireVmSettingRights(call, key, (privilege) => requireOnNewVm(call, vmid, privilege));
     if (DRIVE_KEY.test(key)) requireImageStorage(call, storageIdIn(value));
     if (value.includes('import-from=') && !volidIn(value).endsWith(':0'))
       throw badParameters({ [key]: "'import-from' requires special syntax - use <storage ID>:0,import-from=<source>" });

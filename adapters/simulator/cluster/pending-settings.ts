@@ -3,11 +3,15 @@ import type { SimulatedGuest } from './state.ts';
 /** Settings that a running guest takes up at once; others wait for its next start (pve-container 6.1, qemu-server 9.2, source). */
 const LIVE_SETTINGS = {
   lxc: /^(cores|cpulimit|cpuunits|description|hookscript|hostname|lock|memory|onboot|protection|startup|swap|tags|(net|mp|dev)\d+)$/,
-  qemu: /^(balloon|description|hookscript|name|onboot|protection|startup|tags)$/,
+  qemu: /^(cpulimit|cpuunits|description|hookscript|name|onboot|protection|startup|tags|(net|ipconfig)\d+)$/,
 };
 
 /** A VM with hotplug for it takes more memory at once; more cores never, only `vcpus`. */
-function appliesAtOnce({ kind, config }: SimulatedGuest, key: string): boolean {
+function appliesAtOnce({ kind, config }: SimulatedGuest, key: string, value: string | number | null): boolean {
+  const both = [config[key], value].map(String);
+  // The balloon device cannot be plugged in or out.
+  if (key === 'balloon') return !both.includes('0');
+  if (key === 'hotplug') return !/cpu|memory/.test(both.join());
   return LIVE_SETTINGS[kind].test(key) || (key === 'memory' && /memory/.test(String(config.hotplug ?? '')));
 }
 
@@ -15,7 +19,7 @@ function appliesAtOnce({ kind, config }: SimulatedGuest, key: string): boolean {
 export function setGuestSetting(guest: SimulatedGuest, key: string, value: string | number | null): void {
   const { [key]: _before, ...others } = guest.pending ?? {};
   const isPending =
-    guest.running && !appliesAtOnce(guest, key) && String(value ?? '') !== String(guest.config[key] ?? '');
+    guest.running && !appliesAtOnce(guest, key, value) && String(value ?? '') !== String(guest.config[key] ?? '');
   guest.pending = isPending ? { ...others, [key]: value } : others;
   if (Object.keys(guest.pending).length === 0) delete guest.pending;
   if (!isPending) assign(guest, key, value);

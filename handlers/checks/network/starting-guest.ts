@@ -1,9 +1,9 @@
 import { canonicalJson } from '../../../src/core/basics/json.ts';
 import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
-import { type Guest, type GuestSetup, setupAtNextStart } from '../../../src/core/cluster/guests.ts';
+import { type Guest, type GuestSetup, type NetworkCard, setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import { haIsStarting, haServiceFor } from '../../../src/core/ha/ha.ts';
-import { type GuestConfig, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { makesHaStart } from '../changes/ha-state.ts';
 
@@ -36,7 +36,8 @@ export async function readStartingGuest(
   );
   // A guest that is only started again brings no address that is not in use already.
   const runsWithSameNetworks = now !== undefined && canonicalJson(now.networks) === canonicalJson(setup.networks);
-  if ((isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself))
+  const isReplugged = now !== undefined && canonicalJson(next.networks) !== canonicalJson(setup.networks);
+  if (isReplugged || (isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself))
     return { ...setup, guest, copyOf: readOriginalOfCopy(setup.description)?.vmid };
   return undefined;
 }
@@ -90,8 +91,13 @@ function withValues(setup: NetworkSetup, values: GuestConfig): NetworkSetup {
     const old = /^net\d+$/.test(card.name) ? setup.networks.find(({ name }) => name === card.name) : undefined;
     return { ...card, ip: card.ip ?? old?.ip, ip6: card.ip6 ?? old?.ip6 };
   });
+  const withCloudInit = (card: NetworkCard) => {
+    const line = values[card.name.replace(/^net/, 'ipconfig')];
+    const { ip, ip6 } = parsePropertyString(line ?? '');
+    return line === undefined ? card : { ...card, ip, ip6 };
+  };
   return {
-    networks: [...kept, ...replaced],
+    networks: [...kept, ...replaced].map(withCloudInit),
     description: 'description' in values ? given.description : setup.description,
     onboot: 'onboot' in values ? given.onboot : setup.onboot,
   };

@@ -16,9 +16,9 @@ export interface CheckedLink {
   readonly risks: readonly PlanRisk[];
 }
 
-export async function requireLinkOn(
+export async function requireBridgeOn(
   node: string,
-  request: NetworkRequest,
+  request: Pick<NetworkRequest, 'bridge' | 'vlan'>,
   context: NetworkReaders,
   what: string,
 ): Promise<CheckedLink> {
@@ -41,6 +41,16 @@ export async function requireLinkOn(
     const correct = reason ? ', or an admin corrects house.ct.bridge in the config' : '';
     fail('not-found', { what, why, next: `choose ${choices}${correct}`, reason });
   }
+  return { bridge, risks: verdict?.risks.filter(({ code }) => code.startsWith('vlan-')) ?? [] };
+}
+
+export async function requireLinkOn(
+  node: string,
+  request: NetworkRequest,
+  context: NetworkReaders,
+  what: string,
+): Promise<CheckedLink> {
+  const link = await requireBridgeOn(node, request, context, what);
   for (const { family, gateway } of [request.ipv4, request.ipv6]) {
     if (gatewayOnNode(gateway, node) !== undefined) continue;
     const key = ADDRESS_KEYS[family].gateway;
@@ -50,5 +60,5 @@ export async function requireLinkOn(
       next: `choose another node, add ${key}:…, or an admin adds ${node} there`,
     });
   }
-  return { bridge, risks: verdict?.risks.filter(({ code }) => code.startsWith('vlan-')) ?? [] };
+  return link;
 }

@@ -1,7 +1,7 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
-import type { SizeSettings } from '../../../src/core/operations/guest/settings.ts';
+import { keysPendingAfter, type SizeSettings } from '../../../src/core/operations/guest/settings.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
@@ -121,13 +121,9 @@ function insideVmLines(plan: Plan<ResizeIntent>): readonly string[] {
 }
 
 /** The pending sizes are those that Proxmox reported after the change, not those that the plan expected. */
-function pendingKeys({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
-  const step = steps.find(({ probe }) => probe.kind === 'guest-settings');
-  const reported = run.steps.find(({ name }) => name === step?.name)?.result;
-  if (!reported || typeof reported !== 'object' || !('waiting' in reported)) return intent.waits;
-  const keys = reported['waiting'];
-  if (!Array.isArray(keys)) return intent.waits;
-  return sizeKeysOf(intent).filter((key) => keys.includes(key));
+function pendingKeys(plan: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
+  const keys = keysPendingAfter(plan, run) ?? plan.intent.waits;
+  return sizeKeysOf(plan.intent).filter((key) => keys.includes(key));
 }
 
 export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWithOffers {

@@ -3,7 +3,7 @@ import type { DiskSize, GuestSettings } from '../../../src/core/cluster/guest-se
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { GROW_DISK, growDiskStep } from '../../../src/core/operations/disk/grow.ts';
-import { CHANGE_SETTINGS, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { CHANGE_SETTINGS, settingsStep } from '../../../src/core/operations/guest/settings.ts';
 import { anyGuestPrivilegeOf } from '../../../src/core/operations/privileges.ts';
 import type { GuestType, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -105,7 +105,7 @@ async function planResize(
   let intent: Omit<ResizeIntent, 'waits'> = { node: guest.node, running: guest.status !== 'stopped', ...sizes };
   if (roundedFrom !== undefined) intent = { ...intent, roundedFrom };
   const steps: PlannedStep[] = [];
-  if (changesSizes) steps.push(sizesStep(guest, sizes, before));
+  if (changesSizes) steps.push(settingsStep('sizes', guest, sizes, before));
   // The disk comes last, since a larger one cannot be undone.
   if (diskPlan) steps.push(diskPlan.step);
   return {

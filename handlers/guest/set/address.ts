@@ -3,7 +3,12 @@ import { fail } from '../../../src/core/failure.ts';
 import { canonicalIp, type IpFamily } from '../../../src/core/network/ip-addresses.ts';
 import { addressStep } from '../../../src/core/operations/guest/address.ts';
 import type { PlanRisk } from '../../../src/core/plans/plan.ts';
-import { parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import {
+  type GuestConfig,
+  parseGuestSetup,
+  parsePropertyString,
+  withProperties,
+} from '../../../src/core/pve/guest-config.ts';
 import { isSameSetting } from '../../../src/core/pve/stored-setting.ts';
 import { addressRuleOf } from '../../../src/core/site/address-rule.ts';
 import type { CtRules } from '../../../src/core/site/defaults.ts';
@@ -28,13 +33,22 @@ import type { TakenAddresses } from '../taken-addresses.ts';
 import { findWhatLeadsTo, type LeadsToGuest, oldAddressRisks } from './old-address.ts';
 import type { SetPart, SetScene } from './part.ts';
 
-/** Gives the first network card of a container other addresses. All else in its line stays, also its MAC address. */
+/** Gives a network card other addresses, that of a VM through cloud-init. All else in its line stays, also its MAC address. */
 
 const CARD_KEYS = { 4: { ip: 'ip', gateway: 'gw' }, 6: { ip: 'ip6', gateway: 'gw6' } } as const;
 
-export async function planAddress(wanted: NetworkOptions, scene: SetScene): Promise<SetPart | undefined> {
-  const { guest, context, what } = scene;
-  const { before, card } = firstCardOf(scene);
+/** `newLines` may put the card into another network, for which the address is then checked. */
+export async function planAddress(
+  wanted: NetworkOptions,
+  newLines: GuestConfig,
+  scene: SetScene,
+): Promise<SetPart | undefined> {
+  const { guest, config, context, what } = scene;
+  const key = guest.type === 'lxc' ? scene.card : scene.card.replace('net', 'ipconfig');
+  const { [key]: line = '', [scene.card]: cardLine = '' } = { ...config, ...newLines };
+  const before = config[key] ?? '';
+  const card = parseGuestSetup({ [scene.card]: cardLine, [key]: line }).networks[0]!;
+  assertTakesAddress(scene);
   await requireRightToSet(context, 'VM.Config.Network', `/vms/${guest.vmid}`, guest.pool, what);
   const request = {
     bridge: card.bridge ?? '',
@@ -48,43 +62,39 @@ export async function planAddress(wanted: NetworkOptions, scene: SetScene): Prom
   const taken = withoutOwnAddresses(all, guest.vmid, leads);
   const network = await chooseContainerNetwork(request, { ...guest, bridge: request.bridge }, taken, context, what);
   const changed = [network.ipv4, network.ipv6].filter(({ isTyped }) => isTyped);
-  const after = changed.reduce(withAddress, before);
-  if (isSameSetting('net0', before, after)) return undefined;
+  const after = changed.reduce(withAddress, line);
+  if (isSameSetting(key, line, after)) return undefined;
   const { ip, ip6 } = parsePropertyString(after);
   if (ip === undefined && ip6 === undefined)
-    fail('bad-input', { what, why: 'The container would have no address at all', next: 'give one, or address:dhcp' });
+    fail('bad-input', { what, why: 'The guest would have no address at all', next: 'give one, or address:dhcp' });
 
   const found = await findNetworkRisks(network, guest.node, taken, context);
   const left = await oldAddressRisks(card, changed, leads, scene);
   const { fixed } = network.ipv4;
-  const awaited = fixed && guest.status === 'running' ? { card: card.name, cidr: fixed.cidr } : undefined;
-  const describe = (line: string) =>
-    changed.map(({ family }) => describeFamily(line, family, before, after)).join(', ');
+  const awaited =
+    fixed && guest.type === 'lxc' && guest.status === 'running' ? { card: card.name, cidr: fixed.cidr } : undefined;
+  const describe = (shown: string) =>
+    changed.map(({ family }) => describeFamily(shown, family, before, after)).join(', ');
   let intent: SetPart['intent'] = { addresses: { from: describe(before), to: describe(after) }, sites: left.sites };
   for (const { family, setting = 'none' } of changed) intent = { ...intent, [ADDRESS_KEYS[family].address]: setting };
   return {
     intent,
-    step: addressStep(guest, { before, after }, awaited),
+    step: addressStep(guest, key, { before, after }, awaited),
     risks: [...left.risks, ...interruptionRisks(card, changed, scene), ...found.risks],
     observations: [...found.observations, ...left.observations],
     reserves: fixedAddressesOf(network).map((address) => addressReservation(context.reader.name, address.ip)),
   };
 }
 
-function firstCardOf({ guest, settings, what }: SetScene): { readonly before: string; readonly card: NetworkCard } {
-  const refuse = (why: string, next: string) => fail('conflict', { what, why, next });
-  if (guest.type !== 'lxc')
-    refuse('Only the address of a container can be set', 'change it inside the VM, or in Proxmox under Cloud-Init');
-  const { now, next } = settings.get('net0') ?? {};
-  const [card] = now === undefined ? [] : parseGuestSetup({ net0: now }).networks;
-  if (now === undefined || card?.bridge === undefined)
-    return refuse('The container has no network card net0 on a bridge', 'add one in Proxmox, under Network');
-  // A new line would replace the pending one without a word.
-  if (next !== undefined)
-    refuse('A change of its network card is pending', 'reboot it first, or revert that in Proxmox under Network');
-  if (settings.get('ostype')?.now === 'unmanaged' && parsePropertyString(now)['host-managed'] !== '1')
-    refuse('Proxmox does not write the network settings of an unmanaged container', 'change the address inside it');
-  return { before: now, card };
+function assertTakesAddress({ card, config, guest, what }: SetScene): void {
+  const refuse = (why: string) => fail('conflict', { what, why, next: 'change the address inside it' });
+  if (config['ostype'] === 'unmanaged' && parsePropertyString(config[card] ?? '')['host-managed'] !== '1')
+    refuse('Proxmox does not write the network settings of an unmanaged container');
+  if (guest.type === 'lxc') return;
+  if (!parseGuestSetup(config).volumes.some(({ volid }) => /[-:]cloudinit(\.\w+)?$/.test(volid)))
+    refuse('The VM has no cloud-init drive, through which Proxmox could give it an address');
+  if ('network' in parsePropertyString(config['cicustom'] ?? ''))
+    refuse('The VM takes its network settings from a snippet (cicustom)');
 }
 
 /** A prefix length or a gateway that is left out is that of the card, or else that of the config for the same network. */
@@ -117,10 +127,7 @@ function withoutOwnAddresses(taken: TakenAddresses, vmid: number, { sites = [], 
 
 function withAddress(line: string, { family, setting, gateway }: ChosenAddress): string {
   const keys = CARD_KEYS[family];
-  const properties = { ...parsePropertyString(line), [keys.ip]: setting, [keys.gateway]: gateway };
-  return Object.entries(properties)
-    .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
-    .join(',');
+  return withProperties(line, { [keys.ip]: setting, [keys.gateway]: gateway });
 }
 
 /** The gateway is named only where it changes. */
@@ -133,9 +140,10 @@ function describeFamily(line: string, family: IpFamily, before: string, after: s
 
 /** Proxmox changes a running container at once, but starts and stops no DHCP client in it (pve-container 6.1, source). */
 function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[], scene: SetScene): readonly PlanRisk[] {
+  if (scene.guest.type === 'qemu') return cloudInitRisks(scene);
   if (scene.guest.status === 'stopped') return [];
   const oldOf = ({ family }: ChosenAddress) => (family === 4 ? card.ip : card.ip6);
-  const isHostManaged = parsePropertyString(scene.settings.get('net0')?.now ?? '')['host-managed'] === '1';
+  const isHostManaged = parsePropertyString(scene.config[scene.card] ?? '')['host-managed'] === '1';
   if (!isHostManaged && changed.some((chosen) => chosen.setting === 'dhcp' && oldOf(chosen) !== 'dhcp'))
     return [{ code: 'needs-reboot', says: 'The container has no address until it is rebooted.' }];
   if (!isHostManaged && changed.some((chosen) => chosen.setting !== 'dhcp' && oldOf(chosen) === 'dhcp'))
@@ -147,4 +155,14 @@ function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[],
   return changed.some(losesAddress)
     ? [{ code: 'connections-break', says: 'Open connections to the container will break.' }]
     : [];
+}
+
+/** The id of the instance is a hash that covers the address (VE 9.2.11). */
+function cloudInitRisks({ config, guest }: SetScene): readonly PlanRisk[] {
+  const upgrades = config['ciupgrade'] === '0' ? '' : ' It also upgrades the packages.';
+  const says = `Cloud-init will take the VM for a new one: it makes new SSH host keys, and sets its user, password and keys again.${upgrades}`;
+  const risks: PlanRisk[] = [{ code: 'new-instance', says }];
+  if (guest.status !== 'stopped')
+    risks.push({ code: 'needs-reboot', says: 'The VM keeps its old address until Proxmox restarts it.' });
+  return risks;
 }

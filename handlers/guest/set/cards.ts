@@ -1,27 +1,48 @@
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
+import { keysPendingAfter } from '../../../src/core/operations/guest/settings.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import { quoted } from '../../../src/core/text/parts.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { describeSettingChange, notesOfSettings } from '../settings/changes.ts';
+import type { SettingChange } from '../settings/row.ts';
+import { rowOfSetting } from '../settings/table.ts';
 import type { SetIntent } from './part.ts';
 
 /** Longer notes stand whole among the details. */
 const NOTES_IN_SUMMARY = 60;
+const MOST_NAMES = 5;
 const MOST_TAGS = 6;
 const MOST_SITE_BUTTONS = 3;
 
-/** Gives `tags, notes and pool`. */
-export function listChangedSettings({ tags, notes, onboot, pool, addresses }: SetIntent): string {
-  const changed = { tags, notes, 'start at boot': onboot, address: addresses, pool };
-  const names = Object.entries(changed).flatMap(([name, value]) => (value === undefined ? [] : name));
-  return new Intl.ListFormat('en-GB').format(names);
+const joinNames = (names: readonly string[]) => new Intl.ListFormat('en-GB').format(names);
+
+/** `CPU type` keeps its capitals inside a sentence. */
+const nameOfSetting = (change: SettingChange) =>
+  rowOfSetting(change).label.replace(/^.(?=[a-z])/, (letter) => letter.toLowerCase());
+
+function changedRows({ onboot, settings = [] }: SetIntent): readonly SettingChange[] {
+  if (onboot === undefined) return settings;
+  return [{ name: 'onboot', key: 'onboot', from: onboot ? '0' : '1', to: onboot ? '1' : '0' }, ...settings];
 }
 
-function changeLines({ tags, notes, onboot, pool, addresses }: SetIntent): CardText[] {
+/** Gives `tags, notes and pool`. */
+export function listChangedSettings(intent: SetIntent): string {
+  const { tags, notes, pool, addresses } = intent;
+  const rows = changedRows(intent).map(nameOfSetting);
+  const names = [tags && 'tags', notes && 'notes', ...rows, addresses && 'address', pool && 'pool'].filter(
+    (name) => name !== undefined,
+  );
+  return names.length > MOST_NAMES ? `${names.length} settings` : joinNames(names);
+}
+
+function changeLines(intent: SetIntent): CardText[] {
+  const { tags, notes, pool, addresses } = intent;
   const lines: CardText[] = [];
   if (tags?.added.length) lines.push(`Tags added: ${listAtMost(tags.added, MOST_TAGS)}`);
   if (tags?.removed.length) lines.push(`Tags removed: ${listAtMost(tags.removed, MOST_TAGS)}`);
@@ -29,30 +50,40 @@ function changeLines({ tags, notes, onboot, pool, addresses }: SetIntent): CardT
     const text = truncate(visibleLine(notes.text.replaceAll(/\s+/g, ' ')), NOTES_IN_SUMMARY);
     lines.push(cardText`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text ? quoted(text) : 'none'}`);
   }
-  if (onboot !== undefined) lines.push(`Start at boot: ${onboot ? 'yes' : 'no'}`);
+  lines.push(...changedRows(intent).map(describeSettingChange));
   if (addresses) lines.push(`Address: ${addresses.from} → ${addresses.to}`);
   if (pool) lines.push(`Pool: ${pool.from || 'none'} → ${pool.to || 'none'}`);
   return lines;
 }
 
 export function setPreview(plan: Plan<SetIntent>): PlanPreview {
-  const { notes, pool } = plan.intent;
+  const { notes, pool, settings = [] } = plan.intent;
   const details: CardText[] = [];
   if (notes && notes.text.length > NOTES_IN_SUMMARY) details.push(cardText`Notes: ${quoted(visibleLine(notes.text))}`);
-  const rights = pool ? ['Anyone with rights on a pool in Proxmox has the same rights on its guests.'] : [];
+  const remarks = notesOfSettings(settings);
+  const waiting = settings.filter(({ waits }) => waits);
+  if (waiting.length > 0) remarks.unshift(restartLine(waiting));
+  if (pool) remarks.push('Anyone with rights on a pool in Proxmox has the same rights on its guests.');
   const lines = changeLines(plan.intent);
   // Among several changes, none may seem to be the only one.
-  if (lines.length > 1) return previewCard(plan, [...lines, ...rights], { details });
-  return previewCard(plan, rights, { summary: lines[0], details });
+  if (lines.length > 1) return previewCard(plan, [...lines, ...remarks], { details });
+  return previewCard(plan, remarks, { summary: lines[0], details });
 }
 
-export function setResult({ intent, risks, target }: Plan<SetIntent>, run: RunRecord): CardWithOffers {
-  const { sites = [] } = intent;
-  // A switch to or from DHCP is only half done, which a green title would hide.
-  const lines = [
-    ...changeLines(intent),
-    ...risks.filter(({ code }) => code === 'needs-reboot').map(({ says }) => says),
-  ];
+const restartLine = (waiting: readonly SettingChange[]): string =>
+  `Pending until Proxmox restarts the guest: ${joinNames(waiting.map(nameOfSetting))}.`;
+
+export function setResult(plan: Plan<SetIntent>, run: RunRecord): CardWithOffers {
+  const { intent, risks, target } = plan;
+  const { settings = [], sites = [] } = intent;
+  const pending = keysPendingAfter(plan, run);
+  const waiting = settings.filter(({ key, waits }) => pending?.includes(key) ?? waits);
+  // A change that waits for a restart is only half done, which a green title would hide.
+  const unfinished = risks.filter(({ code }) => code === 'needs-reboot').map(({ says }) => says);
+  if (waiting.length > 0) unfinished.push(restartLine(waiting));
+  const lines = [...changeLines(intent), ...unfinished, ...notesOfSettings(settings)];
+  if (risks.some(({ code }) => code === 'changes-network'))
+    lines.push('Bascule has not checked whether the guest can be reached in its new network.');
   const domains = sites.map(({ domain }) => domain);
   if (domains.length > 0) lines.push(`The proxy still leads to the old address for ${listAtMost(domains, 10)}.`);
   const offers = sites.slice(0, MOST_SITE_BUTTONS).map(
@@ -62,6 +93,18 @@ export function setResult({ intent, risks, target }: Plan<SetIntent>, run: RunRe
       options: { domain, vmid: target.id, port: String(port) },
     }),
   );
-  const card = resultCard(`Changed: ${listChangedSettings(intent)} of ${target.id} ${target.name}`, run, lines);
-  return offers.length > 0 ? { ...card, offers } : card;
+  const subject = `${listChangedSettings(intent)} of ${target.id} ${target.name}`;
+  if (unfinished.length === 0)
+    return { ...resultCard(`Changed: ${subject}`, run, lines), ...(offers.length > 0 && { offers }) };
+  const { type = 'lxc' } = plan.guests?.find(({ vmid }) => vmid === target.vmid) ?? {};
+  const restart = {
+    label: `Restart ${target.id}`,
+    command: `${GUEST_NOUN[type]} reboot`,
+    options: { vmid: target.id },
+  };
+  return {
+    ...resultCard(`Restart needed: changed ${subject}`, run, lines),
+    tone: 'warning',
+    offers: [restart, ...offers],
+  };
 }

@@ -1,6 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { type GuestSettings, settingAtNextStart } from '../../../src/core/cluster/guest-settings.ts';
-import { type SizeSettings, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { type SizeSettings, settingsStep } from '../../../src/core/operations/guest/settings.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Breach } from '../breaches/of-guest.ts';
@@ -16,7 +16,7 @@ export function fixSettingsStep(guest: GuestDetail, breaches: readonly Breach[],
     }),
   );
   // Nothing of it waits for a restart, so there is nothing to wait for either.
-  const { settle: _settle, ...step } = sizesStep(guest, after, before);
+  const { settle: _settle, ...step } = settingsStep('sizes', guest, after, before);
   return {
     ...step,
     name: `settings-${guest.vmid}`,

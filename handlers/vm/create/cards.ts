@@ -11,6 +11,7 @@ import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { redundancyLine } from '../../ct/create/cards.ts';
 import { describePlannedAddresses, networkDetailLines } from '../../ct/create/network-lines.ts';
 import { missingReplicaLines } from '../../ct/create/replication.ts';
+import { describeNewSettings } from '../../guest/settings/changes.ts';
 import type { VmCreateIntent } from './intent.ts';
 import { vmSetupLines } from './setup.ts';
 
@@ -27,7 +28,7 @@ export function vmCreatePreview(plan: CreatePlan): PlanPreview {
   const access = `${owner.user} gets SSH access with their GitHub keys.`;
   const keys = owner.keys.map((key) => `Key of ${owner.user}: ${key}`);
   const details = [sourceLine(intent), ...keys, ...configurationLines(intent)];
-  const lines = [redundancyLine(plan), access, ...vmSetupLines(intent)];
+  const lines = [redundancyLine(plan), access, ...describeNewSettings(intent.settings ?? []), ...vmSetupLines(intent)];
   if (source.kind === 'template')
     lines.push('The VM inherits the template’s accounts, keys, files and firewall rules.');
   return previewCard(plan, lines, { summary, details });

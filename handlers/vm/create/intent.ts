@@ -1,4 +1,5 @@
 import type { CtCreateIntent, NetworkIntent, RedundancyIntent, SetupScriptIntent } from '../../ct/create/intent.ts';
+import type { SettingChange } from '../../guest/settings/row.ts';
 
 /** This is everything that people approve of a new VM. It is stored with the plan, so its names stay. */
 export type VmCreateIntent = NetworkIntent &
@@ -19,6 +20,8 @@ export type VmCreateIntent = NetworkIntent &
     readonly start: boolean;
     readonly upgrade: boolean;
     readonly setup?: SetupScriptIntent;
+    /** The rows of the table of settings that differ from what the VM would have without them. */
+    readonly settings?: readonly SettingChange[];
     readonly mac: string;
     readonly owner: { readonly id: string; readonly user: string; readonly keys: readonly string[] };
     /** The site has a jump host, which this plan does not open. */

@@ -1,3 +1,4 @@
+import { settingOptions } from '../../guest/settings/options.ts';
 import {
   backupJobOrNoneOption,
   coresOption,
@@ -24,6 +25,8 @@ import {
   vlanOption,
 } from '../../options/networks.ts';
 
+const { bridge: _bridge, vlan: _vlan, ...settings } = settingOptions('qemu');
+
 export const VM_CREATE_OPTIONS = {
   hostname: { ...hostnameOption, summary: 'Name of the new VM: letters, digits, hyphens' },
   node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
@@ -46,4 +49,5 @@ export const VM_CREATE_OPTIONS = {
   vlan: optional(vlanOption),
   address6: optional(address6Option),
   gateway6: optional(gateway6Option),
+  ...settings,
 };

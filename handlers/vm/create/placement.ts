@@ -30,6 +30,7 @@ export interface VmPlacementRequest {
   readonly source: VmSource;
   readonly rules: VmRules;
   readonly cores: number;
+  readonly sockets?: string;
   readonly diskGiB: number;
 }
 
@@ -86,7 +87,9 @@ async function requirePlacementOn(
   context: PlanContext,
   what: string,
 ): Promise<VmPlacement> {
-  const { cores, rules, source } = request;
+  const { rules, source } = request;
+  const sockets = Number(request.sockets || 1);
+  const cores = request.cores * sockets;
   const guards = [requireNodeOnline(node, nodes, what)];
   if (request.setup !== undefined && !context.nodes.has(node.name)) {
     const why = `setup: needs SSH access to ${node.name}, which the bot lacks`;
@@ -94,7 +97,11 @@ async function requirePlacementOn(
   }
   if (node.cores !== undefined && cores > node.cores) {
     const why = `${node.name} has ${countOf(node.cores, 'core')}, so a VM with ${cores} would not start`;
-    fail('conflict', { what, why, next: `choose at most cores:${node.cores}` });
+    fail('conflict', {
+      what,
+      why,
+      next: sockets > 1 ? 'choose fewer sockets or cores' : `choose at most cores:${node.cores}`,
+    });
   }
   const storages = await context.reader.storages(node.name);
   const wanted = request.storage ?? rules.storage ?? context.defaults.ct.storage;

@@ -29,6 +29,7 @@ import type { VM_CREATE_OPTIONS } from './options.ts';
 import { resolveVmOwner } from './owner.ts';
 import { chooseVmPlacement } from './placement.ts';
 import { assertMayCreateVm } from './rights.ts';
+import { planNewVmSettings } from './settings.ts';
 import { planVmSetup } from './setup.ts';
 import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
 import { type NewVm, vmCreationSteps } from './steps.ts';
@@ -49,7 +50,8 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const backup = await planInitialBackupJob(wanted.backup, { vmid, node, pool }, context, what);
   const ofNetwork = await findNetworkRisks(network, node, taken, context);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
-  const steps: PlannedStep[] = [...vmCreationSteps(vm, discard, context)];
+  const settings = await planNewVmSettings(wanted, vm, context, what);
+  const steps: PlannedStep[] = [...vmCreationSteps(vm, settings.lines, discard, context)];
   const setup = await planVmSetup(wanted.setup, vm, steps, context, what);
   steps.push(...setup.steps);
   const reserves = [`vmid/${cluster}/${vmid}`, `hostname/${cluster}/${hostname}`];
@@ -59,7 +61,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
     { label: `Free on ${storage}`, value: free === undefined ? 'unknown' : formatBytes(free) },
     { label: `Memory of ${node}`, value: `${formatUsedOfTotal(place.node.memoryUsed, place.node.memoryTotal)} used` },
   ];
-  if (vm.cpu !== vm.rules.cpu)
+  if (wanted.cpu === undefined && vm.cpu !== vm.rules.cpu)
     facts.push({ label: 'CPU type', value: `${vm.cpu}, since this image does not boot on ${vm.rules.cpu}` });
   if (job) {
     steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
@@ -74,7 +76,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
     refusal: what,
     target: { kind: 'guest', id: String(vmid), name: hostname, node, vmid, tags, pool, protected: intent.protection },
     title: `Create VM ${vmid} ${hostname} on ${node}`,
-    intent: { ...intent, ...backup.intent, ...setup.intent },
+    intent: { ...intent, ...backup.intent, ...setup.intent, ...settings.intent },
     guards: [
       ...place.guards,
       `vmid-free:${vmid}`,
@@ -82,7 +84,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
       ...ips.map((ip) => `address-free:${ip}`),
     ],
     observations: [...facts, ...missingReplicaFacts(place, context), ...ofNetwork.observations],
-    risks: [...ofNetwork.risks, ...owner.risks],
+    risks: [...ofNetwork.risks, ...owner.risks, ...settings.risks],
     steps: [...steps, ...backup.steps],
     reserves,
     locks,
@@ -121,7 +123,7 @@ async function resolveVm(wanted: CreateRequest, context: CreateContext, what: st
     storage: place.storage.id,
     ...sizes,
     memoryMiB: wanted.memory ?? rules.memory,
-    onboot: ct.onboot,
+    onboot: wanted.onboot === undefined ? ct.onboot : wanted.onboot === '1',
     protection: wanted.protection ?? ct.protection,
     tags: [...new Set([...ct.tags, ...(wanted.tags ?? [])])],
     pool: ct.pool ?? null,

@@ -54,7 +54,7 @@ function findObstacle({ intent: { source, start }, rules }: NewVm, making: reado
   if (!making.some(({ probe }) => probe.kind === 'vm-created' && parseGuestSetup(probe.settings).hasAgent)) {
     const why = 'setup: needs the guest agent, which would be switched off';
     if (source.kind === 'image') return { why, next: 'leave it on' };
-    return { why, next: `if the template has qemu-guest-agent, an admin runs: qm set ${source.vmid} --agent 1` };
+    return { why, next: 'if the template has qemu-guest-agent, use agent:yes' };
   }
   if (rules.range) return undefined;
   return {

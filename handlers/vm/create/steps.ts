@@ -8,7 +8,12 @@ import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { configureCloneStep } from '../../../src/core/operations/guest/settings.ts';
 import { type PlannedStep, RUN_MARKER, type UndoCall } from '../../../src/core/plans/plan.ts';
 import { newDiskFormat } from '../../../src/core/pve/disk-formats.ts';
-import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
+import {
+  parseGuestSetup,
+  parsePropertyString,
+  VOLUME_KEY,
+  withProperties,
+} from '../../../src/core/pve/guest-config.ts';
 import type { VmRules } from '../../../src/core/site/vm-rules.ts';
 import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
 import type { VmCreateIntent } from './intent.ts';
@@ -38,13 +43,27 @@ const NOT_INHERITED = /^(?:cipassword|tags|nameserver|searchdomain|vcpus|balloon
 
 const refOf = ({ node, vmid, hostname }: VmCreateIntent) => ({ node, type: 'qemu', vmid, name: hostname }) as const;
 
+/** What the VM has unless a row of the table of settings is typed. */
+export function usualVmSettings(vm: NewVm): Settings {
+  if (vm.source.kind === 'image') return { ...ownSettings(vm), cpu: vm.cpu, agent: '1' };
+  const { config } = vm.source;
+  const inherited = Object.entries(config).filter(([key]) => !NOT_INHERITED.test(key));
+  return { ...Object.fromEntries(inherited), ...ownSettings(vm, config['net0']), sockets: '1' };
+}
+
+/** A typed line that is empty stands for Proxmox's default. */
+const withTypedLines = (settings: Settings, typed: Settings): Settings =>
+  Object.fromEntries(Object.entries({ ...settings, ...typed }).filter(([key]) => typed[key] !== ''));
+
 export function vmCreationSteps(
   vm: NewVm,
+  typed: Settings,
   discard: UndoCall | undefined,
   context: PlanContext,
 ): readonly PlannedStep[] {
   const { source, intent } = vm;
-  const making = source.kind === 'image' ? imageSteps(vm, source, context) : cloneSteps(vm, source, context);
+  const making =
+    source.kind === 'image' ? imageSteps(vm, source, typed, context) : cloneSteps(vm, source, typed, context);
   const steps = making.map((step) => {
     if (!discard || step.probe.kind !== 'vm-created') return step;
     return { ...step, undo: [discard, ...(step.undo ?? [])] };
@@ -52,21 +71,24 @@ export function vmCreationSteps(
   return intent.start ? [...steps, startAndPingStep(vm, context)] : steps;
 }
 
-function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContext): readonly PlannedStep[] {
+function imageSteps(
+  vm: NewVm,
+  { file, image }: ImageSource,
+  typed: Settings,
+  context: PlanContext,
+): readonly PlannedStep[] {
   const { intent, rules } = vm;
   const { storage } = intent;
   const settings = {
-    ...ownSettings(vm),
+    ...withTypedLines(usualVmSettings(vm), typed),
     ...identitySettings(vm, context),
     ostype: 'l26',
-    cpu: vm.cpu,
     scsihw: 'virtio-scsi-single',
     boot: 'order=scsi0',
     // Images of Debian and Ubuntu panic at their first boot on a grown disk unless there is a serial port.
     serial0: 'socket',
     // Not every kernel for the cloud has a driver for IDE.
     scsi1: `${storage}:cloudinit`,
-    agent: '1',
   };
   const volid = `${rules.importStorage}:import/${file}`;
   const fits = {
@@ -77,7 +99,7 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
     gib: intent.diskGiB,
   } as const;
   const disk = { 'import-from': volid, discard: 'on', iothread: 1, ...newDiskFormat('qemu', vm.place.storage) };
-  const scsi0 = `${storage}:0,${joinProperties(disk)}`;
+  const scsi0 = `${storage}:0,${withProperties('', disk)}`;
   const whenGrown = { ...settings, scsi0: `${storage}:${intent.diskGiB}` };
   const create = createVmStep(refOf(intent), storage, { ...settings, scsi0 }, whenGrown);
   return [
@@ -88,12 +110,12 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
   ];
 }
 
-function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): readonly PlannedStep[] {
+function cloneSteps(vm: NewVm, source: TemplateSource, typed: Settings, context: PlanContext): readonly PlannedStep[] {
   const { intent } = vm;
   const { bootDisk, config, disks, template } = source;
-  const own = { ...ownSettings(vm, config['net0']), sockets: '1' };
+  const own = withTypedLines({ ...ownSettings(vm, config['net0']), sockets: '1' }, typed);
   const removed = Object.keys(config)
-    .filter((key) => NOT_INHERITED.test(key) && !(key in own))
+    .filter((key) => (NOT_INHERITED.test(key) || key in typed) && !(key in own))
     .sort();
   const identity = identitySettings(vm, context);
   const inherited = Object.entries(config).filter(
@@ -132,7 +154,7 @@ function ownSettings({ dns, intent, network, owner }: NewVm, oldCard?: string): 
     cores: String(intent.cores),
     memory: String(intent.memoryMiB),
     net0: networkCard(intent, oldCard),
-    ipconfig0: joinProperties({ ip: ipv4.setting, gw: ipv4.gateway, ip6: ipv6.setting, gw6: ipv6.gateway }),
+    ipconfig0: withProperties('', { ip: ipv4.setting, gw: ipv4.gateway, ip6: ipv6.setting, gw6: ipv6.gateway }),
     ciuser: owner.user,
     sshkeys: encodeCloudInitKeys(owner),
     ciupgrade: intent.upgrade ? '1' : '0',
@@ -152,13 +174,8 @@ function networkCard({ bridge, mac, vlan }: VmCreateIntent, oldCard = ''): strin
   const modelKey = Object.keys(old).find((key) => key !== 'macaddr' && old[key]?.toUpperCase() === oldMac);
   const model = old['model'] ?? modelKey ?? 'virtio';
   const { firewall, mtu, queues, rate } = old;
-  return joinProperties({ [model]: mac, bridge, tag: vlan, firewall, mtu, queues, rate });
+  return withProperties('', { [model]: mac, bridge, tag: vlan, firewall, mtu, queues, rate });
 }
-
-const joinProperties = (properties: Readonly<Record<string, string | number | undefined>>): string =>
-  Object.entries(properties)
-    .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
-    .join(',');
 
 function startAndPingStep({ intent, network }: NewVm, { nodes }: PlanContext): PlannedStep {
   const { node, vmid } = intent;

@@ -29,6 +29,7 @@ export const WITH_ANOTHER_DISK: PossibleEffects = {
   'ends-failover': ['disk-not-replicated', 'ha-without-disk', 'old-disk-stops-replication'],
   'ends-backups': ['not-backed-up'],
 };
+const WITH_HARMFUL_SETTING: PossibleEffects = { interrupts: ['starved', 'may-not-boot', 'other-dns'] };
 export const WITH_OLDER_FILE: PossibleEffects = { 'gives-access': ['gives-access'] };
 /** The bot cannot know what a script does, so it goes by the risk that the site has given it. */
 export const AS_SCRIPT_IS_DECLARED: PossibleEffects = {
@@ -60,17 +61,17 @@ export function moveChange(facts: FactsOf<'move'>): ChangeOf<'move'> {
 export const isLiveMove = ({ kind }: PlanChange, type: GuestType | undefined): boolean =>
   kind === 'move' && type === 'qemu';
 
-export function configureChange(facts: FactsOf<'configure'>): PlanChange {
+export function configureChange(facts: FactsOf<'configure'>, changesNetwork = false): PlanChange {
   const sets = (...keys: string[]) => keys.some((key) => key in facts.values);
   const resizes = sets('cores', 'sockets', 'memory', 'swap');
   const countsAs = resizes ? [routine('{guest}.resize')] : [];
   if (sets('hostname', 'name')) countsAs.push(routine('{guest}.rename'));
-  return {
-    ...facts,
-    kind: 'configure',
-    does: resizes ? ['adds-size'] : [],
-    countsAs,
-  };
+  const does: EffectName[] = resizes ? ['adds-size'] : [];
+  if (changesNetwork) {
+    does.push('interrupts');
+    countsAs.push(disruptive('guest.set'));
+  }
+  return { ...facts, kind: 'configure', does, may: WITH_HARMFUL_SETTING, countsAs };
 }
 
 export function resizeDiskChange(facts: FactsOf<'resize-disk'>): PlanChange {

@@ -86,11 +86,16 @@ export function largestSizes(all: readonly (PlannedSizes | undefined)[]): Planne
 
 function sizesOfSettings(values: Settings, current: GuestDetail | undefined): PlannedSizes {
   // Proxmox counts the cores of a VM for each of its sockets.
-  const sockets = (current?.next ?? current)?.sockets ?? 1;
-  const { memory, processors } = parseGuestSetup({ sockets: String(sockets), ...values });
+  const { sockets = 1, processors: before = sockets } = current?.next ?? current ?? {};
+  const { memory, processors } = parseGuestSetup({
+    sockets: String(sockets),
+    cores: String(before / sockets),
+    ...values,
+  });
   const sizes: Partial<Record<keyof PlannedSizes, number>> = {};
   if (values['cores'] === '') sizes.cores = UNLIMITED_SIZE;
   else if ('cores' in values) sizes.cores = processors || UNLIMITED_SIZE;
+  else if ('sockets' in values) sizes.cores = (current && processors) || UNLIMITED_SIZE;
   if ('memory' in values) sizes.memoryMiB = memory ?? DEFAULT_MEMORY_MIB;
   return sizes;
 }

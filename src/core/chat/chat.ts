@@ -221,6 +221,8 @@ export interface MenuOption {
   readonly completes: boolean;
   /** A mention is a value of this option, so a platform may offer its own picker of people. */
   readonly takesPerson?: true;
+  /** A platform with too few fields leaves these out, from the last one on. */
+  readonly mayLackField?: true;
 }
 
 export interface CommandForm {

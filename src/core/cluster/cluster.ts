@@ -222,6 +222,8 @@ export interface ClusterReader {
   ): Promise<readonly string[]>;
   /** The node's own DNS settings, as those of a guest are written. The token needs Sys.Audit there. */
   nodeDns(node: string): Promise<DnsSettings>;
+  /** The CPU types for VMs, with the custom ones that the token may see. */
+  cpuTypes(node: string): Promise<readonly string[]>;
   /** By how many milliseconds a node's clock is ahead of the bot's. The token needs Sys.Audit there. */
   clockAheadMs(node: string): Promise<number>;
   /**

@@ -18,6 +18,11 @@ export function settingAtNextStart(settings: GuestSettings, key: string): string
   return next ?? now;
 }
 
+export function configAtNextStart(settings: GuestSettings): Readonly<Record<string, string>> {
+  const lines = [...settings.keys()].map((key) => [key, settingAtNextStart(settings, key)]);
+  return Object.fromEntries(lines.filter(([, value]) => value !== undefined));
+}
+
 /** A disk, backup, template or other item on a storage. */
 export interface StoredVolume extends Pick<Backup, 'notes' | 'owner'> {
   readonly volid: string;

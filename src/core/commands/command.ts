@@ -77,6 +77,8 @@ export interface CommandOption<T = unknown> {
   readonly takes?: 'line' | 'words';
   /** A typed line may call the option by this name too, as its twin in another command is called. */
   readonly alsoNamed?: string;
+  /** Where a platform has too few fields, it is typed after the value of another option. */
+  readonly mayLackField?: true;
   /** The value is a person; by default the one who typed the command. A form is prefilled with them. */
   readonly defaultsToAsker?: true;
   /** It is `memory:2048`, or `vmid:…` where a real value could name somebody's guest. */
@@ -169,6 +171,8 @@ interface CommandBase<O extends CommandOptions> {
   readonly positional?: readonly (keyof O & string)[];
   /** Gives bare words to options where their order does not say enough. The others then fill `positional`. */
   readonly takeWords?: (words: readonly string[], named: Readonly<Record<string, string>>) => TakenWords;
+  /** Throws a better refusal for an option that the command lacks, if it knows what that means. */
+  readonly refuseOption?: (name: string, what: string) => void;
   /** The Cedar action by which policies judge the command, such as `ct.create`. */
   readonly action: string;
   /** Only the asker sees the answers, since they hold addresses or keys. */

@@ -175,6 +175,19 @@ export const RISK_CODES = {
   'leased-address': ['caution', 'The address may come from DHCP, and change.'],
   'typed-address': ['caution', 'The address was typed, and Proxmox cannot confirm it.'],
 
+  // Settings of a guest
+  'changes-network': ['serious', 'A network card gets another bridge or VLAN.'],
+  'firewall-on': ['serious', 'The firewall of a network card may cut the guest off.'],
+  'firewall-off': ['serious', 'A network card loses its firewall.'],
+  'other-rate': ['caution', 'A network card gets another rate limit.'],
+  'other-dns': ['serious', 'The container gets other DNS settings.'],
+  'new-instance': ['serious', 'Cloud-init sets the VM up again, with new SSH host keys.'],
+  'may-not-boot': ['serious', 'The VM may not boot with its new hardware.'],
+  'may-not-move': ['serious', 'With the new setting, the guest may not work on other nodes.'],
+  starved: ['serious', 'The guest gets very little CPU time or memory.'],
+  'loses-agent': ['serious', 'The VM’s guest agent is switched off.'],
+  'boot-delays': ['serious', 'The node waits very long after starting the guest, or very briefly for its shutdown.'],
+
   // Reverse proxy
   'reverse-proxy': ['serious', 'The reverse proxy is interrupted.'],
   'sites-left': ['serious', 'Sites still lead to the old address.'],

@@ -67,6 +67,7 @@ export const apiReads = {
   }),
   guestCards: (node: string) => read(`which guests have a network card on ${node}`, ['nodes', node, 'netstat']),
   nodeDns: (node: string) => read(`the DNS settings of ${node}`, ['nodes', node, 'dns']),
+  cpuTypes: (node: string) => read(`the CPU types of ${node}`, ['nodes', node, 'capabilities', 'qemu', 'cpu']),
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
   /** `any_bridge` takes in Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),

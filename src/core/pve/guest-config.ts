@@ -26,6 +26,14 @@ export function parsePropertyString(property: string): Properties {
   );
 }
 
+/** Sets properties in such a string, and removes those without a value. The others keep their places. */
+export function withProperties(line: string, given: Readonly<Record<string, string | number | undefined>>): string {
+  return Object.entries({ ...parsePropertyString(line), ...given })
+    .filter(([, value]) => value !== undefined && value !== '')
+    .map(([key, value = '']) => (key === '' ? value : `${key}=${value}`))
+    .join(',');
+}
+
 /** Proxmox has several ways to write yes. A missing value means no. */
 const isOn = (value: string | undefined) => value !== undefined && /^(1|on|yes|true)$/i.test(value);
 

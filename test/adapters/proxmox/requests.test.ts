@@ -30,7 +30,7 @@ import { poolStep } from '../../../src/core/operations/guest/pool.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { resumeStep } from '../../../src/core/operations/guest/resume.ts';
-import { configureCloneStep, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { configureCloneStep, settingsStep } from '../../../src/core/operations/guest/settings.ts';
 import { stopTaskStep } from '../../../src/core/operations/guest/stop-task.ts';
 import { addToHaCall, haStep, removeFromHaCall } from '../../../src/core/operations/ha.ts';
 import { DEFINITIONS } from '../../../src/core/operations/index.ts';
@@ -90,6 +90,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
     ['ovh1', 'qemu', 200, 'month'],
   ],
   guestCards: [['ovh1']],
+  cpuTypes: [['ovh1']],
   nodeDns: [['ovh1']],
   nodeTime: [['ovh1']],
   nodeServices: [['ovh1']],
@@ -288,9 +289,9 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     }),
     deleteBackupStep('ovh1', { storage: 'pbs', vmid: 103, volid: 'pbs:backup/ct/103/2026-11-21T01:30:00Z' }),
   ],
-  sizesStep: [
-    sizesStep(ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
-    sizesStep(vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
+  settingsStep: [
+    settingsStep('sizes', ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
+    settingsStep('sizes', vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
   ],
   protectionStep: [protectionStep(ct, false), protectionStep(vm, true)],
   addDiskStep: [

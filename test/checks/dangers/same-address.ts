@@ -17,7 +17,7 @@ export const danger: Danger = {
     const networks = [card('10.1.0.240/24')];
     if (change.kind === 'configure' && 'net0' in change.values) {
       changeGuest(world, guest.vmid, { onboot: true });
-      world.guests.push({ ...twin, networks });
+      world.guests.push({ ...twin, networks: parseGuestSetup(change.values).networks });
       return undefined;
     }
     const isRestart = guest.status === 'running' && (change.kind === 'start' || change.kind === 'stop');

@@ -84,7 +84,7 @@ table(vmLayoutCheck, [
   ['does not for a stopped one', vmMemory(1600), NOTHING, hotplugEnds, guest(200, { status: 'stopped' })],
   ['takes memory that two sockets share evenly', vmMemory(1002), NOTHING, vmHas({ numa: '1', sockets: '2' })],
   ['refuses an odd size for them',
-    vmMemory(1001), refused('conflict', '2 NUMA nodes. Next: choose memory:1002'), vmHas({ numa: '1', sockets: '2' })],
+    vmMemory(1001), refused('conflict', '2 NUMA nodes. Next: give it memory:1002'), vmHas({ numa: '1', sockets: '2' })],
   ['counts in huge pages',
     vmMemory(1002), refused('conflict', 'huge pages of 2 MiB', 'memory:1004'),
     vmHas({ numa: '1', sockets: '2', hugepages: '2' })],

@@ -84,7 +84,7 @@ test.each([
   [`${SETUP} start:no`, {}, 'leave start:no out'],
   ['image:docker setup:other', {}, 'setup:base'],
   ['setup:base', {}, 'the image stock lacks'],
-  [SETUP, { agent: '0' }, '--agent 1'],
+  [SETUP, { agent: '0' }, 'agent:yes'],
   [SETUP, { hasRange: false }, 'house.vm.range'],
   [SETUP, { isAllowed: false }, 'bascule setup node --allow --node ovh4'],
   [SETUP, { ssh: false }, 'bascule init --ssh'],

@@ -425,8 +425,13 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return this.guestDetail(guest);
     },
     async settings({ vmid }) {
-      const { cores, memoryTotal, swap, type } = known(vmid)!;
-      const now = { cores, memory: (memoryTotal ?? 2 * GIB) / 1024 ** 2, ...(type === 'lxc' ? { swap } : {}) };
+      const { cores, memoryTotal, onboot, swap, type } = known(vmid)!;
+      const now = {
+        cores,
+        onboot: Number(onboot),
+        memory: (memoryTotal ?? 2 * GIB) / 1024 ** 2,
+        ...(type === 'lxc' ? { swap } : {}),
+      };
       const told = Object.entries(now).map(([key, value]) => [key, { now: String(value) }] as const);
       return new Map<string, GuestSetting>([...told, ...Object.entries(world.settings?.[vmid] ?? {})]);
     },
@@ -625,6 +630,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       const own = guests().filter((guest) => guest.node === node && guest.status === 'running');
       return [...own.map(({ vmid }) => vmid), ...(world.copies?.[node] ?? []).filter(sees)];
     },
+    cpuTypes: async () => ['kvm64', 'host', 'x86-64-v2-AES', 'x86-64-v3'],
     nodeDns: async () => ({}),
     clockAheadMs: async () =>
       world.ahead ?? fail('no-privilege', { what: 'w', why: 'Sys.Audit is missing', next: 'n' }),

@@ -5,7 +5,7 @@ import { fetchGuestStatus, probeAnswer } from '../lookups.ts';
 import type { Condition } from '../operation.ts';
 import { replaceSettingStep } from './config.ts';
 
-/** The address of a container is part of the line of its first network card. */
+/** The address of a container is part of the line of its network card. That of a VM has a line for cloud-init. */
 
 declare module '../../plans/probe.ts' {
   interface Probes {
@@ -16,10 +16,11 @@ declare module '../../plans/probe.ts' {
 /** `awaited` is the fixed IPv4 address that a running container must then have. */
 export function addressStep(
   guest: GuestRef,
+  key: string,
   line: { readonly before: string; readonly after: string },
   awaited?: { readonly card: string; readonly cidr: string },
 ): PlannedStep<ApiCall> {
-  const step = replaceSettingStep(guest, 'net0', line);
+  const step = replaceSettingStep(guest, key, line);
   if (!awaited) return step;
   const probe = { kind: 'ct-has-address', node: guest.node, vmid: guest.vmid, ...awaited } as const;
   return { ...step, settle: { probe, seconds: 15 }, otherwise: 'check the address and the gateway' };

@@ -1,5 +1,4 @@
 import { configureChange } from '../../changes/common-changes.ts';
-import { disruptive } from '../../changes/guest-actions.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
 import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
 import { type ApiCall, type GuestType, type PlannedStep, type Probe, RUN_MARKER } from '../../plans/plan.ts';
@@ -91,12 +90,13 @@ export function copyCardsStep(copy: GuestRef, cards: ApiCall['params'], descript
   };
 }
 
-const SETTING_NAMES = { tags: 'tags', description: 'notes', onboot: 'start at boot', net0: 'address' } as const;
+const SETTING_NAMES: Readonly<Record<string, string>> = { description: 'notes', onboot: 'start at boot' };
+const ADDRESS_KEY = /^(net|ipconfig)\d+$/;
 
 /** Neither the step nor its undo overwrites what somebody else has written in the meantime. */
 export function replaceSettingStep(
   guest: GuestRef,
-  key: keyof typeof SETTING_NAMES,
+  key: string,
   { before, after }: { readonly before: string; readonly after: string },
 ): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
@@ -104,7 +104,7 @@ export function replaceSettingStep(
     const { call, probe } = setConfigKey(guest, key, value, settingsParams({ [key]: value }));
     return { call: { ...call, replaces: { node, type, vmid, key, value: old } }, probe };
   };
-  const name = SETTING_NAMES[key];
+  const name = ADDRESS_KEY.test(key) ? 'address' : (SETTING_NAMES[key] ?? key);
   return {
     name: name.replaceAll(' ', '-'),
     says: `Changing ${name} of ${guestLabel(guest)}`,
@@ -142,11 +142,7 @@ export const CONFIGURE_GUEST = {
   undo: ['guest-config'],
   privileges: [guestPrivileges('VM.Config.Options')],
   byHand: protectionByHand,
-  changes({ vmid, key, value }) {
-    const values = { [key]: value };
-    if (key !== 'net0') return [configureChange({ vmid, values })];
-    return [{ kind: 'configure', vmid, values, does: ['interrupts'], countsAs: [disruptive('guest.set')] }];
-  },
+  changes: ({ vmid, key, value }) => [configureChange({ vmid, values: { [key]: value } }, ADDRESS_KEY.test(key))],
   guard: null,
   proof: 'state',
   /** The value itself is the only trace of a change: who made it is not recorded. */

@@ -1,11 +1,14 @@
+import { z } from 'zod';
 import { configureChange } from '../../changes/common-changes.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
 import { type DiskSize, settingAtNextStart } from '../../cluster/guest-settings.ts';
 import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
-import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plans/plan.ts';
+import type { ApiCall, GuestType, Plan, PlannedStep, Probe } from '../../plans/plan.ts';
+import type { RunRecord } from '../../plans/request.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { isSameSetting } from '../../pve/stored-setting.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { nodeOfGuest, vmidWord, wordOr } from '../by-hand.ts';
 import { fetchGuestSettings, probeAnswer, readWhereGuestIs } from '../lookups.ts';
@@ -25,27 +28,42 @@ declare module '../../plans/probe.ts' {
 /** The keys are those of the guest's configuration. Null restores the default. */
 export type SizeSettings = Readonly<Record<string, number | null>>;
 
-/** Changes cores, memory and swap. The wait afterwards reads which of them a running VM gets only at its next start. */
-export function sizesStep(guest: GuestRef, sizes: SizeSettings, before: SizeSettings): PlannedStep<ApiCall> {
-  const { call, probe } = setSizes(guest, sizes);
-  const names = Object.keys(sizes).join(', ');
+type SettingLines = Readonly<Record<string, string | number | null>>;
+
+/** The wait afterwards reads which of the settings a running guest gets only at its next start. */
+export function settingsStep(
+  name: string,
+  guest: GuestRef,
+  after: SettingLines,
+  before: SettingLines,
+): PlannedStep<ApiCall> {
+  const { call, probe } = writeSettings(guest, after);
+  const names = Object.keys(after).join(', ');
   return {
-    name: 'sizes',
+    name,
     says: `Changing ${names} of ${guestLabel(guest)}`,
     call,
     probe,
     repeat: 'refused',
     settle: { probe, seconds: 20 },
-    undo: [{ says: `Setting the old ${names} again`, ...setSizes(guest, before), needsMarker: false }],
+    undo: [{ says: `Setting the old ${names} again`, ...writeSettings(guest, before), needsMarker: false }],
   };
 }
 
-function setSizes(
+/** The keys that Proxmox showed as pending after that step, if the run has seen them. */
+export function keysPendingAfter({ steps }: Pick<Plan, 'steps'>, run: RunRecord): readonly string[] | undefined {
+  const step = steps.find(({ probe }) => probe.kind === 'guest-settings');
+  return pendingSchema.safeParse(run.steps.find(({ name }) => name === step?.name)?.result).data?.waiting;
+}
+
+const pendingSchema = z.object({ waiting: z.array(z.string()) });
+
+function writeSettings(
   { node, type, vmid }: GuestRef,
-  sizes: SizeSettings,
+  lines: SettingLines,
 ): { readonly call: ApiCall; readonly probe: Probe } {
-  const params = settingsParams(sizes);
-  const values = Object.fromEntries(Object.entries(sizes).map(([key, value]) => [key, String(value ?? '')]));
+  const params = settingsParams(lines);
+  const values = Object.fromEntries(Object.entries(lines).map(([key, value]) => [key, String(value ?? '')]));
   return {
     call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params },
     probe: { kind: 'guest-settings', node, type, vmid, values },
@@ -110,11 +128,14 @@ function growDiskLine(type: GuestType, vmid: string, { mib, more }: DiskSize, vo
 }
 
 export const CHANGE_SETTINGS = {
-  steps: { sizesStep, configureCloneStep },
+  steps: { settingsStep, configureCloneStep },
   undo: ['guest-settings'],
   privileges: [guestPrivileges('VM.Config.CPU', 'VM.Config.Memory')],
   byHand: resizeByHand,
-  changes: ({ vmid, values }) => [configureChange({ vmid, values })],
+  changes({ vmid, values }) {
+    const changesCard = Object.keys(values).some((key) => /^net\d+$/.test(key));
+    return [configureChange({ vmid, values }, changesCard)];
+  },
   guard: null,
   proof: 'state',
   mayLeaveNoTask: true,
@@ -126,7 +147,7 @@ export const CHANGE_SETTINGS = {
     const { seen: settings } = found;
     const keys = Object.keys(wanted.values);
     const evidence = `${guest} has ${keys.map((key) => `${key} ${settingAtNextStart(settings, key) ?? '(default)'}`).join(', ')}`;
-    if (keys.some((key) => (settingAtNextStart(settings, key) ?? '') !== wanted.values[key]))
+    if (keys.some((key) => !isSameSetting(key, settingAtNextStart(settings, key) ?? '', wanted.values[key] ?? '')))
       return probeAnswer('absent', evidence);
     const waiting = keys.filter((key) => settings.get(key)?.next !== undefined);
     const already = { ...probeAnswer('already', evidence), result: { waiting } };

@@ -103,6 +103,8 @@ export const PoolsAnswer = z.array(z.object({ poolid: text }));
 
 export const NodeServicesAnswer = z.array(z.object({ name, state: maybe(text) }));
 
+export const CpuTypesAnswer = z.array(z.object({ name }).transform((type) => type.name));
+
 export const NodeDnsAnswer = z
   .object({ search: maybe(text), dns1: maybe(text), dns2: maybe(text), dns3: maybe(text) })
   .transform(({ search, dns1, dns2, dns3 }) => ({

@@ -1,0 +1,82 @@
+import type { GuestType } from '../../../src/core/cluster/cluster.ts';
+import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import { type GuestConfig, parsePropertyString, withProperties } from '../../../src/core/pve/guest-config.ts';
+import type { SettingChange, SettingRow, SettingSurroundings, SettingTiming } from './row.ts';
+import { rowOfSetting, SETTINGS_BY_NAME } from './table.ts';
+
+/** Translates between the rows of the table and the lines of a guest's configuration. */
+
+/** The value of a row in one spelling. Proxmox keeps most values as they were sent. */
+export function settingValueIn(line: string, { cardProperty, mainProperty, values, ...row }: SettingRow): string {
+  const spell = (text = '') => {
+    const reading = values.read(text);
+    return ('value' in reading ? reading.value : text) || (row.default ?? '');
+  };
+  if (cardProperty) return spell(parsePropertyString(line)[cardProperty]);
+  if (!mainProperty) return spell(line);
+  const { '': bare, [mainProperty]: named, ...others } = parsePropertyString(line);
+  return withProperties(spell(named ?? bare), others);
+}
+
+/** The lines that differ once the guest has these values. An empty line is to be removed. */
+export function linesWithSettings(typed: ReadonlyMap<string, string>, config: GuestConfig, card: string): GuestConfig {
+  const lines: Record<string, string> = {};
+  for (const [name, value] of typed) {
+    const row = rowOfSetting({ name });
+    const key = row.cardProperty ? card : name;
+    const old = lines[key] ?? config[key] ?? '';
+    let line = value;
+    if (row.cardProperty) line = withProperties(old, { [row.cardProperty]: value });
+    if (row.mainProperty && value) line = withProperties(settingValueIn(old, row), parsePropertyString(value));
+    if (settingValueIn(line, row) !== settingValueIn(old, row)) lines[key] = line;
+  }
+  return lines;
+}
+
+/** The rows to which these lines give another value. */
+export function settingChangesOf(lines: GuestConfig, config: GuestConfig, type: GuestType): readonly SettingChange[] {
+  const rows = [...SETTINGS_BY_NAME].filter(([, { types }]) => types.includes(type));
+  return rows.flatMap(([name, row]) =>
+    Object.entries(lines)
+      .filter(([key]) => (row.cardProperty ? /^net\d+$/.test(key) : key === name))
+      .map(([key, line]) => ({
+        name,
+        key,
+        from: settingValueIn(config[key] ?? '', row),
+        to: settingValueIn(line, row),
+      }))
+      .filter(({ from, to }) => from !== to),
+  );
+}
+
+export function timingOfSetting(change: SettingChange): SettingTiming {
+  const { applies } = rowOfSetting(change);
+  return typeof applies === 'string' ? applies : applies(change.from, change.to);
+}
+
+export const dangersOfSettings = (changes: readonly SettingChange[], around: SettingSurroundings): PlanRisk[] =>
+  changes.flatMap((change) => rowOfSetting(change).danger?.(change, around) || []);
+
+export const notesOfSettings = (changes: readonly SettingChange[]): string[] =>
+  changes.flatMap((change) => rowOfSetting(change).note?.(change.to) || []);
+
+function describeSettingValue({ words = {}, values: { unit } }: SettingRow, value: string): string {
+  if (Object.hasOwn(words, value)) return words[value]!;
+  if (value === '') return 'none';
+  return unit ? `${value} ${unit}` : value;
+}
+
+/** Gives `VLAN tag of net0: 10 → 20`. */
+export function describeSettingChange(change: SettingChange): string {
+  const row = rowOfSetting(change);
+  const label = row.cardProperty ? `${row.label} of ${change.key}` : row.label;
+  return `${label}: ${describeSettingValue(row, change.from)} → ${describeSettingValue(row, change.to)}`;
+}
+
+/** A new guest has no old values. */
+export function describeNewSettings(changes: readonly SettingChange[]): string[] {
+  const lines = changes.map(
+    (change) => `${rowOfSetting(change).label}: ${describeSettingValue(rowOfSetting(change), change.to)}`,
+  );
+  return [...lines, ...notesOfSettings(changes)];
+}

@@ -1,0 +1,61 @@
+import { fail } from '../../../src/core/failure.ts';
+
+/** Where the settings are that the table lacks. `net#` stands for `net0`, `net1` and so on. */
+
+const BY_TOOL = 'qm set or pct set on its node';
+
+/** These give access or reach the node, so they never become rows. */
+export const NEVER_SET = {
+  'sshkeys sshkey ciuser cipassword password': 'the VM → Cloud-Init, or inside the guest',
+  'cicustom hookscript args ivshmem parallel#': BY_TOOL,
+  'hostpci# usb# serial# virtiofs# rng# audio#': 'the VM → Hardware',
+  'dev# mp#': 'the container → Resources',
+  'features unprivileged cmode entrypoint env': 'the container → Options',
+};
+
+const IN_PROXMOX = {
+  'bios machine vga scsihw cdrom ide# sata# scsi# virtio# efidisk# tpmstate#': 'the VM → Hardware',
+  'vcpus affinity smp': 'the VM → Hardware → Processors',
+  'shares allow-ksm': 'the VM → Hardware → Memory',
+  'acpi amd-sev intel-tdx boot bootdisk freeze kvm localtime smbios# spice_enhancements startdate tablet vmstatestorage':
+    'the VM → Options',
+  'nameserver searchdomain ciupgrade': 'the VM → Cloud-Init',
+  'ostype arch console tty': 'the guest → Options',
+  'rootfs unused#': 'the guest → Hardware or Resources',
+  'mtu trunks queues link_down hwaddr macaddr model': 'the guest → Hardware or Network',
+  'citype debug hugepages keephugepages keyboard migrate_downtime migrate_speed numa# reboot tdf template timezone vmgenid watchdog':
+    BY_TOOL,
+};
+
+const IN_BASCULE = {
+  'cores memory swap': '{root}resize changes cores, memory and swap',
+  'name hostname': '{root}rename changes the name',
+  protection: 'use {root}protect or {root}unprotect',
+  lock: '{root}unlock removes a lock',
+  description: 'use notes:',
+  autostart: 'use onboot:',
+  tag: 'use vlan: for a VLAN tag, or tags: for the tags of the guest',
+  'net#': 'use bridge:, vlan:, firewall: or rate:, with card: for another card than net0',
+  'ipconfig#': 'use address: and gateway:, with card: for another card than net0',
+};
+
+const lookUp = (table: Readonly<Record<string, string>>, name: string): string | undefined =>
+  Object.entries(table).find(([names]) => names.split(' ').includes(name.replace(/\d+$/, '#')))?.[1];
+
+export const placeOfSetting = (name: string): string | undefined => lookUp({ ...NEVER_SET, ...IN_PROXMOX }, name);
+
+/** Throws if Proxmox has a setting of this name. Its value is never repeated, since that may be a password. */
+export function refuseOtherSetting(name: string, what: string): void {
+  const instead = lookUp(IN_BASCULE, name);
+  if (instead) fail('bad-input', { what, why: '', next: instead });
+  refuseSettingOfProxmox(name, what);
+}
+
+export function refuseSettingOfProxmox(name: string, what: string): void {
+  const place = placeOfSetting(name);
+  if (!place) return;
+  const why = lookUp(NEVER_SET, name)
+    ? 'This setting can give access or reach the node, so it is never changed from chat'
+    : 'Bascule does not change this setting';
+  fail('conflict', { what, why, next: `change it in Proxmox: ${place}` });
+}

@@ -1,0 +1,62 @@
+import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { quoteWord } from '../../../src/core/text/quote-word.ts';
+import { SIZE_KEYS } from '../resize/sizes.ts';
+import { placeOfSetting } from './other-settings.ts';
+import { SETTINGS_BY_NAME } from './table.ts';
+
+type Option = readonly [name: string, value: string];
+
+/** Translates `qm set 200 --balloon 0 --numa 1`. A line with anything else in it is not translated in part. */
+export function translateSetLine([tool, verb, vmid = '', ...words]: readonly string[]) {
+  if ((tool !== 'qm' && tool !== 'pct') || verb?.toLowerCase() !== 'set' || !/^\w[\w.,-]*$/.test(vmid))
+    return undefined;
+  const line = (command: string, options: readonly Option[]) =>
+    [command, `vmid:${vmid}`, ...options.map(([name, value]) => `${name}:${quoteWord(value)}`)].join(' ');
+  const flags = readFlags(words) ?? [];
+  // The command refuses it with its place in Proxmox.
+  const [foreign] = flags.find(([name]) => !SETTINGS_BY_NAME.has(name) && placeOfSetting(name)) ?? [];
+  if (foreign) return { text: line('set', [[foreign, '-']]) };
+
+  const sizes = flags.filter(([name]) => SIZE_KEYS.some((key) => key === name));
+  const settings = flags.filter(([name]) => SETTINGS_BY_NAME.has(name));
+  const cards = flags.filter(([name, value]) => /^(net|ipconfig)\d+$/.test(name) && value !== 'default');
+  if (flags.length === 0 || sizes.length + settings.length + cards.length < flags.length) return undefined;
+  const [number, otherNumber] = new Set(cards.map(([name]) => name.replace(/\D+/, '')));
+  if (otherNumber) return { hint: 'change one network card at a time' };
+  if (number) settings.push(...optionsOfCard(`net${number}`, cards.map(([, value]) => value).join(',')));
+
+  const resize = line(tool === 'qm' ? 'vm resize' : 'ct resize', sizes);
+  if (settings.length === 0) return { text: resize };
+  if (sizes.length === 0) return { text: line('set', settings) };
+  return { hint: `this takes two requests: {root}${resize}, and then {root}${line('set', settings)}` };
+}
+
+function readFlags(words: readonly string[]): Option[] | undefined {
+  const flags: Option[] = [];
+  const isFlag = (word: string) => /^--?[a-z][\w-]*$/i.test(word);
+  for (let index = 0; index < words.length; index += 1) {
+    const [word = '', following] = words.slice(index);
+    if (!isFlag(word)) return undefined;
+    const name = word.replace(/^-+/, '').toLowerCase();
+    const value = following === undefined || isFlag(following) ? undefined : following;
+    if (value !== undefined) index += 1;
+    if (name === 'delete') flags.push(...(value ?? '').split(/[,; ]+/).map((key) => [key, 'default'] as const));
+    else flags.push([name, value ?? 'yes']);
+  }
+  return flags;
+}
+
+const ADDRESS_OPTIONS = { ip: 'address', gw: 'gateway', ip6: 'address6', gw6: 'gateway6' };
+
+/** As in Proxmox, a whole line resets the rows that it leaves out. Unlike there, the MAC and IP addresses stay. */
+function optionsOfCard(key: string, line: string): readonly Option[] {
+  const given = parsePropertyString(line);
+  const names = new Map(Object.entries(ADDRESS_OPTIONS));
+  for (const [name, { cardProperty }] of SETTINGS_BY_NAME) if (cardProperty) names.set(cardProperty, name);
+  const options = [...names].flatMap(([property, name]): Option[] => {
+    const isReset = 'bridge' in given && SETTINGS_BY_NAME.has(name);
+    return property in given || isReset ? [[name, given[property] ?? 'default']] : [];
+  });
+  const others = line.split(',').filter((part) => !names.has(part.replace(/=.*/, '')));
+  return [['card', [key, ...others].join(',')], ...options];
+}
