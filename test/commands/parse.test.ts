@@ -264,7 +264,7 @@ describe('one command, however it arrives', () => {
       fc.property(filled, ([name, options]) => {
         const text = formatCommandLine(name, options);
         // In the place of the guest, `pool:` selects guests.
-        fc.pre(text.length <= 4000 && !text.startsWith('set pool:'));
+        fc.pre(text.length <= 4000 && !(name === 'set' && 'pool' in options && !('vmid' in options)));
         const fromText = parse(text);
         const fromForm = parseStructuredCommand(name, options, registry, ROOT);
         expect(fromText.command).toBe(fromForm.command);

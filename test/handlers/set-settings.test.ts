@@ -90,6 +90,16 @@ test('when a later step fails, applied and pending settings are both undone', as
   expect([configOf(117), world.guest(117)?.pending, world.writes().length]).toEqual([before, undefined, 5]);
 });
 
+test('a pending setting can be taken back without a restart', async () => {
+  world = await openWorld();
+  await approved('set 110 nameserver:192.0.2.53', '→ 192.0.2.53');
+  await approved('set 110 nameserver:default', '192.0.2.53 (pending) →');
+  await confirmed('set 200 numa:yes', 'no → yes');
+  await confirmed('set 200 numa:no', 'yes (pending) → no');
+  await world.oscar.reads('Changed: NUMA');
+  expect([world.guest(110)?.pending, world.guest(200)?.pending]).toEqual([undefined, undefined]);
+});
+
 test('a quota on cores counts sockets', async () => {
   const rule = `// At most 8 cores.
     @id("site.cores") forbid (principal, action in Action::"changes", resource)
@@ -107,6 +117,7 @@ test('what cannot work is refused with its cause before anybody is asked', async
   Object.assign(configOf(201), { hotplug: 'memory', numa: 1 });
   const refusals = {
     'set 110 balloon:0': 'only for VMs',
+    'set 110 tag:20': 'vlan: for a VLAN tag, or tags:',
     'set 200 bios:ovmf': 'the VM → Hardware',
     'qm set 200 --balloon 0 --cipassword hunter2': 'never changed from chat',
     'set 200 cpu:pentium9': 'no CPU type pentium9',

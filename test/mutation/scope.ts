@@ -54,7 +54,7 @@ const AREAS: Readonly<Record<string, Area>> = {
       'handlers/guest/file-paths.ts',
     ],
   },
-  set: { files: ['handlers/set.ts', 'handlers/guest/set/*.ts'] },
+  set: { files: ['handlers/set.ts', 'handlers/guest/{set,settings}/*.ts'] },
   ha: { files: ['src/core/ha/*.ts', 'src/core/pve/replication-{health,jobs}.ts'] },
   backups: {
     files: [

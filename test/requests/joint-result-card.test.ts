@@ -35,7 +35,12 @@ function cardOf(
   { vmids = [101, 102, 103], reserves = [] as string[], audit = [] as object[] } = {},
 ) {
   const plans = vmids.map((vmid) => memberPlan(vmid, reserves));
-  const plan = { ...plans[0], ...joinMembers(plans), title: 'Reboot them' };
+  const plan = {
+    ...plans[0],
+    ...joinMembers(plans),
+    title: 'Reboot them',
+    at: { epochMs: Date.parse('2026-12-30T22:00Z'), zone: 'UTC' },
+  };
   const steps = rows.map((state, n) => ({ ...plan.steps[n], state, note: 'out of space '.repeat(9), sent: 1 }));
   const options = { vmid: vmids.join(), at: '2026-12-30 22:00', reason: 'kernel' };
   const request = {

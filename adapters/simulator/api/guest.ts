@@ -91,6 +91,7 @@ function updateContainerConfig(call: RouteCall): null {
     else if (key === 'tags') setGuestSetting(guest, key, storedTags(call, call.params[key] as string));
     else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
   }
+  for (const key of splitList(call.params.revert ?? '')) setGuestSetting(guest, key, guest.config[key] ?? null);
   for (const key of removals) deleteSetting(call, guest, key);
   noteConfigWrite(call.world, guest);
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
@@ -101,7 +102,8 @@ function updateContainerConfig(call: RouteCall): null {
 function deleteSetting(call: RouteCall, guest: SimulatedGuest, key: string): void {
   const volid = volidIn(guest.config[key] ?? '');
   if (/^(mp|unused)\d+$/.test(key)) delete guest.config[key];
-  else setGuestSetting(guest, key, null);
+  // A key that is only pending stays so (VE 9.2.11).
+  else if (key in guest.config) setGuestSetting(guest, key, null);
   if (/^unused\d+$/.test(key) && !isInSnapshot(guest, volid)) call.world.dropVolume(volid, guest.node);
   if (!/^mp\d+$/.test(key) || volid.startsWith('/') || volid === '') return;
   let freeIndex = 0;

@@ -4,7 +4,7 @@ import { hostStateOf } from '../systems/hosts.ts';
 import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect } from './call.ts';
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
-import { enumParam, nodeParam, type ParamRule } from './param-rules.ts';
+import { enumParam, nodeParam, optionalParam, type ParamRule } from './param-rules.ts';
 import { CPU_TYPES } from './qemu-settings.ts';
 
 const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
@@ -151,7 +151,7 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
   {
     method: 'GET',
     path: '/nodes/{node}/capabilities/qemu/cpu',
-    rules: { node: nodeParam },
+    rules: { node: nodeParam, arch: { ...optionalParam(enumParam('x86_64', 'aarch64')), only: '9.2' } },
     run: () => CPU_TYPES.map((name) => ({ name, custom: 0, vendor: 'default' })),
   },
   {

@@ -27,7 +27,7 @@ export async function requireBridgeOn(
   const isWanted = (name: string) => name.toLowerCase() === request.bridge.toLowerCase();
   const bridge = bridges.includes(request.bridge) ? request.bridge : (bridges.find(isWanted) ?? request.bridge);
   const tag = request.vlan === undefined ? '' : `,tag=${request.vlan}`;
-  const given = { net0: `name=eth0,bridge=${bridge}${tag}` };
+  const given = { net0: `name=network card,bridge=${bridge}${tag}` };
   const verdicts = await checkCanBeCreatedOn([node], { type: 'lxc', given, starts: false }, everything);
   const verdict = verdicts.get(node);
   const [obstacle] = verdict?.against ?? [];

@@ -49,7 +49,7 @@ export async function findNetworkRisks(
   const fits = await Promise.all(families.map((chosen) => checkAddressFits(chosen, link, taken, context)));
   const risks = [...fits.flatMap((fit) => fit.risks), ...families.flatMap(gatewayRisks)];
   if (network.isElsewhere) {
-    const says = `This guest will be on ${describeLink(network)}. New containers are usually on ${describeLink(context.defaults.ct)}.`;
+    const says = `This guest will be on ${describeLink(network)}. New guests are usually on ${describeLink(context.defaults.ct)}.`;
     risks.push({ code: 'other-network', says });
   }
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);

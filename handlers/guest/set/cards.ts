@@ -51,7 +51,8 @@ function changeLines(intent: SetIntent): CardText[] {
     lines.push(cardText`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text ? quoted(text) : 'none'}`);
   }
   lines.push(...changedRows(intent).map(describeSettingChange));
-  if (addresses) lines.push(`Address: ${addresses.from} → ${addresses.to}`);
+  if (addresses)
+    lines.push(`${intent.address === undefined ? 'IPv6 address' : 'Address'}: ${addresses.from} → ${addresses.to}`);
   if (pool) lines.push(`Pool: ${pool.from || 'none'} → ${pool.to || 'none'}`);
   return lines;
 }

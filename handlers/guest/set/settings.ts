@@ -20,14 +20,21 @@ export async function resolveSettingLines(typed: TypedSettings, scene: SetScene)
 
 /** All that a running guest takes up goes into one call, since `numa` and `hotplug` may only be valid together. */
 export async function planSettingLines(lines: GuestConfig, scene: SetScene): Promise<readonly SetPart[]> {
-  const { config, guest } = scene;
+  const { config, guest, settings } = scene;
   const { forNode = [], forGuest = [] } = Object.groupBy(settingChangesOf(lines, config, guest.type), (change) =>
     timingOfSetting(change) === 'at-node-boot' ? 'forNode' : 'forGuest',
   );
   const parts = await Promise.all(forNode.map((change) => planNodeBootSetting(change, scene)));
   if (forGuest.length === 0) return parts;
-  const pick = (from: GuestConfig) => Object.fromEntries(forGuest.map(({ key }) => [key, from[key] ?? '']));
-  return [...parts, { intent: {}, step: settingsStep('settings', guest, pick(lines), pick(config)) }];
+  const byStep = forGuest.filter((change) => change.to === valueInForce(change, scene)).map(({ key }) => key);
+  const byUndo = forGuest
+    .filter((change) => waits(change, scene) && settings.get(change.key)?.next === undefined)
+    .map(({ key }) => key);
+  const pick = (lineOf: (key: string) => string | undefined) =>
+    Object.fromEntries(forGuest.map(({ key }) => [key, lineOf(key) ?? '']));
+  const before = pick((key) => config[key]);
+  const after = pick((key) => (byStep.includes(key) ? settings.get(key)?.now : lines[key]));
+  return [...parts, { intent: {}, step: settingsStep('settings', guest, after, before, { byStep, byUndo }) }];
 }
 
 export function intentOfSettingLines(lines: GuestConfig, scene: SetScene): Omit<SetIntent, 'node'> {
@@ -35,12 +42,21 @@ export function intentOfSettingLines(lines: GuestConfig, scene: SetScene): Omit<
   const onboot = changes.find(({ name }) => name === 'onboot');
   const settings = changes
     .filter((change) => change !== onboot)
-    .map((change) => ({ ...change, waits: waits(change, scene) }));
+    .map((change) => ({
+      ...change,
+      waits: waits(change, scene),
+      wasPending: change.from !== valueInForce(change, scene),
+    }));
   return { ...(onboot && { onboot: onboot.to === '1' }), ...(settings.length > 0 && { settings }) };
 }
 
+const valueInForce = (change: SettingChange, { settings }: SetScene): string =>
+  settingValueIn(settings.get(change.key)?.now ?? '', rowOfSetting(change));
+
 /** Proxmox compares with the value that the guest runs with, and not with a pending one. */
-function waits(change: SettingChange, { guest, settings }: SetScene): boolean {
-  const from = settingValueIn(settings.get(change.key)?.now ?? '', rowOfSetting(change));
-  return guest.status !== 'stopped' && from !== change.to && timingOfSetting({ ...change, from }) === 'at-restart';
+function waits(change: SettingChange, scene: SetScene): boolean {
+  const from = valueInForce(change, scene);
+  return (
+    scene.guest.status !== 'stopped' && from !== change.to && timingOfSetting({ ...change, from }) === 'at-restart'
+  );
 }

@@ -61,7 +61,8 @@ export const notesOfSettings = (changes: readonly SettingChange[]): string[] =>
   changes.flatMap((change) => rowOfSetting(change).note?.(change.to) || []);
 
 function describeSettingValue({ words = {}, values: { unit } }: SettingRow, value: string): string {
-  if (Object.hasOwn(words, value)) return words[value]!;
+  const [first = '', ...properties] = value.split(',');
+  if (Object.hasOwn(words, first)) return [words[first], ...properties].join(', ');
   if (value === '') return 'none';
   return unit ? `${value} ${unit}` : value;
 }
@@ -70,7 +71,7 @@ function describeSettingValue({ words = {}, values: { unit } }: SettingRow, valu
 export function describeSettingChange(change: SettingChange): string {
   const row = rowOfSetting(change);
   const label = row.cardProperty ? `${row.label} of ${change.key}` : row.label;
-  return `${label}: ${describeSettingValue(row, change.from)} → ${describeSettingValue(row, change.to)}`;
+  return `${label}: ${describeSettingValue(row, change.from)}${change.wasPending ? ' (pending)' : ''} → ${describeSettingValue(row, change.to)}`;
 }
 
 /** A new guest has no old values. */

@@ -47,7 +47,8 @@ export const placeOfSetting = (name: string): string | undefined => lookUp({ ...
 /** Throws if Proxmox has a setting of this name. Its value is never repeated, since that may be a password. */
 export function refuseOtherSetting(name: string, what: string): void {
   const instead = lookUp(IN_BASCULE, name);
-  if (instead) fail('bad-input', { what, why: '', next: instead });
+  // Bad input is answered with a guess, which would know only one of the two meanings of `tag`.
+  if (instead) fail(name === 'tag' ? 'conflict' : 'bad-input', { what, why: '', next: instead });
   refuseSettingOfProxmox(name, what);
 }
 

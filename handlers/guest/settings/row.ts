@@ -41,7 +41,14 @@ export interface SettingValues extends Pick<CommandOption, 'choices' | 'takes'> 
 }
 
 /** Plans store it. `name` is that of the row, and `key` that of the line in the guest's configuration. */
-export type SettingChange = { readonly name: string; readonly key: string; readonly from: string; readonly to: string };
+export type SettingChange = {
+  readonly name: string;
+  readonly key: string;
+  readonly from: string;
+  readonly to: string;
+  /** The guest has not got the old value yet. */
+  readonly wasPending?: boolean;
+};
 
 export interface SettingSurroundings {
   /** The configuration before the change. */

@@ -72,7 +72,8 @@ export const SETTING_ROWS = {
     mainProperty: 'enabled',
     privilege: 'VM.Config.Options',
     applies: (from, to) => (from[0] === to[0] ? 'at-once' : 'at-restart'),
-    danger: ({ to }) =>
+    danger: ({ from, to }) =>
+      from.startsWith('1') &&
       to.startsWith('0') &&
       warn(
         'loses-agent',
@@ -100,7 +101,7 @@ export const SETTING_ROWS = {
         : warn('firewall-off', 'The guest’s firewall rules no longer protect this network card.'),
     note: (to) =>
       to === '1' &&
-      'It filters only if the firewalls of the datacenter and the guest are on too, which was not checked.',
+      'The firewall filters only if it is also on for the datacenter and the guest, which was not checked.',
   },
   nameserver: { ...OF_DNS, label: 'DNS servers', values: values.NAMESERVER_VALUES },
   searchdomain: { ...OF_DNS, label: 'DNS domain', values: values.DOMAIN_VALUES },

@@ -63,11 +63,17 @@ export const BALLOON_VALUES: SettingValues = {
   },
 };
 
-export const CPU_TYPE_VALUES = valuesOf(
-  'the name of a CPU model, without flags (cores: sets their number)',
-  'x86-64-v3',
-  (text) => /^(?:cputype=)?([a-z][\w.-]{1,63})$/i.exec(text)?.[1],
-);
+export const CPU_TYPE_VALUES: SettingValues = {
+  hint: 'a model such as x86-64-v3 or host',
+  example: 'host',
+  read(text) {
+    const [, value, flags] = /^(?:cputype=)?([a-z][\w.-]{1,63})(,.*)?$/i.exec(text) ?? [];
+    if (flags) return { problem: 'flags are set in Proxmox, under Hardware → Processors. Give only the CPU type' };
+    return value
+      ? { value }
+      : { problem: `${quoteTyped(text)} is not a CPU type. Use cores: for a number, or name a type` };
+  },
+};
 
 export const AGENT_VALUES = valuesOf('yes or no, which ,fstrim_cloned_disks=1 may follow', 'yes', (text) => {
   const [, enabled, trims] = /^(?:enabled=)?(\w+)(,fstrim_cloned_disks=[01])?$/.exec(text.toLowerCase()) ?? [];

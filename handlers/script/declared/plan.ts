@@ -67,6 +67,7 @@ export async function planScript(
     title: `Run script ${name} ${place.words}`,
     intent: { name, summary, sha256, place: place.words, values, timeout, output },
     risks: [...place.parts.risks, ...DECLARED_RISKS[script.risk]],
+    expectedSeconds: timeout,
     steps: [step],
   };
 }

@@ -22,7 +22,8 @@ type CreatePlan = Plan<VmCreateIntent>;
 export function vmCreatePreview(plan: CreatePlan): PlanPreview {
   const { intent } = plan;
   const { owner, source } = intent;
-  const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  const sockets = Number(intent.settings?.find(({ name }) => name === 'sockets')?.to ?? 1);
+  const sizes = `${countOf(intent.cores * sockets, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
   let summary = `From ${source.name}: ${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. The VM will not be started';
   const access = `${owner.user} gets SSH access with their GitHub keys.`;

@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { findLayoutFault } from '../../checks/vm-layout.ts';
 import { mergeVerdicts } from '../../guest/placement/verdict.ts';
+import { findLayoutFault } from '../../guest/resize/layout-faults.ts';
 import { dangersOfSettings, linesWithSettings, settingChangesOf } from '../../guest/settings/changes.ts';
 import type { TypedSettings } from '../../guest/settings/options.ts';
 import { resolveSettings } from '../../guest/settings/wanted.ts';
@@ -23,7 +23,7 @@ export async function planNewVmSettings(
   if (settings.length === 0) return { lines, intent: {}, risks: [] };
 
   const before = new Map(Object.entries(config).map(([key, now]) => [key, { now }]));
-  const fault = findLayoutFault({ status: 'stopped' }, before, lines);
+  const fault = findLayoutFault({ status: 'stopped', vmid }, before, lines);
   if (fault) fail('conflict', { what, ...fault });
   const otherNodes = (await context.everything.nodes()).filter(({ name }) => name !== node);
   const { risks } = mergeVerdicts([{ against: [], risks: dangersOfSettings(settings, { config, otherNodes }) }]);

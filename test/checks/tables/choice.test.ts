@@ -102,6 +102,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'file-copies': FILES,
   'file-sharers': FILES,
   gateway: 'interrupts',
+  'guest-settings': 'sockets onboot address no-onboot',
   'ha-armed': `start shutdown reboot ${MOVES} ha-add ha-add-stopped ha-start ha-disable maintenance-on maintenance-off`,
   'ha-can-start': 'ha-add ha-add-stopped ha-start ha-disable ha-failback rule-set rule-remove',
   'ha-partners': `shutdown ${MOVES}`,

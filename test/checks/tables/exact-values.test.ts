@@ -139,7 +139,7 @@ table(rootOnlyCheck, [
 
 // biome-ignore format: this is a table
 table(sizesFitCheck, [
-  ['proposes at least one core', configure({ vmid: 200, values: { sockets: '17' } }), refused('conflict', 'cores:1 ')],
+  ['proposes at least one core', configure({ vmid: 200, values: { cores: '2' } }), refused('conflict', 'cores:1 '), world({ settings: { 200: { sockets: { now: '17' } } } })],
 ]);
 
 // biome-ignore format: this is a table

@@ -428,7 +428,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       const { cores, memoryTotal, onboot, swap, type } = known(vmid)!;
       const now = {
         cores,
-        onboot: Number(onboot),
+        ...(onboot && { onboot: 1 }),
         memory: (memoryTotal ?? 2 * GIB) / 1024 ** 2,
         ...(type === 'lxc' ? { swap } : {}),
       };

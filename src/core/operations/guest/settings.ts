@@ -30,14 +30,24 @@ export type SizeSettings = Readonly<Record<string, number | null>>;
 
 type SettingLines = Readonly<Record<string, string | number | null>>;
 
+/**
+ * For these keys, the step or its undo only drops a pending value. Deleting a key that a running container does not
+ * have yet leaves it pending (VE 9.2.11).
+ */
+interface RevertedKeys {
+  readonly byStep?: readonly string[];
+  readonly byUndo?: readonly string[];
+}
+
 /** The wait afterwards reads which of the settings a running guest gets only at its next start. */
 export function settingsStep(
   name: string,
   guest: GuestRef,
   after: SettingLines,
   before: SettingLines,
+  { byStep = [], byUndo = [] }: RevertedKeys = {},
 ): PlannedStep<ApiCall> {
-  const { call, probe } = writeSettings(guest, after);
+  const { call, probe } = writeSettings(guest, after, byStep);
   const names = Object.keys(after).join(', ');
   return {
     name,
@@ -46,7 +56,7 @@ export function settingsStep(
     probe,
     repeat: 'refused',
     settle: { probe, seconds: 20 },
-    undo: [{ says: `Setting the old ${names} again`, ...writeSettings(guest, before), needsMarker: false }],
+    undo: [{ says: `Setting the old ${names} again`, ...writeSettings(guest, before, byUndo), needsMarker: false }],
   };
 }
 
@@ -61,8 +71,10 @@ const pendingSchema = z.object({ waiting: z.array(z.string()) });
 function writeSettings(
   { node, type, vmid }: GuestRef,
   lines: SettingLines,
+  reverted: readonly string[],
 ): { readonly call: ApiCall; readonly probe: Probe } {
-  const params = settingsParams(lines);
+  const params = settingsParams(Object.fromEntries(Object.entries(lines).filter(([key]) => !reverted.includes(key))));
+  if (reverted.length > 0) params['revert'] = reverted.join(',');
   const values = Object.fromEntries(Object.entries(lines).map(([key, value]) => [key, String(value ?? '')]));
   return {
     call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params },
