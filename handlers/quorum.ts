@@ -45,7 +45,7 @@ export const quorum = defineCommand({
 /** A node may take this much longer than the API. Its program alone needs half a second, and more on a busy node. */
 const NODE_GRACE_MS = 2_500;
 
-/** This is what corosync itself counts, as one node reports it. */
+/** What corosync itself counts, as one node reports it. */
 type Votes =
   | { readonly node: string; readonly facts: QuorumFacts }
   | { readonly failed: string }

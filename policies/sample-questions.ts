@@ -221,7 +221,7 @@ export class SampleQuestions {
     return values[this.#random() % Math.max(1, values.length)];
   }
 
-  /** This is xorshift with 32 bits. */
+  /** xorshift with 32 bits. */
   #random(): number {
     let x = this.#seed;
     x ^= x << 13;

@@ -70,7 +70,7 @@ export async function examineChannels(
   );
 }
 
-/** This is the part of `doctor` that the running bot repeats. */
+/** The part of `doctor` that the running bot repeats. */
 export async function examineDiscordPosting(
   rest: REST,
   guildId: string,

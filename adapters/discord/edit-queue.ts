@@ -5,7 +5,7 @@ import { isTransient } from './errors.ts';
 
 /** A message is edited at most once in this time; more edits run into the rate limit of its channel. */
 export const EDIT_EVERY_MS = 2000;
-/** These are the pauses before a failed edit is tried again; discord.js has by then tried four times itself. */
+/** The pauses before a failed edit is tried again; discord.js has by then tried four times itself. */
 const RETRY_PAUSES_MS = [2000, 4000, 8000, 16_000];
 
 /** The edits that one message is waiting for. */

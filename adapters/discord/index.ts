@@ -33,7 +33,7 @@ export { describeCommandChanges, type Registered, type RegisterOptions, register
 
 export interface DiscordOptions extends MenuLength {
   readonly botToken: string;
-  /** This is used only to register commands; the running bot learns it from Discord. */
+  /** Used only to register commands; the running bot learns it from Discord. */
   readonly applicationId?: string;
   /** The one server whose channels, commands and roles count. */
   readonly guildId: string;

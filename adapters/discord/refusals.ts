@@ -1,9 +1,6 @@
 import type { FailureKind } from '../../src/core/failure.ts';
 
-/**
- * These are the error codes that the adapter acts upon. Source: Discord's docs, "Opcodes and Status Codes", JSON error
- * codes.
- */
+/** The error codes that the adapter acts upon. Source: Discord's docs, "Opcodes and Status Codes", JSON error codes. */
 export const UNKNOWN_CHANNEL = 10003;
 const UNKNOWN_GUILD = 10004;
 export const UNKNOWN_MEMBER = 10007;

@@ -84,7 +84,7 @@ export interface DiscordMessageBody {
   readonly attachments?: { readonly id: string; readonly filename: string; readonly description?: string }[];
   /** The contents of the attachments are sent beside the JSON. */
   readonly files?: readonly SentFile[];
-  /** This is drawn and attached just before the message is sent. */
+  /** Drawn and attached just before the message is sent. */
   readonly picture?: Picture;
   readonly allowed_mentions: { readonly parse: never[]; readonly users?: string[]; readonly roles?: string[] };
   readonly flags?: MessageFlags;

@@ -40,7 +40,7 @@ export interface ProxmoxClientOptions {
 export interface SuccessfulAnswer {
   readonly data: unknown;
   readonly total?: unknown;
-  /** This is the base URL that answered. */
+  /** The base URL that answered. */
   readonly url: string;
 }
 
@@ -58,7 +58,7 @@ export class ProxmoxClient {
   readonly #wire: ProxmoxWire;
   readonly #urls: readonly string[];
   readonly #closing = new AbortController();
-  /** This is the base URL that answered last. */
+  /** The base URL that answered last. */
   #preferredUrl: string;
 
   constructor(options: ProxmoxClientOptions) {

@@ -15,7 +15,7 @@ import { PinMismatch } from './tls.ts';
 
 /** An attempt says what was tried, so that a failure can name it. Only the id of `token` is ever shown. */
 export interface ApiAttempt {
-  /** This is Bascule's name for the cluster. */
+  /** Bascule's name for the cluster. */
   readonly cluster: string;
   readonly method: string;
   readonly path: string;

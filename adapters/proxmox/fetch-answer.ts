@@ -30,7 +30,7 @@ export function parseProxmoxAnswer<S extends z.ZodType>(schema: S, data: unknown
 const ROWS_PER_SLICE = 1000;
 
 /**
- * This is {@link readAs}, but other commands get their turn within a long list. So a list may have rules for single
+ * {@link readAs}, but other commands get their turn within a long list. So a list may have rules for single
  * rows only.
  */
 export async function parseProxmoxAnswerInSlices<S extends z.ZodType>(

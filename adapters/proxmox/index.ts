@@ -14,7 +14,7 @@ import { ProxmoxWriter } from './writer.ts';
 export type { ProxmoxEvent } from './client.ts';
 
 export interface ProxmoxOptions {
-  /** This is Bascule's name for the cluster. */
+  /** Bascule's name for the cluster. */
   readonly name: string;
   /** Each reads like `https://ovh1.example:8006`. With several, the next is asked when one fails. */
   readonly urls: readonly string[];

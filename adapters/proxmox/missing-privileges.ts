@@ -54,7 +54,6 @@ function pathToGrantOn(path: string, privileges: readonly string[]): string {
   return isSafeInShell ? path : '/';
 }
 
-/** This holds the names of a token's privileges by path. */
 export type PrivilegesByPath = ReadonlyMap<string, ReadonlySet<string>>;
 
 export const privilegesByPathFrom = (rights: PermissionTable): PrivilegesByPath =>

@@ -10,7 +10,7 @@ import { BACKUP_LIST_TIMEOUT_MS } from './raw-reader.ts';
 import { createTlsConnector, PinMismatch, type TlsTrust } from './tls.ts';
 
 export interface PbsOptions {
-  /** This is the name that the config gives the server. */
+  /** The name that the config gives the server. */
   readonly name: string;
   /** `https://pbs.example:8007`. */
   readonly url: string;
@@ -18,7 +18,7 @@ export interface PbsOptions {
   readonly token: string;
   readonly tls: TlsTrust;
   readonly clock: Clock;
-  /** These are the timeouts in milliseconds: until the connection stands, and until an answer begins. */
+  /** The timeouts in milliseconds: until the connection stands, and until an answer begins. */
   readonly timings?: { readonly connect: number; readonly read: number };
 }
 
@@ -50,7 +50,7 @@ const MAX_BODY_BYTES = 16 * MIB;
 /** The server leaves out tasks that began earlier than this, and verifying a large datastore takes days. */
 const TASK_HISTORY_SECONDS = 4 * DAY;
 /**
- * These are parts of the names of the server's own jobs. Each is asked for separately, because thousands of backups
+ * Parts of the names of the server's own jobs. Each is asked for separately, because thousands of backups
  * would push their failures out of one list.
  */
 const TASK_TYPES = ['verif', 'prune', 'garbage', 'sync', 'tape-backup'] as const;

@@ -15,7 +15,7 @@ import { EXPIRY_FUNCTION } from './token-expiry.ts';
  * nothing.
  */
 export interface PveSetup {
-  /** This is Bascule's name for the cluster. */
+  /** Bascule's name for the cluster. */
   readonly cluster: string;
   /** The nodes reach our webhooks here. It has no path: `https://bot.example`. */
   readonly url: string;
@@ -25,7 +25,6 @@ export interface PveSetup {
   readonly reachable: boolean;
   /** These commands change something and shall be possible. A bot that only reads has none. */
   readonly changes: readonly CommandWithPrivileges[];
-  /** This is the major version of Proxmox VE. */
   readonly major: number;
   /** It says whether new containers are replicated. */
   readonly replicates: boolean;
@@ -196,7 +195,7 @@ function changesText({ changes, major, replicates, backupRights }: PveSetup): re
   return [...lines, ...replication, ...onRequest];
 }
 
-/** This is what Proxmox lets anybody do who has the token, whatever the bot does with it. */
+/** What Proxmox lets anybody do who has the token, whatever the bot does with it. */
 export const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'VM.Allocate': 'create guests, and destroy any guest with its disks',
   'VM.Backup': 'make, read and delete backups, and restore one over its guest',

@@ -2,7 +2,7 @@ import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { describeSilentStorage } from '../../src/core/pve/silent-storage.ts';
 import { isTimeoutError } from './retry.ts';
 
-/** These are Proxmox's words for a storage that cannot be activated (pve-storage 9.1, source). */
+/** Proxmox's words for a storage that cannot be activated (pve-storage 9.1, source). */
 const NOT_ACTIVE = /is not online|(unable to|could not) activate storage|connection check for storage/;
 
 /** A question to one storage that runs out of time is blamed on that storage, and not on its node. */

@@ -4,7 +4,7 @@ import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { fail } from '../../src/core/failure.ts';
 import { siteConnector } from '../../src/core/network/connectors.ts';
 
-/** This says how the right server is recognised. With neither field, the system's certificate authorities decide. */
+/** How the right server is recognised. With neither field, the system's certificate authorities decide. */
 export interface TlsTrust {
   /** Each is a SHA-256 of the server's certificate, as `AA:BB…` or plain hex. One of them must match. */
   readonly fingerprints?: readonly string[];

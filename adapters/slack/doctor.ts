@@ -41,7 +41,7 @@ export async function examineSlack({
   }
 }
 
-/** This is the part of the examination that the running bot repeats. */
+/** The part of the examination that the running bot repeats. */
 export async function examineSlackPosting(api: SlackApi, ids: readonly string[]): Promise<ChatFindings> {
   const about = 'Slack: bot token';
   const token = await reportFailure(about, async () => {

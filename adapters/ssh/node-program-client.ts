@@ -31,7 +31,7 @@ import type { Timeouts } from './timeouts.ts';
 const MiB = 1024 * 1024;
 const DEFAULT_LIMITS = { seconds: MINUTE, bytes: MiB };
 const MAX_ANSWER_BYTES = 16 * MiB;
-/** This is the node program's own limit. */
+/** The node program's own limit. */
 const MAX_REQUEST_BYTES = 256 * 1024;
 
 const HELLO: NodeRequest = { verb: 'hello', mode: 'run', id: 'hello', args: {} };

@@ -1,7 +1,7 @@
 import { fail } from '../../src/core/failure.ts';
 
 /**
- * This is the only place where an argument vector becomes a command line, for a POSIX shell. Every word is quoted, so
+ * The only place where an argument vector becomes a command line, for a POSIX shell. Every word is quoted, so
  * that none can become a reserved word, an assignment, an option or a glob. Throws Failed bad-input for what no
  * argument can hold: a NUL, or half a surrogate pair (it would arrive as another character).
  */

@@ -195,7 +195,7 @@ function sshdConfig({ account, jump, api }: Site): string {
   return lines.join('\n');
 }
 
-/** These are the accounts to make, each with its login shell and the folder of its keys. */
+/** The accounts to make, each with its login shell and the folder of its keys. */
 export function accountsToMake({ account, jump }: Site) {
   const accounts = [{ name: account, shell: '/bin/sh', keyFolder: BOT_KEYS_FOLDER, purpose: 'only for that program' }];
   if (jump !== undefined)

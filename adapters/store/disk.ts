@@ -39,9 +39,9 @@ export function judgeFreeSpace(folder: string, space: Pick<StatsFs, 'bavail' | '
   };
 }
 
-/** These are SQLITE_READONLY, IOERR, CORRUPT, FULL and CANTOPEN. The higher bytes of a code only add detail. */
+/** SQLITE_READONLY, IOERR, CORRUPT, FULL and CANTOPEN. The higher bytes of a code only add detail. */
 const SQLITE_DISK_CODES = [8, 10, 11, 13, 14];
-/** These are PostgreSQL's disk_full and io_error. */
+/** PostgreSQL's disk_full and io_error. */
 const POSTGRES_DISK_CODES = ['53100', '58030'];
 
 /** Returns the database's words if its disk is at fault. Unlike a lost connection, no standby or restart mends that. */

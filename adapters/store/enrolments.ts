@@ -16,7 +16,7 @@ interface EnrolmentTables {
     by_account: string;
     sealed: string | null;
     step: number;
-    /** This is 1 once the enrolment has been written to the audit. */
+    /** 1 once the enrolment has been written to the audit. */
     told: number;
   };
 }

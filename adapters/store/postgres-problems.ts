@@ -18,7 +18,7 @@ export function asStoreNotOpened(error: unknown): unknown {
 
 const CHECK_ADDRESS = 'check store.url, and that this machine may connect';
 
-/** These are SQLSTATEs, from the appendix "PostgreSQL Error Codes" of its manual. */
+/** SQLSTATEs, from the appendix "PostgreSQL Error Codes" of its manual. */
 const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
   '28P01':
     'check the user and the password in store.url; there, @ is written %40, # is %23 and / is %2F. For a new one: bascule init --replace store.url',

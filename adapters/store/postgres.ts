@@ -22,7 +22,7 @@ const SESSION_SETTINGS =
 const CONNECT_TIMEOUT_MS = 5000;
 /** HAProxy and firewalls cut a connection that carries nothing. TCP's keepalive does not count for HAProxy. */
 const HEARTBEAT_MS = 2000;
-/** This is less than the 25 s after which PostgreSQL gives the locks to another bot. */
+/** Less than the 25 s after which PostgreSQL gives the locks to another bot. */
 const HEARTBEAT_TIMEOUT_MS = 20_000;
 /** A connection of the pool that has rested for this long is tried before it is used. */
 const TRY_AFTER_IDLE_MS = 1000;
@@ -67,7 +67,7 @@ export function openPostgres(url: string): { db: Kysely<Tables>; pool: pg.Pool }
   pool.on('release', (_error, client) => releasedAt.set(client, performance.now()));
 
   /**
-   * This is not left to Kysely's `onCreateConnection`, which never gives back a connection for which it has failed. The
+   * Not left to Kysely's `onCreateConnection`, which never gives back a connection for which it has failed. The
    * pool would then wait for that one forever when it closes.
    */
   async function applySettings(client: pg.PoolClient): Promise<pg.PoolClient> {

@@ -17,7 +17,7 @@ const COUNTED_COLUMNS = ['cluster', 'command', 'state'] as const;
 
 type Tx = Transaction<Tables>;
 
-/** This is thrown when another request has the slot. It is an error so that the transaction is rolled back. */
+/** Thrown when another request has the slot. It is an error so that the transaction is rolled back. */
 export class SlotTaken extends Error {
   readonly slot: string;
   readonly by: string;

@@ -1,5 +1,5 @@
 /**
- * These are the tables of both databases. Columns named `…_json` hold JSON, and times are epoch milliseconds. The names
+ * The tables of both databases. Columns named `…_json` hold JSON, and times are epoch milliseconds. The names
  * are released and stay, also where the code has come to use another word.
  */
 export interface Tables {
@@ -91,11 +91,11 @@ export interface Tables {
   members: { id: number; clusters_json: string };
   owners: { cluster: string; member: number; pulse_json: string; guests_json: string; edition: number };
   letters: { id: string; seq: number; reader: 'leader' | 'owner'; cluster: string; topic: string; body_json: string };
-  /** These are the kept records; `shelf` is their collection. */
+  /** The kept records; `shelf` is their collection. */
   books: { shelf: string; key: string; value_json: string; run: string; at: number };
   offers: { ref: string; notice: string; cluster: string; command: string; options_json: string; at: number };
   schedules: { name: string; due: number };
-  /** This is what monitoring remembers of a cluster; `untaken_json` holds the news that is not posted yet. */
+  /** What monitoring remembers of a cluster; `untaken_json` holds the news that is not posted yet. */
   watch_memory: { cluster: string; at: number; memory_json: string; untaken_json: string };
   /** These webhooks came to a process that does not lead, and wait for the leader. */
   hints: { key: string; at: number; observation_json: string };

@@ -20,7 +20,6 @@ export interface DemoChannel {
   readonly about: string;
 }
 
-/** This is everything that the routes need to answer the page. */
 export interface PageContext {
   readonly people: readonly DemoPerson[];
   readonly channels: readonly DemoChannel[];

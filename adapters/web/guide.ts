@@ -3,7 +3,7 @@ import type { PageLog } from './conversation.ts';
 
 /** One thing a newcomer may try. */
 export interface GuideStep {
-  /** This is the heading of the part that begins with this step. */
+  /** The heading of the part that begins with this step. */
   readonly part?: string;
   readonly title: string;
   readonly about: string;
@@ -21,7 +21,7 @@ export interface GuideStep {
 
 export interface Guide {
   readonly steps: readonly GuideStep[];
-  /** This is the command to type in a terminal after the guide. */
+  /** The command to type in a terminal after the guide. */
   readonly afterwards?: string;
 }
 

@@ -10,17 +10,17 @@ export interface PageMessage {
   /** This counts changes, and tells what a page that reconnects has not seen yet. */
   readonly version: number;
   readonly channel: string;
-  /** This is the id of the message in whose thread it stands. */
+  /** The id of the message in whose thread it stands. */
   readonly thread?: string;
   /** Epoch milliseconds. */
   readonly at: number;
-  /** This is the id of the person who wrote it, or undefined for the bot. */
+  /** The id of the person who wrote it, or undefined for the bot. */
   readonly from?: string;
   /** Only this person may see it. */
   readonly only?: string;
   readonly text?: string;
   readonly card?: CardView;
-  /** This is true while a command has no answer yet. */
+  /** True while a command has no answer yet. */
   readonly pending?: boolean;
   readonly edited?: boolean;
 }
@@ -29,7 +29,7 @@ export type NewPageMessage = Omit<PageMessage, 'id' | 'order' | 'version' | 'at'
 
 /** The newest messages are kept in memory, and end with the process. */
 export interface PageMessages {
-  /** This is new at each start. Versions from another epoch mean nothing here. */
+  /** New at each start. Versions from another epoch mean nothing here. */
   readonly epoch: string;
   /** Adds once per key; under a key that is known, answers what was added first, even when it has been dropped since. */
   add(message: NewPageMessage, key?: string): Pick<PageMessage, 'id' | 'channel' | 'thread'>;

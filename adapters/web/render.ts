@@ -65,7 +65,7 @@ export interface ActionView {
  */
 export const LIMITS = {
   title: 300,
-  /** This holds for the names of facts, the heads of columns, and buttons. */
+  /** For the names of facts, the heads of columns, and buttons. */
   label: 80,
   text: 10_000,
   cell: 1_000,

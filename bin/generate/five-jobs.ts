@@ -3,7 +3,7 @@ import { markdownTable } from './markdown-table.ts';
 
 export interface SiteKind {
   readonly name: string;
-  /** This is the type of the guests' storage, as storage.cfg names it. */
+  /** The type of the guests' storage, as storage.cfg names it. */
   readonly storage: 'zfspool' | 'lvmthin' | 'btrfs' | 'dir' | 'rbd' | 'nfs' | 'lvm';
   readonly replication: 'yes' | 'no second node' | 'needs ZFS' | 'not needed';
   readonly hasContainerSnapshots: boolean;

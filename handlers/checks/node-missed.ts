@@ -21,7 +21,7 @@ export const nodeMissedCheck = defineCheck({
   },
 });
 
-/** This is no refusal, since the reboot of one node may be the remedy. */
+/** Not a refusal, since the reboot of one node may be the remedy. */
 async function cephErrorRisks({ everything }: CheckContext): Promise<readonly PlanRisk[]> {
   const ceph = await everything.ceph();
   if (ceph?.health !== 'HEALTH_ERR') return [];

@@ -162,7 +162,7 @@ export function isSamePreference(preference: NodePreference, other: NodePreferen
 }
 
 export interface FailoverForecast {
-  /** This says why HA's choice is not known. `to` then has every node that is up, and is no promise. */
+  /** Why HA's choice is not known. `to` then has every node that is up, and is no promise. */
   readonly unknown?: string;
   /** HA chooses among these nodes if the guest's own fails now. Without any, it waits until one is back. */
   readonly to: readonly string[];

@@ -86,7 +86,7 @@ export const linesToType = (holds: readonly HaHold[]): readonly string[] => [
   ...new Set(holds.flatMap(({ byHand }) => byHand?.line ?? [])),
 ];
 
-/** This is left to do where no setting of the guest holds it. It is undefined if HA is no threat. */
+/** Left to do where no setting of the guest holds it. It is undefined if HA is no threat. */
 export function holdInProxmox({ threats, haReasons = [] }: JudgedCopy): string | undefined {
   if (threats.every((threat) => threat === 'replication' || threat === 'removal')) return undefined;
   if (haReasons.includes('balancer') || haReasons.includes('on-start'))

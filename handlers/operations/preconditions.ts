@@ -13,7 +13,7 @@ import { findByName } from '../../src/core/text/find-by-name.ts';
 import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
 /**
- * These are the preconditions of a change. Each throws a refusal, or returns the guard that says that it holds. `what`
+ * The preconditions of a change. Each throws a refusal, or returns the guard that says that it holds. `what`
  * is the first part of the refusal: `robotoff was not created`.
  */
 

@@ -2,7 +2,7 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import { readDuration } from '../../src/core/text/read-duration.ts';
 import { readTime, type TimeContext } from './read-time.ts';
 
-/** This is either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
+/** Either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
 export type TextWithTimeLimit =
   | { readonly text: string; readonly end?: number }
   | { readonly wanted: string; readonly problem: string };

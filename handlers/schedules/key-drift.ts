@@ -96,7 +96,7 @@ function failIfGitHubStaysSilent({ unsure }: Memory, { clock, zone }: ScheduleCo
   });
 }
 
-/** This is one round of the check. A notice is remembered before it is posted, so that a restart edits the same one. */
+/** One round of the check. A notice is remembered before it is posted, so that a restart edits the same one. */
 class KeyCheck {
   readonly #context: ScheduleContext;
   readonly #memory: Memory;

@@ -89,7 +89,7 @@ function readQueued({ key, value }: KeptRecord): QueuedAccess {
 }
 
 /**
- * This says why a queued entry can be carried out or dropped now. With `jump-only`, only the access via the jump host can
+ * Why a queued entry can be carried out or dropped now. With `jump-only`, only the access via the jump host can
  * be removed yet; with `waiting`, nothing can be done.
  */
 type Readiness = 'waiting' | 'jump-only' | 'runs' | 'lapsed' | 'gone';

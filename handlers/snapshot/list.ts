@@ -47,7 +47,6 @@ export const snapshotList = defineCommand({
 const NO_SSH_HINT =
   'With SSH access to the node, this also lists snapshots that Proxmox hides, and the space each one uses';
 
-/** This is everything that is known of one guest's snapshots. */
 interface GuestSnapshots {
   readonly list: Snapshots;
   readonly node: SnapshotsOnNode;

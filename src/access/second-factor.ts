@@ -129,7 +129,6 @@ const inMinutes = (ms: number): string => `${Math.ceil(ms / toMs(MINUTE))} min`;
 const refused = (what: string, why: string, next: string): Failed =>
   new Failed(failure('forbidden', { what: `Not counted: ${what}`, why, next }));
 
-/** This is the refusal for somebody who needs a second factor and has none. */
 export const notEnrolledError = (person: string): Failed =>
   refused(
     'you have no second factor',

@@ -4,7 +4,7 @@ import type { Store } from '../core/store/store.ts';
 import { capitalize } from '../core/text/format.ts';
 import { truncate } from '../core/text/untrusted.ts';
 
-/** This is enough for everybody who ever asked. Beyond it, the oldest names are dropped. */
+/** Enough for everybody who ever asked. Beyond it, the oldest names are dropped. */
 const MAX_NAMES = 1_000;
 const MAX_NAME_LENGTH = 60;
 const SETTING = 'people/names';

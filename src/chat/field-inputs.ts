@@ -9,7 +9,7 @@ import { within } from '../core/waiting/within.ts';
 
 /** When Slack asks for suggestions, it does not send the guest that was just picked in another field. */
 const DEPENDS_ON_GUEST: readonly (CompletionSource | undefined)[] = ['path', 'version', 'snapshot', 'backup', 'unit'];
-/** These are few and quick to find, so a hint can name them. */
+/** Few and quick to find, so a hint can name them. */
 const NAMED_IN_HINT: readonly (CompletionSource | undefined)[] = ['snapshot', 'unit'];
 const MAX_NAMED = 10;
 /** A form must open within three seconds. */

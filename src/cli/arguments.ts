@@ -20,7 +20,7 @@ export type ParsedCommandLine =
 
 type OptionToken = Extract<ReturnType<typeof tokenize>[number], { readonly kind: 'option' }>;
 
-/** This holds the options of all verbs. An option takes the same kind of value in every verb that has it. */
+/** The options of all verbs. An option takes the same kind of value in every verb that has it. */
 const allOptions: ReadonlyMap<string, CliOption> = new Map(
   [...CLI_VERBS.values()].flatMap(({ options }) => Object.entries(options)),
 );

@@ -25,7 +25,7 @@ import { asOwnerOfStore } from './without-root.ts';
 const keyFile = z.strictObject({
   factor: z.string().optional(),
   audit: z.string().optional(),
-  /** These are the former keys of the audit, newest first. */
+  /** The former keys of the audit, newest first. */
   replaced: z.array(z.string()).default([]),
 });
 

@@ -22,7 +22,7 @@ import { print } from './print.ts';
 export interface EnrolTerminal {
   say(text: string): void;
   ask(question: string): Promise<string>;
-  /** This is their account on this machine. */
+  /** Their account on this machine. */
   readonly account: string;
 }
 

@@ -28,7 +28,7 @@ export function logSentence(line: string): string {
 /** A chat adapter reports an event as an object, whose sentence is already the message of the line. */
 const isEvent = (value: unknown): value is object => typeof value === 'object' && value !== null && 'says' in value;
 
-/** These are pino's numbers for the two levels. */
+/** pino's numbers for the two levels. */
 const INFO = 30;
 const ERROR = 50;
 

@@ -1,7 +1,7 @@
 import { fail } from '../core/failure.ts';
 import type { InitValues } from './init/flags.ts';
 
-/** This holds what was typed after each option. A verb gets only those that it takes (verbs.ts). */
+/** What was typed after each option. A verb gets only those that it takes (verbs.ts). */
 export interface OptionValues extends InitValues {
   readonly config: string;
   readonly port?: string;

@@ -22,7 +22,7 @@ import { readableRows } from '../monitoring/detectors/read-answers.ts';
 
 export interface Recording {
   readonly cluster: string;
-  /** This is an IANA name, and UTC when the recording does not say. */
+  /** An IANA name, and UTC when the recording does not say. */
   readonly zone: string;
   readonly observations: readonly Observation[];
   /**

@@ -8,9 +8,9 @@ export interface CliVerb {
   readonly group: string;
   /** These words follow its name: one such as `PERSON`, or with `…` any number. */
   readonly words?: string;
-  /** This says in one sentence what the verb does. */
+  /** What the verb does, in one sentence. */
   readonly says: string;
-  /** This says what else somebody should know before typing it. */
+  /** What else somebody should know before typing it. */
   readonly more?: string;
   readonly options: Readonly<Partial<Record<keyof OptionValues, CliOption>>>;
   readonly examples: readonly string[];
@@ -384,7 +384,7 @@ const otherVerbs: Readonly<Record<string, CliVerb>> = {
   },
 };
 
-/** This holds the verbs by their full names, in the order of the help. */
+/** The verbs by their full names, in the order of the help. */
 export const CLI_VERBS: ReadonlyMap<string, CliVerb> = new Map(
   Object.entries({ ...runVerbs, ...setupVerbs, ...policyVerbs, ...backupAndAuditVerbs, ...otherVerbs }),
 );

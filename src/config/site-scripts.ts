@@ -65,7 +65,7 @@ export function crossCheckScripts(config: Pick<Config, 'scripts' | 'clusters' | 
 
 /** On Discord all scripts are verbs of one command. It may have 25 verbs, and 8,000 characters in names and texts. */
 const DISCORD = { verbs: 25, characters: 8000 };
-/** These are upper bounds of what the bot adds: its own verbs, and to each script its own options. */
+/** Upper bounds of what the bot adds: its own verbs, and to each script its own options. */
 const ADDED_CHARACTERS = { once: 400, toEachScript: 130 };
 
 function findDiscordProblems({ scripts }: Pick<Config, 'scripts'>): string[] {
@@ -89,7 +89,7 @@ function charactersOnDiscord(name: string, declared: DeclaredOption): number {
   return name.length + summary.length + defaultNote.length + 2 * (declared.choices ?? []).join('').length;
 }
 
-/** These are commands of the bot under the same noun. */
+/** Commands of the bot under the same noun. */
 const RESERVED_SCRIPTS = ['list', 'output'];
 const MAX_OPTIONS = 8;
 /** The form of a button has no more fields on Discord. */

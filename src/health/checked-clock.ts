@@ -35,7 +35,7 @@ export class CheckedClock implements Clock, ClockCheck {
   /** What is known of the machine's clock. It is `suspect` once it has left a time that the nodes had confirmed. */
   #standing: 'unchecked' | 'confirmed' | 'suspect' | 'disputed' = 'unchecked';
   #comparing: Promise<NodeClocks> | undefined;
-  /** This is a monotonic time. */
+  /** A monotonic time. */
   #recheckAt = 0;
 
   /** `readNodes` gives the nodes' offsets from this very clock. */

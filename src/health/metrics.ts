@@ -22,7 +22,7 @@ export interface MetricParts {
   readonly hooks?: Readonly<WebhookCounts>;
 }
 
-/** This is the part of the poller that metrics read. */
+/** The part of the poller that metrics read. */
 export interface MonitoringFigures {
   counts(): ReadonlyMap<string, PollFigures>;
   /** Returns undefined before the first check of the cluster. */

@@ -11,7 +11,7 @@ const STUCK_AFTER_MS = toMs(MINUTE);
  */
 export class CardDeliveries {
   readonly #parts: Pick<IncidentMessagesParts, 'store' | 'clock'>;
-  /** This says when each card was last seen stuck, by its key. */
+  /** When each card was last seen stuck, by its key. */
   readonly #stuckAt = new Map<string, number>();
 
   constructor(parts: Pick<IncidentMessagesParts, 'store' | 'clock'>) {

@@ -6,8 +6,6 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { formatClockTime, formatZoneName } from '../core/text/format.ts';
 import { nodesIn } from '../core/text/parts.ts';
 
-/** These are the small pieces of text that several cards of alerts share. */
-
 export const titleOf = ({ title }: Pick<Wording, 'title'>): string => cardTextAsString(title);
 
 export const bodyOf = ({ lines, advice }: Wording): CardText[] => [...lines, ...adviceLines(advice)];

@@ -38,7 +38,6 @@ import { ordersFromOtherAlerts } from './thread-lines.ts';
 
 /** An incident has one card, whatever state it is in. This file builds that card and its buttons. */
 
-/** This is what a card has to know besides its incident. */
 export interface AlertCardContext {
   readonly zone: string;
   readonly nameOf: (person: string) => string;

@@ -48,7 +48,7 @@ export interface DailyReportFacts {
   readonly zone: string;
   readonly now: number;
   readonly notes: DailyNotes;
-  /** These are the open incidents, and those that were resolved since the last daily report. */
+  /** The open incidents, and those that were resolved since the last daily report. */
   readonly incidents: readonly Incident[];
   readonly silences: readonly Silence[];
   /** Monitoring has not completed a check of the cluster since the bot started. */

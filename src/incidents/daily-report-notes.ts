@@ -15,13 +15,13 @@ export const dailyNotesSchema = z.strictObject({
   counts: z.record(z.string(), z.number()),
   /** These guests have had a successful backup. */
   backedUp: z.array(z.number()),
-  /** These are the titles of news that are more than a count. The key is their subject, so later news replace earlier ones. */
+  /** The titles of news that are more than a count. The key is their subject, so later news replace earlier ones. */
   lines: z.record(z.string(), z.string()),
   /** The newest line about updates is kept for each node or cluster, until the weekly report. */
   updates: z.record(z.string(), z.string()),
   /** The key is the text of a backup warning, and the value lists the guests or nodes that had it. */
   warnings: z.record(z.string(), z.array(z.string())).optional(),
-  /** These are hashes of the newest news, so that one which arrives twice counts once. */
+  /** Hashes of the newest news, so that one which arrives twice counts once. */
   seen: z.array(z.string()),
 });
 export type DailyNotes = z.infer<typeof dailyNotesSchema>;

@@ -24,7 +24,7 @@ const JUST_OPENED_MS = toMs(15);
 const MAX_ESCALATIONS = 10;
 const MAX_POINTS = 200;
 
-/** This is what an alert had not reported before. */
+/** What an alert had not reported before. */
 export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points' | 'toldBy'>;
 
 /** `change` must notify, and is undefined where an edit of the card is enough. `muted` may have to notify later. */

@@ -33,7 +33,7 @@ import {
 import { describeOnNodes, followStartedGuests, nameOrCount, type PresentPlaces } from './failover-title.ts';
 import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 
-/** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
+/** The card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
 /** Up to this many guests get a line each, which a phone shows whole. More become a table. */
 const MAX_GUEST_LINES = 4;

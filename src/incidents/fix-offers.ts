@@ -13,8 +13,6 @@ import { openMembers } from './grouping.ts';
 import { guestsWithProblem, nodeOfAlertKey } from './kinds.ts';
 import { recoverGuestOffers } from './recovered-card.ts';
 
-/** These are the buttons of an open alert that help to fix its problem. */
-
 /** More buttons of one kind would push Acknowledge out of sight. */
 const MAX_BUTTONS = 3;
 

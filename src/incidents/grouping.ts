@@ -35,7 +35,7 @@ const MAX_MEMBERS = 600;
 export interface GroupedNews {
   /** These incidents are new or have changed. */
   readonly changed: readonly Incident[];
-  /** This holds the news that each incident has just received, by its id, for its thread. */
+  /** The news that each incident has just received, by its id, for its thread. */
   readonly newsById: ReadonlyMap<string, readonly News[]>;
   /** These news go to the daily report. */
   readonly notes: readonly News[];

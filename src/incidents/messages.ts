@@ -31,7 +31,7 @@ import { leadOf, withAllAlerts, withClusterLabels } from './shared-card.ts';
 import { offersFromConfig } from './site-offers.ts';
 import { newsForThread, threadLineCard, threadLineHash } from './thread-cards.ts';
 
-/** This is what the card of an alert shows at one place. Mostly that is the alert alone. */
+/** What the card of an alert shows at one place. Mostly that is the alert alone. */
 interface CardView {
   readonly alerts: readonly Incident[];
   /** The one that speaks for them. The scene is its own. */
@@ -54,7 +54,7 @@ type Post = { readonly incident: Incident; readonly place: ChatPlace; readonly h
 export class IncidentMessages {
   readonly #parts: IncidentMessagesParts;
   readonly #orders: KeepOffOrders;
-  /** This holds each message's last card as JSON, and its last decision, so that a tick can skip what has not changed. */
+  /** Each message's last card as JSON, and its last decision, so that a tick can skip what has not changed. */
   readonly #shownCards = new Map<string, string>();
   /** The cards of these incidents still ask somebody to do something. */
   readonly #resolvedWithWorkLeft = new Set<string>();

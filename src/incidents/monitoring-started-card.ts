@@ -35,7 +35,7 @@ const MAX_ROWS = 30;
 const MAX_DOUBTS = 3;
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
 
-/** This is the bot's first message, so it suggests three commands that change nothing. */
+/** The bot's first message, so it suggests three commands that change nothing. */
 function commandsToTry(size: ClusterSize): string {
   const overview = size?.nodes === 1 ? 'cluster status' : 'quorum';
   return `Try: {root}${overview}, {root}backup list, {root}help`;

@@ -6,7 +6,7 @@ import { hasSeverityAtLeast } from './kinds.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
 import { isAtLeastNow } from './points.ts';
 
-/** This is what a service learns about an alert from one call. */
+/** What a service learns about an alert from one call. */
 export interface PagerCall extends Pick<PagerMessage, 'state' | 'round'> {
   /** The service has taken this many calls about the alert, with this one. */
   readonly count: number;

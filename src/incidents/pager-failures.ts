@@ -22,7 +22,7 @@ const FAILURES_UNTIL_NOTICE = 3;
 interface FailureStreak {
   readonly count: number;
   readonly pause: { readonly since: number; readonly ms: number };
-  /** This is set once a notice about the failures was posted. */
+  /** Set once a notice about the failures was posted. */
   readonly notice?: { readonly cluster: string; readonly key: string };
 }
 

@@ -10,7 +10,7 @@ import type { PagerCall } from './pager-calls-due.ts';
 import type { PagerMessage } from './pager-services/format.ts';
 
 interface MessageSources {
-  /** This is the name of the pager in the config. */
+  /** The name of the pager in the config. */
   readonly pager: string;
   readonly incident: Incident;
   readonly call: PagerCall;

@@ -54,7 +54,7 @@ interface DueCall {
   /** The last call is stored under this key. */
   readonly key: string;
   readonly incident: Incident;
-  /** These are the alerts on its card that the service wants. */
+  /** The alerts on its card that the service wants. */
   readonly alerts?: readonly Incident[];
   readonly call: PagerCall;
   readonly lastCall?: LastPagerCall;
@@ -81,7 +81,7 @@ export class Pagers {
     this.#failures = new PagerFailures(parts);
   }
 
-  /** This is called once the process leads. */
+  /** Called once the process leads. */
   start(): void {
     if (this.#pagers().length > 0) this.#loop = this.#run();
   }

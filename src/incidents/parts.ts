@@ -33,7 +33,7 @@ export interface IncidentMessagesParts {
   readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
 }
 
-/** These are the oldest replica and the oldest backup among the guests that should have one. Times are epoch seconds. */
+/** The oldest replica and the oldest backup among the guests that should have one. Times are epoch seconds. */
 export interface OldestCopies {
   readonly replication?: { readonly job: string; readonly lastSync: number };
   readonly backup?: OldestBackup;

@@ -43,7 +43,7 @@ export interface PlannedDowntime {
 const MONITORING_LAG = 2 * MINUTE;
 /** A guest that has come home has this long to answer again. */
 const GUEST_STARTS_WITHIN = 5 * MINUTE;
-/** This is the key of the alert that the cluster does not answer. */
+/** The key of the alert that the cluster does not answer. */
 const NO_ANSWER_ALERT = 'blind';
 
 /**

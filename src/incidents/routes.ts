@@ -14,11 +14,11 @@ export interface AlertRoute {
   readonly place: ChatPlace;
   /** An incident must have at least this severity. */
   readonly severity: Severity;
-  /** These are patterns such as `backup-failed` or `backup-*`. An empty list accepts every kind. */
+  /** Patterns such as `backup-failed` or `backup-*`. An empty list accepts every kind. */
   readonly kinds: readonly string[];
   readonly tags: readonly string[];
   readonly pools: readonly string[];
-  /** These are ids of the platform, as in {@link Card.mentions}. */
+  /** Ids of the platform, as in {@link Card.mentions}. */
   readonly mentions: readonly string[];
   readonly mentionAdmins?: boolean;
   readonly quiet?: QuietHours;
@@ -26,7 +26,6 @@ export interface AlertRoute {
   readonly digest: boolean;
 }
 
-/** This is what routing needs to know about a guest. */
 export interface GuestRoutingFacts {
   readonly name?: string;
   readonly tags: readonly string[];

@@ -20,7 +20,7 @@ export const mayShareCard = ({ sharesCardOf, news }: Incident): boolean =>
  */
 export class SharedAlerts {
   readonly #parts: SharedCauseParts;
-  /** This holds the alerts that share a card or may come to, by the id of the card and then by their own. */
+  /** The alerts that share a card or may come to, by the id of the card and then by their own. */
   readonly #byCard = new Map<string, Map<string, Incident>>();
 
   constructor(parts: SharedCauseParts) {

@@ -2,7 +2,7 @@ import { cardIdOf, type Incident } from '../core/alerts/incident.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { placeKey } from './places.ts';
 
-/** These are the keys of messages in the outbox. They are stored, so a changed key would post a second message. */
+/** The keys of messages in the outbox. They are stored, so a changed key would post a second message. */
 
 /** The card of a request where it was asked for. */
 export const requestCardKey = (id: string): string => `card/${id}`;

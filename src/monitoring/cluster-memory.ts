@@ -51,7 +51,7 @@ export class ClusterMemory {
     return this.#memory;
   }
 
-  /** This is the memory for callers that run after {@link load}. */
+  /** The memory for callers that run after {@link load}. */
   get loaded(): DetectorMemory {
     if (!this.#memory) throw new Error(`the monitoring memory of ${this.#cluster} is not loaded yet`);
     return this.#memory;

@@ -14,7 +14,7 @@ import { systemReports } from './systems/index.ts';
 
 /** A cluster is polled at least this often, even while nothing is due, since silence is news too. */
 const MAX_INTERVAL_MS = toMs(10);
-/** This is the longest wait between two polls of a cluster that does not answer. */
+/** The longest wait between two polls of a cluster that does not answer. */
 const MAX_BACK_OFF_MS = toMs(30);
 /** However many webhooks arrive, a cluster is not polled more often than this. */
 const MIN_INTERVAL_MS = toMs(2);

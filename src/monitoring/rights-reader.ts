@@ -30,7 +30,7 @@ export function rightsObservation(list: Observation, table: RightsTable | undefi
 export class ClusterRightsReader {
   readonly #connection: Pick<ClusterConnection, 'observe'>;
   readonly #token: string;
-  /** These are the vmids and storages of each list when it was last read. */
+  /** The vmids and storages of each list when it was last read. */
   readonly #listed = new Map<string, ReadonlySet<string>>();
   /** These have left a list, and have not been among the resources since. */
   #missing: readonly string[] = [];

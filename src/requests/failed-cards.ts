@@ -13,7 +13,7 @@ import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 
-/** These are the cards of a run that failed, was stopped, or ended with its result unknown. */
+/** The cards of a run that failed, was stopped, or ended with its result unknown. */
 
 /** What has become of a run that did not end well. */
 interface Aftermath {

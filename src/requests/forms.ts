@@ -16,7 +16,7 @@ const NOTE = 'note';
 
 /** A reason stands on cards, where nobody reads an essay. */
 const REASON_MAX = 400;
-/** These are the limits of {@link ButtonFormField.label} and {@link ButtonFormField.hint}. */
+/** The limits of {@link ButtonFormField.label} and {@link ButtonFormField.hint}. */
 const LABEL_MAX = 45;
 const HINT_MAX = 100;
 

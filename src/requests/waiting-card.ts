@@ -12,7 +12,7 @@ import { statusLine } from './missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { fitPlanToCard } from './whole-plan.ts';
 
-/** This is the card of a request that waits for people: what it would do, for whom it waits, and the buttons. */
+/** The card of a request that waits for people: what it would do, for whom it waits, and the buttons. */
 
 export function waitingRequestCard(request: RequestRecord, scene: RequestCardContext): Card {
   const card = planCard(request, scene);

@@ -15,7 +15,7 @@ import {
 import { isRevertOfStep } from './pending-settings.ts';
 
 /**
- * This is the writer that a run gets: it does the effects of its approved plan and no others, with the named holes filled.
+ * The writer that a run gets: it does the effects of its approved plan and no others, with the named holes filled.
  * An effect that is not in the plan is a bug or an attack; either way it is not sent. `signedBy` is written behind the
  * run's marker in what Proxmox keeps. It is no part of the approved plan, since it names those who approved.
  */

@@ -1,6 +1,6 @@
 import type { Clock } from '../core/clock.ts';
 
-/** This is thrown when the bot stops while a step is under way. The journal holds what the next process needs. */
+/** Thrown when the bot stops while a step is under way. The journal holds what the next process needs. */
 export class Interrupted extends Error {
   override readonly name = 'Interrupted';
 }

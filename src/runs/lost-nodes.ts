@@ -37,7 +37,7 @@ export class LostNodes {
     this.#expected = new Set(request.plan.steps.flatMap((step) => [...nodesOfStep(step), ...nodesOfGate(step)]));
   }
 
-  /** These are unreachable, but not yet for long enough to count as lost. */
+  /** Unreachable, but not yet for long enough to count as lost. */
   get missing(): readonly string[] {
     return [...this.#missingSince.keys()].filter((node) => !this.#reasons.has(node));
   }

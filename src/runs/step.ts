@@ -9,7 +9,7 @@ import { describeTaskFailure, JournaledStep, type StepTools, type StepWork } fro
 import { LostAnswer, type NormalCourse } from './lost-answer.ts';
 
 /**
- * This is the one place that sends a call which changes a cluster. Order on disk: intent, effect, result. A call whose
+ * The one place that sends a call which changes a cluster. Order on disk: intent, effect, result. A call whose
  * answer is lost is in doubt exactly as after a crash, and lost-answer.ts takes over.
  */
 

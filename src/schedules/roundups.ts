@@ -45,7 +45,7 @@ const weeklySetting = (place: ChatPlace) => `roundups/weekly/${placeKey(place)}`
  */
 export class Roundups {
   readonly #parts: RoundupsParts;
-  /** This is what the store has, once it was read. */
+  /** What the store has, once it was read. */
   #waiting: readonly Waiting[] | undefined;
   #firstRoundAt: number | undefined;
 

@@ -14,7 +14,7 @@ import { runSchedule, type ScheduleRunParts } from './run.ts';
 export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'> {
   readonly outbox: Outbox;
   readonly automations: readonly Schedule[];
-  /** This is called when the store is out of reach, or another process leads. */
+  /** Called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
 }
 

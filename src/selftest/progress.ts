@@ -12,7 +12,7 @@ import type { Store } from '../core/store/store.ts';
 const name = z.string().regex(/^\w[\w.:/+-]{0,127}$/);
 
 /**
- * This is all that a terminal can say. It names no person and no command, so writing it gains an intruder nothing but
+ * All that a terminal can say. It names no person and no command, so writing it gains an intruder nothing but
  * a card in chat.
  */
 export const selftestWishSchema = z.object({
@@ -129,7 +129,7 @@ export interface CommandOrder {
 export interface SelftestSite {
   readonly cluster: string;
   readonly hostname: string;
-  /** This is absent if no container can be made; `skips.create` then says why. */
+  /** Absent if no container can be made; `skips.create` then says why. */
   readonly container?: SelftestContainer;
   /** The node that the container is replicated and moved to. */
   readonly target?: string;
@@ -139,7 +139,7 @@ export interface SelftestSite {
   readonly skips: Readonly<Partial<Record<SelftestStepName, SelftestObstacle>>>;
   /** What people should know before they start the selftest. */
   readonly notes: readonly string[];
-  /** These are kept as the cluster gave them. The report takes only values that it recognises. */
+  /** Kept as the cluster gave them. The report takes only values that it recognises. */
   readonly facts: {
     readonly pve?: string;
     readonly nodes?: number;

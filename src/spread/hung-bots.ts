@@ -26,7 +26,7 @@ const SETTING_KEY = 'spread/hung';
 /** Finds other bots whose session lives while they do nothing. It only decides when to take over; the store makes that safe. */
 export class HungBots {
   readonly #parts: HungBotsParts;
-  /** This says for each bot's id when we first saw it hang. */
+  /** For each bot's id, when we first saw it hang. */
   #hungSince: ReadonlyMap<number, number> = new Map();
   #openNotices: OpenNotices | undefined;
 

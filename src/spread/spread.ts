@@ -12,7 +12,6 @@ import { OwnedCluster, type OwnerParts } from './owned-cluster.ts';
 import { ClusterSummaries } from './summaries.ts';
 
 export interface SpreadParts extends OwnerParts, Pick<HungBotsParts, 'notices'> {
-  /** This is the URL of the store. */
   readonly url: string;
   /** It is used only while this bot leads. */
   readonly leader: LeaderSide;

@@ -123,7 +123,7 @@ async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: s
   state.pools.get(call.params.pool ?? '')?.vms.push(vm.vmid);
 }
 
-/** This is POST /nodes/N/qemu without an archive. */
+/** POST /nodes/N/qemu without an archive. */
 export function startVmCreation(call: RouteCall): string {
   const vmid = Number(call.params.vmid);
   const given = Object.entries(call.params).filter(([key]) => !NOT_SETTINGS.has(key));

@@ -29,7 +29,7 @@ const DEMO_TEMPLATE: GuestSpec = {
   },
 };
 
-/** This is `house.vm` for a world that {@link withVmSources} has made. */
+/** `house.vm` for a world that {@link withVmSources} has made. */
 export const DEMO_VM_SETTINGS = {
   images: { 'debian-13': { url: DEMO_IMAGE_URL, checksum: checksumOfImage(DEMO_IMAGE_URL) } },
   templates: { docker: DEMO_TEMPLATE.vmid },

@@ -4,7 +4,7 @@ import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
 
 /** Sites whose habits differ from those of the demo, so that nothing counts on its names, storages or network. */
 
-/** This is the line of a container's first card as Proxmox stores it, with its keys in alphabetical order. */
+/** The line of a container's first card as Proxmox stores it, with its keys in alphabetical order. */
 function containerCard(vmid: number, settings: Readonly<Record<string, string | number>>): string {
   const tail = vmid.toString(16).padStart(4, '0').toUpperCase();
   const hwaddr = `BC:24:11:00:${tail.slice(0, 2)}:${tail.slice(2)}`;

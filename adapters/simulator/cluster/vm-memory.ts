@@ -1,6 +1,6 @@
 import type { SimulatedGuest } from './state.ts';
 
-/** These are the rules for a VM's memory and processors (qemu-server 9.2, source). Huge pages are not imitated. */
+/** The rules for a VM's memory and processors (qemu-server 9.2, source). Huge pages are not imitated. */
 
 const STATIC_MEMORY_MIB = 1024;
 

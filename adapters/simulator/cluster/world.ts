@@ -26,13 +26,11 @@ export class World {
   /** The time zone of every node. */
   readonly zone: string;
   qdevice: Qdevice | undefined;
-  /**
-   * These are called when a node loses its power, when it comes back, and when the reachability of any node changes.
-   */
+  /** Called when a node loses its power, when it comes back, and when the reachability of any node changes. */
   readonly onPowerLoss: NodePowerListener[] = [];
   readonly onPowerUp: NodePowerListener[] = [];
   readonly onReachability: (() => void)[] = [];
-  /** These are called when a node is asked to shut down or reboot cleanly. */
+  /** Called when a node is asked to shut down or reboot cleanly. */
   readonly onPowerCommand: ((node: NodeState, command: 'reboot' | 'shutdown') => void)[] = [];
   /** These get what a node would send to its notification targets. */
   readonly onNotice: ((notice: PveNotification) => void)[] = [];
@@ -40,14 +38,14 @@ export class World {
   ceph?: object;
   cephPools?: readonly object[];
   cephMap?: string;
-  /** These are called when a guest was rolled back to a snapshot. */
+  /** Called when a guest was rolled back to a snapshot. */
   readonly onRollback: ((guest: SimulatedGuest, snapshot: string) => void)[] = [];
   #expectedVotes: number | undefined;
   /** These nodes got their quorum from `pvecm expected`, and no node has come or gone since. */
   #withStaleQuorum: string[] = [];
   /** The unplugged corosync links, such as `ovh2/1`. */
   readonly cutLinks = new Set<string>();
-  /** These are called when a volume was sent to another node; `at` is in epoch seconds. */ readonly onReplicated: ((
+  /** Called when a volume was sent to another node; `at` is in epoch seconds. */ readonly onReplicated: ((
     job: string,
     volid: string,
     source: string,
@@ -92,7 +90,7 @@ export class World {
     this.#withStaleQuorum = hadNone;
   }
 
-  /** This is what `/cluster/status` says, which is cached until the membership changes (recorded on 9.2). */
+  /** What `/cluster/status` says, which is cached until the membership changes (recorded on 9.2). */
   listsQuorum(name: string): boolean {
     return this.quorate(name) && !this.#withStaleQuorum.includes(name);
   }

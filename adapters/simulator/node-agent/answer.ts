@@ -69,7 +69,7 @@ export function tryDecodeUtf8(bytes: string): string | undefined {
 /** As in Perl, an undefined value is written as null, so an answer must leave out a key that is meant to be absent. */
 export const encodeAnswer = (answer: unknown): string => `${JSON.stringify(answer, (_, value) => value ?? null)}\n`;
 
-/** This is Perl's `cmp`. Unlike `localeCompare`, it does not depend on a language. */
+/** Perl's `cmp`. Unlike `localeCompare`, it does not depend on a language. */
 export function compareBytes(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;

@@ -26,7 +26,7 @@ export interface RestoreRecord {
   isUndone?: true;
 }
 
-/** This is what verbs see of their node. Tests set or read its fields. */
+/** What verbs see of their node. Tests set or read its fields. */
 export interface AgentState {
   readonly node: string;
   readonly world: World;
@@ -36,7 +36,7 @@ export interface AgentState {
   /** The program's hash is lower-case hex, as `hello` answers it. */
   readonly sha256: string;
   readonly version: string;
-  /** These are the names of all verbs, sorted. */
+  /** The names of all verbs, sorted. */
   readonly known: string[];
   /** Each jump account has the text of its file in /etc/ssh/bascule-jump. */
   readonly jumpKeys: Map<string, string>;
@@ -77,7 +77,7 @@ export interface AgentLogins {
   sudo: string[];
 }
 
-/** This is the content of /etc/bascule-node.json. */
+/** The content of /etc/bascule-node.json. */
 export interface AgentConfig {
   /** Each entry is a range such as `"100-199"`, or one guest such as `205`. */
   vmids: readonly (string | number)[];
@@ -120,7 +120,7 @@ export interface AgentLogLine {
 export interface AgentCall {
   readonly agent: AgentState;
   readonly config: AgentConfig;
-  /** This is set if the call is about a VM, which root has allowed. */
+  /** Set if the call is about a VM, which root has allowed. */
   readonly vm?: SimulatedGuest | undefined;
   /** A verb calls this before its first change. A dry run ends there. */
   readonly beginChange: () => void;

@@ -6,10 +6,10 @@ import type { AgentCall } from './call.ts';
 
 export interface LocalGuestConfig {
   readonly guest: SimulatedGuest;
-  /** These are the current settings in /etc/pve/lxc/ID.conf, with `lock` and without the description. */
+  /** The current settings in /etc/pve/lxc/ID.conf, with `lock` and without the description. */
   readonly now: Readonly<Record<string, string>>;
   readonly description: string;
-  /** These are the names of the snapshots that Proxmox knows of. */
+  /** The names of the snapshots that Proxmox knows of. */
   readonly sections: ReadonlySet<string>;
 }
 

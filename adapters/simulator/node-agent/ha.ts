@@ -11,7 +11,7 @@ import { mustAllowGuests } from './vmid-ranges.ts';
 type HaFile = 'resources' | 'rules' | 'groups';
 type Settings = Readonly<Record<string, string | number | undefined>>;
 
-/** This is how an entry of one of HA's files should be. Without `wanted` it should not exist. */
+/** How an entry of one of HA's files should be. Without `wanted` it should not exist. */
 interface WantedEntry {
   readonly file: HaFile;
   readonly id: string;

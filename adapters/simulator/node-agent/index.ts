@@ -52,7 +52,7 @@ export class NodeAgent implements AgentState {
   /** `hello` reports this, and no verb depends on it. */
   version = '1.14.0';
   vzdumpProgress: AgentState['vzdumpProgress'];
-  /** This is undefined when /etc/bascule-node.json is missing. */
+  /** Undefined when /etc/bascule-node.json is missing. */
   config: AgentConfig | undefined;
   /** A test may make the forced command of the bot's key fail: the program is missing, or sudo refuses it. */
   helper: 'there' | 'missing' | 'no-sudo' = 'there';
@@ -77,7 +77,6 @@ export class NodeAgent implements AgentState {
     disks: SimulatedDisks;
     sha256: string;
     script: NodeAgent['script'];
-    /** This is the fingerprint of the bot's key. */
     keyFingerprint: string;
   }) {
     this.node = parts.node;

@@ -8,7 +8,7 @@ import { linesWithBreaks, markerOfKey, parseAuthorizedKey, splitKeyOptions } fro
  */
 interface JumpLineParts {
   readonly key: { readonly type: string; readonly base64: string; readonly comment: string };
-  /** These are the line's options without the borrowed ones. */
+  /** The line's options without the borrowed ones. */
   readonly own: string;
   /** The expiry is padded to 14 digits, so that it sorts as text. */
   readonly end: string;

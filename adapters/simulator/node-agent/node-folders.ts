@@ -39,7 +39,7 @@ export const datasetHolding = (path: string, call: AgentCall): MountedDataset | 
 
 export interface ContainerMount {
   readonly point: string;
-  /** This is the path on the node, if that is known. */
+  /** The path on the node, if that is known. */
   readonly source: string | undefined;
   /** It brings along what is mounted below its source. */
   readonly isRecursive?: boolean;

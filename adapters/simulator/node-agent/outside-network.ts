@@ -1,7 +1,7 @@
 import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { World } from '../cluster/world.ts';
 
-/** This is the network as a container sees it. A test changes it by replacing one of these functions. */
+/** The network as a container sees it. A test changes it by replacing one of these functions. */
 export interface OutsideNetwork {
   /** Resolves a name. The list is empty if DNS does not know it. */
   addresses: (domain: string) => readonly string[];

@@ -1,7 +1,7 @@
 import type { DiskSnapshot, SimulatedDisk } from '../disks/index.ts';
 import type { LocalGuestConfig } from './guest.ts';
 
-/** These are the files of a volume, or of the source of a bind mount. */
+/** The files of a volume, or of the source of a bind mount. */
 export type PlaceFiles = Pick<SimulatedDisk, 'name' | 'volume' | 'live' | 'change' | 'version' | 'scratch'>;
 
 /** A place says on which data set of this node a path of a container lies, and where on it. Paths are bytes. */
@@ -9,18 +9,18 @@ export interface PathPlace {
   readonly vmid: number;
   readonly config: LocalGuestConfig | undefined;
   readonly path: string;
-  /** This is the mount point inside the container, and '' for `/`. */
+  /** The mount point inside the container, and '' for `/`. */
   readonly point: string;
   readonly relative: string;
   readonly dataset: string;
   readonly storage: string | undefined;
   readonly disk: PlaceFiles;
-  /** These are the settings of the mount point's line in the config. */
+  /** The settings of the mount point's line in the config. */
   readonly settings: Readonly<Record<string, string>>;
   /** A path in a bind mount has the mount's key (`mp0`), and its source on the node. */
   readonly bind?: string;
   readonly source?: string;
-  /** These are the snapshots that the program sees, oldest first. */
+  /** The snapshots that the program sees, oldest first. */
   readonly snapshots: readonly DiskSnapshot[];
   /** Only a volume that is not on ZFS has it. `dataset` is then its volid. */
   readonly storageType?: string;

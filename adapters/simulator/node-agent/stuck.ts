@@ -1,6 +1,6 @@
 import type { AgentVerbs } from './call.ts';
 
-/** These are the effects of guest.unlock and task.stop. Their guards are tested on the real program. */
+/** The effects of guest.unlock and task.stop. Their guards are tested on the real program. */
 export const stuckVerbs = {
   'guest.unlock': {
     run({ vmid, lock }, call) {

@@ -7,12 +7,12 @@ import { localConfig } from './guest.ts';
 /** This finds the volumes of a guest among a node's ZFS data sets. */
 
 export interface GuestDataset {
-  /** This is the full name, such as `rpool/data/subvol-103-disk-0`. */
+  /** The full name, such as `rpool/data/subvol-103-disk-0`. */
   readonly dataset: string;
   readonly storage: string;
   readonly disk: SimulatedDisk;
   readonly type: 'filesystem' | 'volume';
-  /** This is the key in the guest's config, such as `rootfs` or `mp0`, and null for a guest of another node. */
+  /** The key in the guest's config, such as `rootfs` or `mp0`, and null for a guest of another node. */
   readonly role: string | null;
 }
 

@@ -47,7 +47,6 @@ function requestResult(outcome: AuditEntry | undefined): string {
   return [requestStateText({ state, left }) ?? state, stringOrEmpty(outcome.body['note'])].filter(Boolean).join(': ');
 }
 
-/** This is the result of a command that never became a request. */
 function resultWithoutRequest(entry: AuditEntry): string {
   if (entry.kind === 'read') return 'shown';
   const { body } = entry;

@@ -21,7 +21,7 @@ export async function readGuestBackups(reader: ClusterReader, guest: GuestOnNode
 }
 
 /**
- * This is for a command that cannot do without a backup. It waits for the storage of `volid`, or for every storage if
+ * For a command that cannot do without a backup. It waits for the storage of `volid`, or for every storage if
  * the others have no backup, and refuses if that stays unread.
  */
 export async function readNeededBackups(

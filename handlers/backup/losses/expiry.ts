@@ -9,7 +9,7 @@ import {
   retentionPeriodsIn,
 } from '../../../src/core/pve/retention.ts';
 
-/** This is what matters of a job here: each run adds a backup, and then prunes by this rule. */
+/** What matters of a job here: each run adds a backup, and then prunes by this rule. */
 export interface PruningJob {
   readonly schedule: string;
   readonly keep: BackupRetention;

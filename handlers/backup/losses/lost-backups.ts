@@ -12,7 +12,7 @@ import { withoutOtherClusters } from '../inventory/owners.ts';
 import { BackupStorages, backupJobStorage } from '../inventory/storages.ts';
 import { BackupExpiry, type PruningJob } from './expiry.ts';
 
-/** These are the enabled jobs that take a guest before a change, and after it. An unchanged job is the same object in both. */
+/** The enabled jobs that take a guest before a change, and after it. An unchanged job is the same object in both. */
 export interface JobsOfGuest {
   /** It has the node where it is afterwards. */
   readonly guest: Guest;

@@ -23,8 +23,6 @@ import {
 import { missingReplicaLines } from './replication.ts';
 import { loginSeenBy } from './ssh-readiness.ts';
 
-/** These are the cards of `ct create`: the plan that people approve, and the result. */
-
 type CreatePlan = Plan<CtCreateIntent>;
 
 export function ctCreatePreview(plan: CreatePlan): PlanPreview {

@@ -2,7 +2,7 @@ import type { SshNeed } from '../../../src/core/node-program/guest-logins.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { ThroughNodeIntent } from '../../backup/job-changes/steps.ts';
 
-/** This is everything that people approve of a new container. It is stored with the plan, so its names stay. */
+/** Everything that people approve of a new container. It is stored with the plan, so its names stay. */
 export type CtCreateIntent = ThroughNodeIntent &
   NetworkIntent & {
     readonly node: string;

@@ -4,8 +4,6 @@ import type { RunRecord } from '../../../src/core/plans/request.ts';
 import type { CtCreateIntent, NetworkIntent } from './intent.ts';
 import { describeLink } from './network-request.ts';
 
-/** This is what the cards of `ct create` say about the network. */
-
 const LEASE_WORDS: Readonly<Record<string, string>> = { dhcp: 'DHCP', auto: 'SLAAC' };
 
 function settingsOf({ address, gateway, address6 = 'none', gateway6 = 'none' }: NetworkIntent) {

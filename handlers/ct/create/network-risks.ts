@@ -28,8 +28,6 @@ import {
   readLeasedSubnets,
 } from './networks-in-sight.ts';
 
-/** These are the dangers of a new container's network. */
-
 /** A config that says nothing has this rule, which nobody chose for the site. */
 const DEFAULT_RULE = '10.1.0.{vmid}/24';
 

@@ -191,7 +191,7 @@ function contentKeys(versions: readonly SourcedVersion[]): ReadonlyMap<SourcedVe
   return keys;
 }
 
-/** This is a union-find over keys: all keys of one content lead to the same root. */
+/** A union-find over keys: all keys of one content lead to the same root. */
 class ContentGroups {
   readonly #parents = new Map<string, string>();
 

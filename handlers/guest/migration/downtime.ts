@@ -52,7 +52,7 @@ export function estimateBytesToCopy({ type, volumes, disk = 0 }: GuestDetail, { 
 /** Seconds that copying takes, at the speed that is known, or at a careful guess. */
 export const secondsToCopy = (bytes: number, speed = GIGABIT_SPEED): number => bytes / speed;
 
-/** This is a guess on the slow side of all that a move does besides copying. */
+/** A guess on the slow side of all that a move does besides copying. */
 const SECONDS_PER_MOVE = 30;
 
 /** Guesses how long these moves take, one after the other. */

@@ -10,7 +10,7 @@ import { mergeVerdicts, type PlacementVerdict } from './verdict.ts';
 import { checkVlanTags } from './vlans.ts';
 
 /**
- * This is the one answer to "can it run there?", however the guest gets there. Proxmox checks hardly any of this before
+ * The one answer to "can it run there?", however the guest gets there. Proxmox checks hardly any of this before
  * it moves or restores a guest: it finds out when the start fails. Nothing is read here (equipment.ts does that), so a
  * caller may count in guests that are on their way.
  *

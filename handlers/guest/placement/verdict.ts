@@ -13,7 +13,7 @@ export interface PlacementVerdict {
 export interface PlacementObstacle {
   /** The code is the kind, and after a colon what it is about: `offline`, `storage:tank`, `bridge:vmbr1` … */
   readonly code: string;
-  /** This is a sentence without its full stop. */
+  /** A sentence without its full stop. */
   readonly why: string;
   /** What would help, apart from choosing another node. */
   readonly next?: CardText;

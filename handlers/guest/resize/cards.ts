@@ -14,8 +14,6 @@ import type { DiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
 import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';
 
-/** These are the cards of a resize, before and after the run. */
-
 function formatSize(key: SizeKey, value = 0): string {
   if (key === 'cores') return countOf(value, 'core');
   return value === 0 ? 'none' : formatMiB(value);

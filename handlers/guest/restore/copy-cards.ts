@@ -9,8 +9,6 @@ import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
 import { putBackRawLinesCommand } from './root-commands.ts';
 
-/** These are the cards of a restore as a copy, before and after the run. */
-
 type CopyPlan = Plan<CopyIntent>;
 
 export function restoredGuestType({ steps }: Pick<Plan, 'steps'>): GuestType {

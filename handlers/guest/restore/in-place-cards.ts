@@ -12,8 +12,6 @@ import { emptyDisksLines, summarizeRawLineKeys } from './left-out.ts';
 import { oldCopiesLines, oldCopiesOffers } from './old-copies.ts';
 import { putBackRawLinesCommand } from './root-commands.ts';
 
-/** These are the cards of a restore under the old vmid, before and after the run. */
-
 export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): PlanPreview {
   const { back, backup, newerLines = [], rawLines = [], safety } = plan.intent;
   const settings =

@@ -9,7 +9,7 @@ export interface EmptiedNode {
   readonly node: string;
   /** With `emptying` and `going-off`, a run is at that very part. With `maintenance`, only HA says so. */
   readonly state: 'emptied' | 'emptying' | 'going-off' | 'maintenance';
-  /** This is a sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
+  /** A sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
   readonly why: string;
   readonly next: CardText;
 }

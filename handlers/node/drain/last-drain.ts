@@ -7,7 +7,7 @@ import { mayBeOwnWork, wasLeftAlone } from '../../../src/core/plans/own-work.ts'
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/plans/request.ts';
 
-/** This is the stored reason of the silence while a node is away. `node return` finds that silence again by it. */
+/** The stored reason of the silence while a node is away. `node return` finds that silence again by it. */
 export const DRAIN_SILENCE_REASON = 'it was emptied before';
 
 export const nodeCommandOffer = (verb: string, command: string, node: string): CommandOffer => ({

@@ -9,7 +9,7 @@ import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { nodeReturnOffer } from './last-drain.ts';
 
-/** These are reason codes of a lapse. Reasons that lie with the other nodes have the codes that `node drain` checks. */
+/** Reason codes of a lapse. Reasons that lie with the other nodes have the codes that `node drain` checks. */
 const guestReason = ({ vmid }: Guest): string => `guest:${vmid}`;
 const WENT_OFF = 'off';
 

@@ -14,7 +14,7 @@ import type { DrainMove, StuckGuest } from './placement.ts';
 
 interface LeavingGuests {
   readonly moves: readonly DrainMove[];
-  /** These are shut down. */
+  /** The guests that are shut down. */
   readonly stuck: readonly StuckGuest[];
   readonly stoppedMoves: readonly DrainMove[];
 }

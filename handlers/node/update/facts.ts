@@ -76,7 +76,7 @@ function packageFacts(stages: readonly UpdateStage[]): readonly Fact[] {
   return facts;
 }
 
-/** These are guesses on the slow side, and were not measured. */
+/** Guesses on the slow side, not measured. */
 const SECONDS_PER_PACKAGE = 4;
 const DOWNLOAD_BYTES_PER_SECOND = 5 * MIB;
 /** The firmware of a server alone takes minutes. */

@@ -132,7 +132,7 @@ function keptConfigLines(states: readonly TurnState[]): readonly string[] {
   });
 }
 
-/** This is what needrestart said after the installation, which a reboot has made void. */
+/** What needrestart said after the installation, which a reboot has made void. */
 function oldServiceLines(states: readonly TurnState[]): readonly string[] {
   const found = states.flatMap(({ turn, outcome, reboot }) => {
     const says = mayHaveRebooted(reboot) ? undefined : describeOldServices(outcome?.needrestart ?? null);

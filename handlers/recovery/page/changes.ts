@@ -5,7 +5,7 @@ import { type RecoveryPlan, recoveryGuestLabel } from './page.ts';
 import { systemRecoveryNotes } from './systems-section.ts';
 
 /**
- * This is what a plan says of each guest, node, system and backup storage. It is stored, to find what is new in the next
+ * What a plan says of each guest, node, system and backup storage. It is stored, to find what is new in the next
  * plan. `mark` is a hash of the entry's lines.
  */
 export type RecoveryEntries = Readonly<Record<string, { readonly says: string; readonly mark: string }>>;

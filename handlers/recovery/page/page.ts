@@ -261,7 +261,7 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   return [...reason, ' No backup was found.'];
 }
 
-/** This is for people who want to know what they lose before they start a replica. */
+/** For people who want to know what they lose before they start a replica. */
 const HOW_TO_SEE_AGE: readonly DocumentWord[] = [
   '. To see when the copies were made: ',
   code('zfs list -t snapshot -o creation,name | grep __replicate_'),

@@ -9,7 +9,6 @@ import { type RuleFacts, readRuleFacts } from './facts.ts';
 import { type CheckedGuest, checkGuestAgainstRules } from './of-guest.ts';
 import { findOldSnapshots } from './old-snapshots.ts';
 
-/** This is the result of checking all visible guests against the house rules. */
 export interface GuestRulesReport {
   readonly facts: RuleFacts;
   /** The guest with most breaches comes first. */

@@ -94,7 +94,7 @@ export async function findSnapshotWork(guests: readonly Guest[], context: Snapsh
 
 const currentHour = ({ clock }: SnapshotWorkContext): number => Math.floor(clock.now() / toMs(HOUR));
 
-/** This is the store's name for the lock that a run holds. */
+/** The store's name for the lock that a run holds. */
 const lockOf = (cluster: string, vmid: number): string => `lock:${guestLock(cluster, vmid)}`;
 
 interface GuestResult {
@@ -139,7 +139,7 @@ async function workOf(guest: Guest, keep: SnapshotRetention, context: SnapshotWo
   return { left: skipped, work: { guest, make: toCreate, remove: toDelete } };
 }
 
-/** This is more than any clock drifts. */
+/** More than any clock drifts. */
 const MAX_CLOCK_DIFFERENCE_MS = toMs(10 * MINUTE);
 
 /**

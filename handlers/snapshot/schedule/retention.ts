@@ -14,7 +14,7 @@ export function scheduledSnapshotName(kind: SnapshotClass, at: number): string {
   return `bascule-${kind}-${DateTime.fromSeconds(at, { zone: 'utc' }).toFormat("yyyyMMdd'T'HHmm")}`;
 }
 
-/** This is the first line of a snapshot's description; the run's marker follows it. */
+/** The first line of a snapshot's description; the run's marker follows it. */
 export const scheduledSnapshotNote = (kind: SnapshotClass): string => `scheduled ${kind}`;
 
 /** Returns a class only when name, description and marker all say that the schedule made the snapshot. */

@@ -17,7 +17,7 @@ export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader, logi
   return readAllowedAccounts(guest, nodes, login);
 }
 
-/** This is for a plan that has checked root's permission already, and refuses with a title of its own. */
+/** For a plan that has checked root's permission already, and refuses with a title of its own. */
 export function readAllowedAccounts(guest: Guest, nodes: NodeReader, login?: string): Promise<GuestAccounts> {
   return nodes.accounts(guest.node, guest.vmid, login, callTimeLimit(guest).seconds);
 }

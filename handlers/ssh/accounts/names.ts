@@ -3,7 +3,7 @@ import { isPlaceholderName } from '../../../src/core/node-program/guest-logins.t
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /**
- * These are accounts and groups of Debian, Ubuntu and Red Hat. Groups count too, because useradd makes a group with the
+ * Accounts and groups of Debian, Ubuntu and Red Hat. Groups count too, because useradd makes a group with the
  * account's name, and some of those give rights.
  */
 const SYSTEM_NAMES = new Set(

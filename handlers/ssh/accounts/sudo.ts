@@ -37,7 +37,7 @@ export function describeKeptSudo(user: SudoSources): string | undefined {
   return user.sudoers && 'file' in user.sudoers ? `keeps its sudo from ${user.sudoers.file}` : undefined;
 }
 
-/** These are the dangers of a grant without sudo. Many single commands are a way to root too. */
+/** The dangers of a grant without sudo. Many single commands are a way to root too. */
 export function foreignSudoRisks(user: SudoSources): readonly PlanRisk[] {
   const { name, sudoers } = user;
   const group = rootGroup(user);

@@ -10,7 +10,7 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
 import { splitDiskAndSnapshotUsage } from './snapshots.ts';
 
-/** These are the disks of one vmid on a storage, and what ZFS says of them where the node can be asked. */
+/** The disks of one vmid on a storage, and what ZFS says of them where the node can be asked. */
 interface Disks {
   readonly all: readonly StoredVolume[];
   readonly zfs: ZfsSnapshots | undefined;

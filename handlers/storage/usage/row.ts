@@ -3,7 +3,7 @@ import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/c
 import type { StorageUse, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 
-/** This is one row of `storage space`: something that uses space. */
+/** One row of `storage space`: something that uses space. */
 export interface UsageRow {
   readonly what: string;
   readonly bytes: number;

@@ -10,11 +10,11 @@ import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/t
 import { joinText } from '../../../src/core/text/parts.ts';
 import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
 
-/** This is the card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
+/** The card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
 
 const MAX = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12, commands: 8 };
 
-/** These are the vmids that the asker may see, or undefined where the cluster did not list its guests. */
+/** The vmids that the asker may see, or undefined where the cluster did not list its guests. */
 type Visible = ReadonlySet<number> | undefined;
 
 /** `statuses` are the reports of one system, the worst first. */

@@ -15,8 +15,6 @@ import { describeNewSettings } from '../../guest/settings/changes.ts';
 import type { VmCreateIntent } from './intent.ts';
 import { vmSetupLines } from './setup.ts';
 
-/** These are the cards of `vm create`: the plan that people approve, and the result. */
-
 type CreatePlan = Plan<VmCreateIntent>;
 
 export function vmCreatePreview(plan: CreatePlan): PlanPreview {

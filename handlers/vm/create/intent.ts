@@ -1,7 +1,7 @@
 import type { CtCreateIntent, NetworkIntent, RedundancyIntent, SetupScriptIntent } from '../../ct/create/intent.ts';
 import type { SettingChange } from '../../guest/settings/row.ts';
 
-/** This is everything that people approve of a new VM. It is stored with the plan, so its names stay. */
+/** Everything that people approve of a new VM. It is stored with the plan, so its names stay. */
 export type VmCreateIntent = NetworkIntent &
   RedundancyIntent &
   Pick<CtCreateIntent, 'through' | 'backupJob'> & {

@@ -141,7 +141,7 @@ const withAccess = (step: PlannedStep, { vmid, owner }: VmCreateIntent): Planned
   causes: [{ kind: 'access', how: 'give', vmid, givenTo: owner.id }],
 });
 
-/** These are the only settings that a clone takes in its own call. */
+/** The only settings that a clone takes in its own call. */
 function identitySettings({ intent, owner }: NewVm, { asker }: PlanContext): Settings {
   const description = `Made for ${asker.id} by Bascule\n${vmOwnerNote(owner)}\n${RUN_MARKER}`;
   const settings = { name: intent.hostname, description };

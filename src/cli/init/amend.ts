@@ -15,7 +15,7 @@ interface Amendment {
 
 const NOTHING: Amendment = { label: 'nothing', hint: 'check the config', applies: () => true, run: () => undefined };
 
-/** These are steps of their own, since options lead to them too. */
+/** Steps of their own, since options lead to them too. */
 export interface MenuSteps {
   readonly cluster: InitStep;
   readonly backupServer: InitStep;

@@ -11,7 +11,7 @@ import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { hostOfUrl } from './root-scripts.ts';
 import type { Prompter, RootScripts } from './types.ts';
 
-/** These are the backup storages that a reading token may not list. */
+/** The backup storages that a reading token may not list. */
 export interface UnlistedStorages {
   readonly tokenId: string;
   readonly storages: readonly StorageConfigRow[];

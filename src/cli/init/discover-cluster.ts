@@ -6,11 +6,9 @@ import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
 
-/**
- * This is what the first node knows of the cluster. It is asked with the token, over a certificate that was compared.
- */
+/** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
 export interface DiscoveredCluster {
-  /** This is the name of the cluster in Proxmox, or that of the only node. */
+  /** The name of the cluster in Proxmox, or that of the only node. */
   readonly name: string;
   readonly zone: string | undefined;
   readonly urls: readonly string[];
@@ -28,7 +26,7 @@ interface CertificateInfo {
   readonly san?: readonly string[];
 }
 
-/** These are the addresses at which a node proves its identity, by the kind of proof. */
+/** The addresses at which a node proves its identity, by the kind of proof. */
 interface NodeAddresses {
   readonly node: string;
   /** At this address, a public authority has signed the certificate. */

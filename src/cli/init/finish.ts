@@ -31,7 +31,7 @@ export const serviceQuestionStep = (onAnswer: (isWanted: boolean) => void): Init
 
 export interface InitOutcome {
   readonly wantsService: boolean;
-  /** This says how the running bot gets its new secret, if there is one. */
+  /** How the running bot gets its new secret, if there is one. */
   readonly switchOver?: SwitchOver;
   /** A replaced secret is not yet known to be revoked. */
   readonly hasOldSecrets?: boolean;

@@ -1,7 +1,7 @@
 import { chatOfAddress, isHttpsOrLoopback, type PagerService } from '../../config/schema-pagers.ts';
 import type { PagerTarget } from '../../incidents/pager-services/format.ts';
 
-/** This is what a pasted text says about its service. Without `service`, the address could be of any. */
+/** What a pasted text says about its service. Without `service`, the address could be of any. */
 export type PastedPager = Pick<PagerTarget, 'service' | 'url' | 'fields'> | { readonly problem: string };
 
 const TELEGRAM_API = 'https://api.telegram.org';

@@ -30,7 +30,7 @@ export function parseProxmoxAddress(text: string, usualPort = PROXMOX_PORT): str
 }
 
 export interface ServerCertificate {
-  /** This is the SHA-256 fingerprint, written as `AA:BB:…`. */
+  /** The SHA-256 fingerprint, written as `AA:BB:…`. */
   readonly fingerprint: string;
   /** An authority has signed the certificate for this address, so nobody needs to compare it. */
   readonly isKnown: boolean;

@@ -14,7 +14,7 @@ import type { ConfigDraft, Prompter, RootScript, RootScriptOffer, RootScriptOutc
 
 /** `bascule init` offers to run its scripts on the nodes through the admin's own login, so that nobody has to paste. */
 
-/** This is how the admin reaches one cluster or Backup Server. */
+/** How the admin reaches one cluster or Backup Server. */
 interface Access {
   readonly session: AdminSession;
   admin: AdminSetting;

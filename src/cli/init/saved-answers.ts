@@ -5,7 +5,7 @@ export interface SavedAnswers {
   get(name: string): string | undefined;
   keep(name: string, answer: string, question: string): void;
   list(): readonly { readonly name: string; readonly question: string; readonly answer: string }[];
-  /** This is the config before the first of these answers: empty if there was none, undefined if that is not known. */
+  /** The config before the first of these answers: empty if there was none, undefined if that is not known. */
   readonly configBefore: string | undefined;
   /** Drops the answers, and still remembers the config before them. */
   clear(): void;

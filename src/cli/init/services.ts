@@ -7,7 +7,7 @@ import { obtainDiscordToken, setUpDiscordChat } from './discord.ts';
 import { obtainSlackTokens, SLACK_API, setUpSlackChat } from './slack.ts';
 import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
-/** This holds what `bascule init` does differently for each chat service. */
+/** What `bascule init` does differently for each chat service. */
 interface ServiceSetup {
   /** Asks for the tokens, the channel for alerts and, if wanted, the first admin. */
   setUp(prompter: Prompter, draft: ConfigDraft, asksPerson: boolean): Promise<ChatSetupResult>;
@@ -16,7 +16,7 @@ interface ServiceSetup {
   readonly requiredSetting: string;
   findPeople(draft: ConfigDraft, typed: string): Promise<readonly NamedChatEntity[]>;
   findChannels(draft: ConfigDraft): Promise<readonly NamedChatEntity[]>;
-  /** This says where people read the name of a colleague. */
+  /** Where people read the name of a colleague. */
   readonly showsNamesIn: string;
 }
 

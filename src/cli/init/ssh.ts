@@ -100,7 +100,7 @@ function writeShell(draft: ConfigDraft, cluster: string, { keyFile, nodes, skipp
 const withoutUsualPort = <T extends { readonly port: number }>({ port, ...more }: T) =>
   port === 22 ? more : { ...more, port };
 
-/** This is the default of `house.ssh.jump.account`. */
+/** The default of `house.ssh.jump.account`. */
 const JUMP_ACCOUNT = 'bascule-jump';
 
 /** The bot reaches Proxmox at an address of a node, and not through a tunnel or a proxy. */

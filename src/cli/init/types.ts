@@ -8,14 +8,14 @@ export interface InitQuestion {
   readonly name: string;
   /** The question itself fits in one line. */
   readonly asks: string;
-  /** This is shown above the question, and says how to find the answer. */
+  /** Shown above the question, to say how to find the answer. */
   readonly help?: string;
   readonly example?: string;
-  /** This is taken for an empty answer, and when there is neither a flag nor a person. */
+  /** Taken for an empty answer, and when there is neither a flag nor a person. */
   readonly initial?: string;
   /** Enter or "no" leaves the question, and the answer is empty. No answer to it is remembered for the next time. */
   readonly canBeLeft?: boolean;
-  /** This is saved instead of the answer when the typed words alone would not say what was agreed to. */
+  /** Saved instead of the answer when the typed words alone would not say what was agreed to. */
   readonly remember?: string;
   /**
    * Says in a sentence what is wrong with the answer, or resolves undefined. `isFlag` means that the answer was not
@@ -52,7 +52,7 @@ export interface Prompter {
 
 export interface RootScript {
   readonly script: string;
-  /** These are the addresses to log in to, by the name that stands before their output. */
+  /** The addresses to log in to, by the name that stands before their output. */
   readonly hosts: ReadonlyMap<string, string>;
   /** The bot's own jump host serves the admin too, unless `--via` names another. */
   readonly via?: string | undefined;
@@ -65,7 +65,6 @@ export interface RootScript {
 }
 
 export interface RootScriptOffer extends RootScript {
-  /** This is the name of the question. */
   readonly name: string;
   /** This shows what the script does. */
   readonly help: string;
@@ -77,7 +76,7 @@ export interface RootScriptOffer extends RootScript {
 
 export interface RootScriptOutcome {
   readonly answer: 'yes' | 'no' | 'skip';
-  /** This is the output of the hosts where the script has succeeded. */
+  /** The output of the hosts where the script has succeeded. */
   readonly printed: string;
 }
 
@@ -102,7 +101,7 @@ export interface MeantCluster {
 
 /** The steps of one run share this. */
 export interface InitRun {
-  /** This is the path of the config. */
+  /** The path of the config. */
   readonly file: string;
   readonly flags: InitValues;
   /** A script may give secrets here. */
@@ -144,7 +143,7 @@ export interface ConfigDraft {
 
 export interface InitStep {
   readonly name: string;
-  /** This is printed above the step's questions. */
+  /** Printed above the step's questions. */
   readonly heading: string;
   /** Whether the config has it already. Such a step is left out when `init` is taken up again. */
   isDone(draft: ConfigDraft): boolean;
@@ -155,7 +154,7 @@ export interface InitStep {
 export interface ChatSetupResult {
   /** This becomes an entry of `alerts:`. */
   readonly alert: Readonly<Partial<Record<ChatService, string>>>;
-  /** This is the channel as people call it, such as `#ops`. */
+  /** The channel as people call it, such as `#ops`. */
   readonly channel: string;
   /** The person who sets the bot up; absent when the config has people already. */
   readonly person?: {

@@ -64,7 +64,7 @@ export async function refuseUnusedFlags(
 /** Each of these runs a step, or decides how the run ends. */
 const STEP_FLAGS: readonly FlagName[] = ['changes', 'ssh', 'wake', 'service', 'no-start'];
 
-/** These are the cluster that the run is about, or else all. */
+/** The cluster that the run is about, or else all. */
 const clustersOf = ({ draft, meant }: Outcome) =>
   clustersInDraft(draft).filter(({ name }) => name === (meant.name ?? name));
 

@@ -78,7 +78,7 @@ type Case = z.output<typeof caseSchema>;
 
 export interface PolicyTestResult {
   readonly says: string;
-  /** This says what came instead. It is undefined when the case came out as expected. */
+  /** What came instead. It is undefined when the case came out as expected. */
   readonly wrong?: string;
 }
 

@@ -17,7 +17,7 @@ export type LoginsByNode = ReadonlyMap<string, AdminLogin>;
 
 export interface ChosenNodes {
   readonly cluster: string;
-  /** These are all nodes and copy hosts of the cluster. */
+  /** All nodes and copy hosts of the cluster. */
   readonly logins: LoginsByNode;
   readonly chosen: LoginsByNode;
 }

@@ -47,7 +47,7 @@ export type ScriptResult =
 const SSH_REFUSES = /Permission denied \(|Host key verification failed|Could not resolve|Too many authentication/;
 const SUDO_WANTS_TERMINAL = /^sudo: .*\btty\b/m;
 
-/** These are the words of ssh, sudo and the shell, each with what to do about them. */
+/** The words of ssh, sudo and the shell, each with what to do about them. */
 const LOGIN_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/Host key verification failed/, 'ssh does not trust its host key. Log in there with ssh once, and compare the key'],
   [/sudo.*(not found|No such file)|not found: sudo/, 'sudo is not installed. As root there: apt-get install sudo'],

@@ -10,7 +10,7 @@ import { fail } from '../../core/failure.ts';
  * is sent only when the other side asks for it. `ssh` asks for its own passwords and new host keys at the terminal.
  */
 export interface SshCall {
-  /** These are the arguments of `ssh` up to the host. */
+  /** The arguments of `ssh` up to the host. */
   readonly destination: readonly string[];
   readonly script: string;
   /** `terminal` is for a sudo with `requiretty`. */

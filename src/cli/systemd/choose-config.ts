@@ -15,7 +15,7 @@ import { readLoosely, storeFileIn } from './secret-files.ts';
 
 export interface ConfigWish {
   readonly verb: string;
-  /** This is the config that the verb would use on a machine without the service. */
+  /** The config that the verb would use on a machine without the service. */
   readonly config: string;
   /** It was given with `--config` or `BASCULE_CONFIG`. */
   readonly isNamed: boolean;

@@ -16,7 +16,7 @@ export interface InstalledService {
   readonly environment: Readonly<Record<string, string>>;
   /** A drop-in names the program, so a new unit does not change it. */
   readonly isStartOverridden: boolean;
-  /** These are the package that the unit starts, and the folder in which that was installed. */
+  /** The package that the unit starts, and the folder in which that was installed. */
   readonly programFolders: readonly string[];
   /** systemd reads these files for the bot. */
   readonly namedPaths: readonly string[];
@@ -27,7 +27,7 @@ export interface MoveNote {
   readonly config: string;
   /** Each is deleted once its copy exists. A note of 0.4.0 or older has neither list. */
   readonly originals?: readonly { readonly path: string; readonly copy: string }[];
-  /** These are all files with secrets that the config names, also those that are not Bascule's to delete. */
+  /** All files with secrets that the config names, also those that are not Bascule's to delete. */
   readonly secrets?: readonly string[];
 }
 

@@ -37,7 +37,7 @@ import { planRetirement } from './retire.ts';
  */
 
 export interface OldInstallation {
-  /** This is the whole path of its config. */
+  /** The whole path of its config. */
   readonly file: string;
   readonly config: Config;
 }

@@ -33,7 +33,7 @@ export function servicePlaces() {
 /** A file of this name marks a config that was moved to the service. Up to 0.4.0, it was the config itself. */
 export const retiredNameOf = (path: string): string => `${path}.moved`;
 
-/** This is how sd_booted(3) knows it. */
+/** How sd_booted(3) knows it. */
 export const isSystemdRunning = (): boolean => existsSync(systemPath('/run/systemd/system'));
 
 export const isInside = (path: string, folder: string): boolean =>

@@ -5,7 +5,7 @@ import type { ProgramFiles } from './program.ts';
 
 export interface UnitNeeds {
   readonly program: ProgramFiles;
-  /** This is `audit.anchor.file`. */
+  /** `audit.anchor.file`. */
   readonly anchor: string | undefined;
   /** The bot listens on these ports. */
   readonly ports: readonly number[];

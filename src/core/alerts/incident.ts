@@ -230,7 +230,7 @@ export interface TestAlertResult {
   readonly quietUntil?: number;
   /** If it was not posted, this says why. */
   readonly failed?: string | undefined;
-  /** This is what a pager answered when it took the alert. */
+  /** What a pager answered when it took the alert. */
   readonly answer?: string;
   /** It says which part of the card the platform did not accept. */
   readonly note?: string | undefined;

@@ -114,7 +114,7 @@ export function returnSecondLines(node: string, after: readonly string[]): CardT
   ];
 }
 
-/** This is why a node must not rejoin although HA has not taken its guests yet. */
+/** Why a node must not rejoin although HA has not taken its guests yet. */
 export const SOON_AT_RISK =
   'If HA starts the guests from their replicas, the node’s return will delete their newest changes';
 
@@ -126,5 +126,5 @@ export function keepOffText({ node, alert, isSoon }: KeepOffOrder, followsLabel 
   return cardText`${order}. When it rejoins the cluster, the lost changes that only it has can be deleted (${link}).`;
 }
 
-/** This is the order for places that take plain words only. */
+/** The order for places that take plain words only. */
 export const keepOffLine = (order: KeepOffOrder): string => cardTextAsString(keepOffText(order));

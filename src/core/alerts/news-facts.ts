@@ -1,6 +1,6 @@
 import type { EndangeredCopy } from '../ha/endangered-copy.ts';
 
-/** These are the facts that code decides by. They are stored with alerts. All times are epoch seconds. */
+/** The facts that code decides by. They are stored with alerts. All times are epoch seconds. */
 
 export interface GuestName {
   readonly vmid: number;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** This is the script that `backup test` runs in its copy, and how its report is read. */
+/** The script that `backup test` runs in its copy, and how its report is read. */
 
 /** A guest may bring its own check: only its owners know when their application works. */
 const OWN_CHECK = '/etc/bascule/backup-check';

@@ -6,9 +6,7 @@ import type { NightCodes } from '../chat/picture.ts';
  * How the backups of each guest went, night by night. A night lasts from noon to noon, and has the date of its morning.
  */
 
-/**
- * This is one more than the calendar shows, because in the afternoon the next night has begun and has no results yet.
- */
+/** One more than the calendar shows, because in the afternoon the next night has begun and has no results yet. */
 export const NIGHTS_KEPT = 31;
 
 export interface BackupNights {

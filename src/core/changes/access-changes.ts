@@ -10,7 +10,7 @@ import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../store/kept-records.ts';
 
 type Direction = 'give' | 'end';
 
-/** These are the fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
+/** The fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
 const grantSchema = z.object({
   fingerprints: z.array(z.string()),
   sudo: z.boolean(),

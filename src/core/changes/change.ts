@@ -219,7 +219,7 @@ export interface ChangedGuest {
   readonly mayBeIn?: readonly string[];
   /** It is `unknown` where the configuration cannot be read, as on a node that is off. */
   readonly protected: boolean | 'unknown';
-  /** This is usually the MAC address of net0 (`guestIdentityOf`). A later guest with the same vmid has another. */
+  /** Usually the MAC address of net0 (`guestIdentityOf`). A later guest with the same vmid has another. */
   readonly identity?: string;
   /** It is not part of the fingerprint, since a guest may gain or lose it. `isAsApproved` compares it. */
   readonly pveIdentity?: PveIdentity;

@@ -14,7 +14,7 @@ export interface PlanCheck<K extends ChangeKind = ChangeKind> {
   /** The name of its file. */
   readonly name: string;
   readonly effects?: readonly EffectName[];
-  /** This is for a check that reads the details of a change, such as the target of a move. */
+  /** For a check that reads the details of a change, such as the target of a move. */
   readonly kinds?: readonly K[];
   /** A change that opts out of this default check is left out. */
   readonly unlessSkipped?: DefaultCheck;

@@ -21,7 +21,7 @@ import { hasStages, mergeRisksOfStages, stagesOfPlan } from './stages.ts';
 import { changesOfPlan } from './step-changes.ts';
 
 /**
- * This is the only way to get a plan. The command drafts it, and then every check that its changes call for runs. The
+ * The only way to get a plan. The command drafts it, and then every check that its changes call for runs. The
  * first refusal is thrown.
  */
 export async function makeCheckedPlan(

@@ -3,7 +3,7 @@ import type { Plan } from '../plans/plan.ts';
 import type { ChangeKind } from './change.ts';
 import { changesOfPlan } from './step-changes.ts';
 
-/** These are guesses on the slow side, and were not measured. */
+/** Guesses on the slow side, not measured. */
 const USUAL_SECONDS = 10;
 const SECONDS_BY_KIND: Partial<Record<ChangeKind, number>> = {
   record: 0,

@@ -13,7 +13,7 @@ import type { Picture } from './picture.ts';
 export interface Card {
   readonly title: string;
   readonly tone: Tone;
-  /** These are short, and the most important comes first. */
+  /** Short lines, the most important first. */
   readonly lines?: readonly CardText[];
   readonly facts?: readonly CardFact[];
   readonly table?: Table;

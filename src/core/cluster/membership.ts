@@ -22,7 +22,7 @@ export interface Membership {
   readonly qdeviceUnknown?: true;
   /** The node that was asked knows of no QDevice, and no other node could be asked. */
   readonly qdeviceUnconfirmed?: true;
-  /** These are the votes that exist, those that are present, and those that quorum needs: floor(expected / 2) + 1. */
+  /** The votes that exist, those that are present, and those that quorum needs: floor(expected / 2) + 1. */
   readonly expected: number;
   readonly present: number;
   readonly needed: number;

@@ -16,7 +16,7 @@ export interface LinesToType {
   readonly lines: readonly string[];
 }
 
-/** This is for work that takes choices, or where a line could be outdated and do harm by the time it is pasted. */
+/** For work that takes choices, or where a line could be outdated and do harm by the time it is pasted. */
 export interface PlaceInProxmox {
   readonly does: string;
   /** The way through Proxmox's web page: `Datacenter → Backup`. */

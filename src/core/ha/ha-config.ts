@@ -17,7 +17,7 @@ export interface HaConfig {
   readonly resources: readonly HaResourceRow[];
   readonly rules: readonly HaRuleRow[];
   readonly groups: readonly HaGroupRow[];
-  /** These are all nodes of the cluster, since a rule may name only those to avoid. */
+  /** All nodes of the cluster, since a rule may name only those to avoid. */
   readonly nodes: readonly string[];
 }
 

@@ -16,7 +16,7 @@ import {
  * docs/internals/proxmox-behaviour.md describes how HA chooses.
  */
 
-/** This is what is known of HA at one moment. */
+/** What is known of HA at one moment. */
 export interface HaView {
   readonly services: readonly HaService[];
   /** Nothing is forecast for a service that is missing here. */

@@ -11,7 +11,7 @@ export interface NodePreference {
   readonly strict: boolean;
   /** The rule is written as these nodes to avoid, and `nodes` holds all the others. */
   readonly avoids?: readonly string[];
-  /** This says what was not understood. The other fields may then mean something else, so nothing is promised. */
+  /** What was not understood. The other fields may then mean something else, so nothing is promised. */
   readonly unknown?: string;
 }
 
@@ -39,7 +39,7 @@ export interface HaSetup {
    */
   readonly kind: 'rules' | 'groups' | 'migrating';
   readonly rules: readonly HaRule[];
-  /** This says what was not understood of a rule that may concern any guest, also a new one. */
+  /** What was not understood of a rule that may concern any guest, also a new one. */
   readonly unknown?: string;
 }
 
@@ -48,7 +48,7 @@ export interface HaRule extends NodePreference {
   readonly name: string;
   /** It applies to a group. With rules, every guest has its own setting. */
   readonly failback: boolean;
-  /** These are service ids: `ct:103`, `vm:200`. */
+  /** Service ids: `ct:103`, `vm:200`. */
   readonly guests: readonly string[];
   readonly disabled: boolean;
 }
@@ -88,7 +88,7 @@ export interface HaService {
   /** The service id: `ct:103`, `vm:200`. */
   readonly sid: string;
   readonly node: string;
-  /** These are the raw CRM state, the state that Proxmox displays, and the requested state. */
+  /** The raw CRM state, the state that Proxmox displays, and the requested state. */
   readonly crmState?: string;
   readonly state?: string;
   readonly requested?: string;
@@ -108,7 +108,7 @@ const bySid = cachePerObject((services: readonly HaService[]) => Map.groupBy(ser
 const hasState = (service: HaService | undefined, states: readonly string[]): boolean =>
   states.some((state) => service?.crmState === state || service?.state === state);
 
-/** These are the states of the CRM, those that Proxmox displays, and those that can be requested (pve-ha-manager 5.2). */
+/** The states of the CRM, those that Proxmox displays, and those that can be requested (pve-ha-manager 5.2). */
 const SERVICE_STATES = new Set([
   ...['started', 'stopped', 'request_start', 'request_start_balance', 'request_stop', 'migrate', 'relocate'],
   ...['fence', 'recovery', 'freeze', 'error', 'queued', 'starting', 'stopping', 'deleting', 'not found'],
@@ -123,7 +123,7 @@ export function describeUnknownHaState({ crmState, state, requested }: Partial<H
 
 export const haGaveUp = (service: HaService | undefined): boolean => hasState(service, ['error']);
 
-/** This is true from before a container is shut down for the move until its configuration is on the target. */
+/** True from before a container is shut down for the move until its configuration is on the target. */
 export const haIsMoving = (service: HaService | undefined): boolean =>
   hasState(service, ['migrate', 'relocate', 'request_start_balance']);
 

@@ -10,7 +10,7 @@ type Container = { readonly node: string; readonly vmid: number };
 /** A range of user ids that begins at 0 on the node, in each way that LXC reads that number. */
 const MAPS_NODE_ROOT = /^[ub]\s+\S+\s+\+?(?:0x)?0+\s/i;
 
-/** This is the rule of the node program, for which an id map that includes the node's root counts too. */
+/** The rule of the node program, for which an id map that includes the node's root counts too. */
 export const countsAsPrivileged = ({ unprivileged, rawLines = [] }: GuestSetup): boolean =>
   !unprivileged || rawLines.some(({ key, value }) => /^lxc\.id_?map$/.test(key) && MAPS_NODE_ROOT.test(value));
 

@@ -2,7 +2,7 @@ import { toMs } from '../basics/time-units.ts';
 import type { Clock } from '../clock.ts';
 import { isVersionBefore } from './version.ts';
 
-/** This is long enough for all reads of one command. */
+/** Long enough for all reads of one command. */
 const CACHE_MS = toMs(30);
 
 type WaitForNode = <T>(node: string, ask: () => Promise<T>) => Promise<T>;

@@ -10,7 +10,7 @@ import type { ProbedCluster } from './operation.ts';
 /** HA carries out an order with tasks of its own, and only those say why it failed (PVE 9.2, source). */
 
 export interface FailedTasks {
-  /** These are the status of the newest one and the error lines of its log. */
+  /** The status of the newest one and the error lines of its log. */
   readonly why: string;
   /** So many failed in a row, as far as they were looked at. */
   readonly count: number;

@@ -140,7 +140,7 @@ export const CREATE_SNAPSHOT = {
 
 type Row = z.output<typeof SnapshotsAnswer>[number];
 
-/** This holds the row of a snapshot, if there is one, and the guest's lock, which a task that was cut off leaves. */
+/** The row of a snapshot, if there is one, and the guest's lock, which a task that was cut off leaves. */
 interface SnapshotState {
   readonly row?: Row;
   readonly lock?: string;

@@ -57,7 +57,7 @@ export function revealsHidden(text: CardText, sight: GuestVisibility): boolean {
   });
 }
 
-/** This is for a text that cannot be left out, such as a title. */
+/** For a text that cannot be left out, such as a title. */
 export function redactText(text: CardText, sight: GuestVisibility): CardText {
   const parts = cardTextParts(text).map((part) => (revealsHidden([part], sight) ? HIDDEN : part));
   return cardText`${parts}`;

@@ -3,7 +3,7 @@ import type { StepRecord } from './request.ts';
 
 /** These functions read from the journal which guests a run has itself moved or stopped. */
 
-/** This is the stored result of a step that is left out, since somebody else has moved or stopped its guest. */
+/** The stored result of a step that is left out, since somebody else has moved or stopped its guest. */
 export const LEFT_ALONE = { leftAlone: true } as const;
 
 export const wasLeftAlone = ({ result }: Pick<StepRecord, 'result'>): boolean =>

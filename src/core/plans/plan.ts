@@ -229,7 +229,7 @@ export interface PlannedStep<E extends Effect = Effect> {
    */
   readonly otherwise?: string;
   /**
-   * This is asked after the step has worked, and again for a while if it says `running`. Its answer becomes the step's
+   * Asked after the step has worked, and again for a while if it says `running`. Its answer becomes the step's
    * result. It only reads and cannot fail the step, so it is not part of the fingerprint.
    */
   readonly observes?: Probe;

@@ -143,7 +143,7 @@ export const apiReads = {
     read(`the log of replication job ${id}`, ['nodes', node, 'replication', id, 'log'], { limit: 0 }),
   replicationStatus: (node: string, id: string) =>
     read(`the state of replication job ${id}`, ['nodes', node, 'replication', id, 'status']),
-  /** This is what the guest has now, without what is pending. */
+  /** What the guest has now, without what is pending. */
   currentConfig: (node: string, type: GuestType, vmid: number) =>
     read(`the configuration of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'config'], { current: 1 }),
   /** What is pending stands here as if it were so. */

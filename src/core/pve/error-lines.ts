@@ -62,7 +62,7 @@ const MAX_COMMAND_LENGTH = 70;
 
 interface Message {
   readonly kind: 'error' | 'echo' | 'other';
-  /** These are its first line and those that continue it. */
+  /** Its first line and those that continue it. */
   readonly lines: string[];
 }
 

@@ -1,6 +1,6 @@
 import type { GuestType, Volume } from '../cluster/guests.ts';
 
-/** This is enough to address a guest in the API, and to name it on a card. */
+/** Enough to address a guest in the API, and to name it on a card. */
 export interface GuestRef {
   readonly node: string;
   readonly type: GuestType;

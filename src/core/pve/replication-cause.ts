@@ -31,7 +31,7 @@ interface KnownCause {
 }
 
 export interface ReplicationCause extends KnownCause {
-  /** These are the first errors, in Proxmox's words. */
+  /** The first errors, in Proxmox's words. */
   readonly quote: string;
 }
 

@@ -34,10 +34,7 @@ export function privilegesOfAddedRole(
   return [...new Set([...auditPrivilegesAt(path), ...inheritedPrivileges(held, path), ...wanted])].sort();
 }
 
-/**
- * These are the privileges of `/` that reach this path and mean something there, such as `VM.GuestAgent.Audit` on
- * `/vms`.
- */
+/** The privileges of `/` that reach this path and mean something there, such as `VM.GuestAgent.Audit` on `/vms`. */
 function inheritedPrivileges(held: TokenPrivileges, path: string): readonly string[] {
   const [family] = auditPrivilegesAt(path).map((name) => name.slice(0, name.indexOf('.') + 1));
   const heldThere = held.get(path) ?? held.get(path.split('/', 2).join('/'));

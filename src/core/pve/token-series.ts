@@ -3,7 +3,7 @@ export const TOKEN_GENERATION_MARK = '-gen';
 
 const GENERATION = new RegExp(`${TOKEN_GENERATION_MARK}\\d+$`);
 
-/** This is the name or id that a token shares with its successors. */
+/** The name or id that a token shares with its successors. */
 export const tokenSeriesOf = (tokenId: string): string => tokenId.replace(GENERATION, '');
 
 /** A task keeps the id of the token that started it, also after that token was replaced. */

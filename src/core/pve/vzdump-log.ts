@@ -23,7 +23,7 @@ export interface GuestBackup {
   bytes: number | null;
   archive: string | null;
   error?: string;
-  /** This is the whole error line, where `error` is a cause that was found above it. */
+  /** The whole error line, where `error` is a cause that was found above it. */
   fullError?: string;
   cause?: BackupFailureCause | undefined;
   /** These warnings were logged while it was backed up. */
@@ -34,9 +34,9 @@ export interface GuestBackup {
   thawed?: true;
   /** Its archive was written, but this step failed afterwards. */
   after?: { step: StepAfterArchive; error: string };
-  /** This says why its file systems were not frozen. A restore is then like after a power cut. */
+  /** Why its file systems were not frozen. A restore is then like after a power cut. */
   notFrozen?: string;
-  /** This says why they could not be thawed. Every program in it that writes may hang from then on. */
+  /** Why they could not be thawed. Every program in it that writes may hang from then on. */
   notThawed?: string;
 }
 
@@ -46,7 +46,7 @@ export interface VzdumpLog {
   readonly pruned: number;
   readonly warnings: readonly string[];
   readonly protected: boolean;
-  /** This is the time between the first `started at` and the last `finished at`, by the node's clock. */
+  /** The time between the first `started at` and the last `finished at`, by the node's clock. */
   readonly durationSeconds?: number;
   /** The line `TASK …` gives this as `OK`, `WARNINGS: 1` or an error. It is undefined for a log without an end. */
   readonly exit?: string;
@@ -56,7 +56,7 @@ export interface VzdumpLog {
   readonly printed?: readonly string[];
 }
 
-/** This is the command line of vzdump, as the first line of its log has it. */
+/** The command line of vzdump, as the first line of its log has it. */
 export interface VzdumpCommand {
   readonly text: string;
   readonly vmids: readonly number[];
@@ -135,7 +135,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
   return { command, guests, pruned, warnings, protected: state.protected, durationSeconds, exit, errors, printed };
 }
 
-/** These are the whole line and what its pattern captured. No pattern has more groups; one that took no part is empty. */
+/** The whole line and what its pattern captured. No pattern has more groups; one that took no part is empty. */
 type Captures = readonly [line: string, first: string, second: string, third: string, fourth: string];
 
 /** `at` is the time in front of the line, which only a notification has. */

@@ -3,7 +3,7 @@ import type { RiskLevel } from '../commands/risk-level.ts';
 /** A step of `bascule init` beyond the first, after which the bot only watches. */
 export type SetupStep = 'changes' | 'ssh';
 
-/** These are two fields of a command. Its own type cannot be named here, since that file needs this one. */
+/** Two fields of a command. Its own type cannot be named here, since that file needs this one. */
 interface CommandNeeds {
   readonly risk: RiskLevel;
   readonly needsSsh?: true | object;

@@ -18,7 +18,7 @@ export interface MonitoringNeed {
   readonly privilege: string;
   /** This built-in role has the privilege, and changes nothing. */
   readonly role: string;
-  /** This is not monitored without it. */
+  /** What is not monitored without it. */
   readonly what: string;
   /** Failures are posted without it too. */
   readonly isMinor?: true;
@@ -122,6 +122,6 @@ function grantLines(product: ProxmoxProduct, path: string, role: string, tokenId
 export const describeMonitoringGap = ({ what, privilege, path, isPartial }: MonitoringGap): string =>
   `Bascule cannot monitor ${what}, because the token lacks ${privilege} on ${isPartial ? 'parts of ' : ''}${path}`;
 
-/** This is how `init` tells of a gap. */
+/** How `init` tells of a gap. */
 export const explainMonitoringGap = (gap: MonitoringGap): string =>
   [`${describeMonitoringGap(gap)}. To add that, run as root:`, ...gap.lines].join('\n');

@@ -49,7 +49,7 @@ export interface SystemTrouble {
   readonly since: number;
 }
 
-/** These are the keys of troubles that explain the troubles of other systems. */
+/** The keys of troubles that explain the troubles of other systems. */
 export const SITE_LINK_CUT = 'network/sites';
 export const NODES_UNREACHABLE = 'nodes/unreachable';
 

@@ -5,7 +5,7 @@ import { quoteWord } from './quote-word.ts';
 
 /** The text of a card may hold times and links besides words. This file builds such texts, and flattens them. */
 
-/** This is a template tag: cardText`Open until ${moment}`. If all parts are words, the result is a plain string. */
+/** A template tag: cardText`Open until ${moment}`. If all parts are words, the result is a plain string. */
 export function cardText(
   literals: readonly string[],
   ...values: readonly (CardText | CardTextPart | number)[]

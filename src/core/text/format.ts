@@ -179,7 +179,7 @@ export function linesAtMost<T>(lines: readonly T[], most: number, note = (more: 
   return [...lines.slice(0, most), note(moreItemsNote(lines.length - most, 'line'))];
 }
 
-/** This is {@link listAtMost}, but it shows a single name that is left: "and 1 more" is hardly shorter. */
+/** {@link listAtMost}, but it shows a single name that is left: "and 1 more" is hardly shorter. */
 export function listFirstNames(names: readonly string[], limit: number): string {
   return listAtMost(names, names.length === limit + 1 ? names.length : limit);
 }

@@ -91,7 +91,7 @@ const OPEN_TAG: OpenSecretBlock = { holds: () => true, endsAt: (line) => blockMa
 const isValueLine = (line: string): boolean => /^[ \t]*value:/.test(line);
 const OPEN_VARIABLE: OpenSecretBlock = { holds: isValueLine, endsAt: (line) => !isValueLine(line) };
 
-/** These are the blocks that `SecretMasker` knows within one text. */
+/** The blocks that `SecretMasker` knows within one text. */
 export function secretBlockOpenedBy(line: string): OpenSecretBlock | undefined {
   const mark = blockMarksIn(line).at(-1);
   if (mark !== undefined && !isEndMark(mark)) return mark.startsWith('<') ? OPEN_TAG : OPEN_KEY;

@@ -36,7 +36,7 @@ export function visibleLine(text: string): string {
   return spellOutHidden(text, '');
 }
 
-/** This is {@link visibleLine} for code and logs: line breaks stay, and tabs become two spaces. */
+/** {@link visibleLine} for code and logs: line breaks stay, and tabs become two spaces. */
 export function visibleBlock(text: string): string {
   return spellOutHidden(text.replace(/\r\n/g, '\n').replace(/\t/g, '  '), '\n');
 }

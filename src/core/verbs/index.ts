@@ -38,7 +38,7 @@ export const isVerb = (name: string): name is VerbName => Object.hasOwn(NODE_VER
 export const isChangingVerb = (name: string): name is ChangingVerbName => isVerb(name) && 'result' in NODE_VERBS[name];
 export const isReadingVerb = (name: VerbName): boolean => !isChangingVerb(name) || 'onlyReads' in NODE_VERBS[name];
 
-/** This is for code that treats all verbs alike. The compiler cannot see that a call fits the definition of its verb. */
+/** For code that treats all verbs alike. The compiler cannot see that a call fits the definition of its verb. */
 export const changingVerb = (name: ChangingVerbName) =>
   NODE_VERBS[name] as unknown as ChangingVerb<z.ZodRawShape, z.ZodType>;
 

@@ -29,7 +29,7 @@ export interface VerbCall<Args> {
 
 export type ArgsOfFields<Fields extends z.ZodRawShape> = Readonly<z.output<z.ZodObject<Fields>>>;
 
-/** These are keys of /etc/bascule-node.json. */
+/** Keys of /etc/bascule-node.json. */
 type NodeRight =
   | 'vmids'
   | 'vms'

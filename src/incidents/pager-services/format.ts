@@ -8,14 +8,14 @@ export type Pager = Config['pagers'][string];
 /** These settings say where a call goes. The others say which alerts are sent. */
 export type PagerTarget = Pick<Pager, 'service' | 'url' | 'headers' | 'fields' | 'ca' | 'mentions'>;
 
-/** This is what one call says. All text is untrusted and plain, with its hidden characters spelled out. */
+/** What one call says. All text is untrusted and plain, with its hidden characters spelled out. */
 export interface PagerMessage {
   readonly id: string;
   /** It is the same when a call is repeated, and differs for every other call. */
   readonly callId: string;
   /** Only `alerting` may make a sound. */
   readonly state: 'alerting' | 'acknowledged' | 'ok';
-  /** This is the number of the escalation that last woke somebody, or 0. */
+  /** The number of the escalation that last woke somebody, or 0. */
   readonly round: number;
   /** The service still has this earlier round open. */
   readonly replaces?: number;
@@ -24,11 +24,11 @@ export interface PagerMessage {
   readonly lines: readonly string[];
   /** This one of the lines is the next step. */
   readonly stepIndex?: number;
-  /** These are the lines of commands and of a table, for a fixed-width font. An empty line ends a block. */
+  /** The lines of commands and of a table, for a fixed-width font. An empty line ends a block. */
   readonly code: readonly string[];
   /** It names the alert and its cluster. */
   readonly footer: string;
-  /** This is the address of the alert's card in Slack or Discord. */
+  /** The address of the alert's card in Slack or Discord. */
   readonly link?: string;
   readonly severity: Severity;
   readonly cluster: string;

@@ -6,7 +6,7 @@ const ACTIONS = { alerting: 'trigger', acknowledged: 'acknowledge', ok: 'resolve
 const MAX_SUMMARY_LENGTH = 1024;
 
 /**
- * This is PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the same key wakes
+ * PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the same key wakes
  * nobody there, so each round has its own key, and resolves the one before.
  */
 export const pagerDutyFormat: PagerFormat = {

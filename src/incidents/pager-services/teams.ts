@@ -17,7 +17,7 @@ const buildLine = (text: string, style: object = {}): object => ({
   inlines: [{ type: 'TextRun', text, ...style }],
 });
 
-/** This is an Adaptive Card for the webhook of a workflow. The workflow answers 202 before it tries to post the card. */
+/** An Adaptive Card for the webhook of a workflow. The workflow answers 202 before it tries to post the card. */
 export const teamsFormat: PagerFormat = {
   buildRequests({ url }, whole) {
     const { title, tone, lines, code, footer, link } = fitMessage(whole);

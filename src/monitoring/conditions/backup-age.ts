@@ -23,15 +23,15 @@ import { PROGRESS_VALID_FOR } from './guest-downtime/progress.ts';
 
 export interface BackupAgeMemory extends ArchiveMemory {
   jobs?: MonitoredBackupJob[];
-  /** This is when the first list of guests was read. */
+  /** When the first list of guests was read. */
   begun?: number;
-  /** This says for each old backup, as `103 backups`, when it was made, or is 0 for none. */
+  /** For each old backup, as `103 backups`, when it was made, or 0 for none. */
   old?: Record<string, number>;
   /** These guests left the open alert without a new backup. */
   leftOld?: number[];
-  /** This says when each job was first seen with its storage and schedule. 0: it existed when monitoring started. */
+  /** When each job was first seen with its storage and schedule. 0: it existed when monitoring started. */
   jobSince?: Record<string, number>;
-  /** This says for each key of `jobSince` when the last runs were due. */
+  /** For each key of `jobSince`, when the last runs were due. */
   due?: Record<string, number[]>;
   /** By storage and vmid, since when a job takes that guest there. 0: it did when monitoring started. */
   joined?: Record<string, Record<number, number>>;

@@ -32,12 +32,12 @@ import { type ConditionContext, defineCondition } from './condition.ts';
 export interface BackupCoverageMemory extends BackupAgeMemory {
   /** These guests are in no job at all, as Proxmox lists them. */
   none?: { vmid: number; name?: string }[];
-  /** This is when that list was read. */
+  /** When that list was read. */
   noneAt?: number;
-  /** This is when the list of all guests was read. */
+  /** When the list of all guests was read. */
   guestsAt?: number;
   templates: number[];
-  /** This is when both checks last ran. */
+  /** When both checks last ran. */
   judgedAt?: number;
 }
 

@@ -20,7 +20,7 @@ interface Told {
   readonly node: string;
   /** A renewal that failed has none. */
   readonly file?: string;
-  /** This is when the certificate expires, or when the renewal last failed. */
+  /** When the certificate expires, or when the renewal last failed. */
   readonly time: number;
   readonly severity?: Severity;
 }

@@ -25,7 +25,7 @@ const CONFIRM_AFTER = 30;
 
 interface Cut {
   readonly link: number;
-  /** These are the nodes at its two ends, sorted. */
+  /** The nodes at its two ends, sorted. */
   readonly between: readonly [string, string];
   readonly since: number;
   /** This counts the polls in a row that showed it. */
@@ -34,14 +34,14 @@ interface Cut {
 
 interface Told {
   readonly link: number;
-  /** These are the words that say where it is cut, such as `at ovh2`. */
+  /** The words that say where it is cut, such as `at ovh2`. */
   readonly where: string;
   /** The link or a node of a cut was removed, so the cut was never repaired. */
   gone?: true;
 }
 
 interface CorosyncLinksMemory {
-  /** These are the names of the nodes, by corosync's node id. */
+  /** The names of the nodes, by corosync's node id. */
   names: Record<string, string>;
   /** A key names the link and both nodes: `1 ovh1 ovh2`. */
   cuts: Record<string, Cut>;

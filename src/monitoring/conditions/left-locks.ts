@@ -18,9 +18,9 @@ import { isMoving } from './guest-downtime/progress.ts';
 
 interface LockedGuest extends Pick<GuestRow, 'vmid' | 'type' | 'name' | 'node'> {
   readonly lock: string;
-  /** This is when a list of tasks was first read while it had the lock. */
+  /** When a list of tasks was first read while it had the lock. */
   seenAt?: number;
-  /** This is the time of the first whole list without such a task, or the start of the one that hangs. */
+  /** The time of the first whole list without such a task, or the start of the one that hangs. */
   since?: number;
   /** Whole lists have had no such task for long enough. */
   isLeft?: boolean;

@@ -16,13 +16,13 @@ interface Qdevice {
   /** This counts the answers in a row in which it was not connected. */
   bad: number;
   host?: string;
-  /** This is the time of the first such answer, or else when it was last seen connected. */
+  /** The time of the first such answer, or else when it was last seen connected. */
   since: number;
 }
 
 interface QdeviceMemory {
   qdevice?: Qdevice;
-  /** This is when the nodes last said that corosync has no QDevice, not even a stopped one. */
+  /** When the nodes last said that corosync has no QDevice, not even a stopped one. */
   noQdeviceAt?: number;
 }
 

@@ -34,7 +34,7 @@ interface SecondCopy {
 interface EnabledJob {
   readonly id: string;
   readonly guest: number;
-  /** These are its source, where that is known, and its target. */
+  /** Its source, where that is known, and its target. */
   readonly nodes: readonly string[];
 }
 
@@ -50,14 +50,14 @@ interface Told {
 
 interface SuspectNode {
   readonly askedAt: number;
-  /** These are its copies of guests that belong elsewhere, by vmid. */
+  /** Its copies of guests that belong elsewhere, by vmid. */
   readonly copies: Readonly<Record<number, SecondCopy>>;
 }
 
 interface RunningTwiceMemory {
-  /** This is when the guests were last listed. */
+  /** When the guests were last listed. */
   listedAt: number;
-  /** These are the replication jobs that may run. */
+  /** The replication jobs that may run. */
   jobs: readonly EnabledJob[];
   readonly nodes: Record<string, SuspectNode>;
 }

@@ -14,10 +14,10 @@ import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
 type VotesByNode = Record<string, number>;
 
 export interface VotesMemory {
-  /** These are the votes as they were first seen. */
+  /** The votes as they were first seen. */
   expected: VotesByNode;
   now: VotesByNode;
-  /** This is the total that corosync counts with, where that is less than the nodes have. */
+  /** The total that corosync counts with, where that is less than the nodes have. */
   lowered?: number;
 }
 

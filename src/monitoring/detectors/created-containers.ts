@@ -16,13 +16,13 @@ interface Creation {
   vmid: number;
   node: string;
   start: number;
-  /** This is the exit status of the task, which is absent while it runs. */
+  /** The exit status of the task, which is absent while it runs. */
   exit?: string;
   warnings: string[];
 }
 
 export interface CreatedContainersMemory {
-  /** These are the tasks by UPID. Each is reported as soon as the config is read, or after a while without it. */
+  /** The tasks by UPID. Each is reported as soon as the config is read, or after a while without it. */
   making: Record<string, Creation>;
 }
 

@@ -64,7 +64,7 @@ export const allDetectors: readonly Detector[] = [
   unansweredDetector,
 ];
 
-/** This holds the memory of each detector under its name. */
+/** The memory of each detector under its name. */
 type Memories = Readonly<Record<string, object>>;
 
 export function memoryOf<M extends object>(memories: Memories, { name, initialMemory }: Detector<M>): M {

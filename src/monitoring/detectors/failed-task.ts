@@ -10,7 +10,7 @@ export interface FailedTask {
   readonly upid: string;
   readonly node: string;
   readonly status: string;
-  /** These are its first errors in one line. */
+  /** Its first errors in one line. */
   error: string;
   /** Its log is asked for so many more times. */
   triesLeft: number;

@@ -8,7 +8,7 @@ export function listVmidsAndNames(guests: readonly Pick<GuestName, 'vmid' | 'nam
   return listFirstNames(guests.map(vmidAndName), limit);
 }
 
-/** This is {@link listVmidsAndNames} as a part of a text. */
+/** {@link listVmidsAndNames} as a part of a text. */
 export const guestList = (guests: readonly GuestName[], limit?: number): CardText => [
   guestsPart(guests, listVmidsAndNames(guests, limit)),
 ];

@@ -35,16 +35,16 @@ import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.t
  * The memory is plain JSON and changes in place. It is stored, so that a restart neither repeats nor loses news.
  */
 
-/** This is raised when the stored memory changes its shape. Memory of another version is discarded. */
+/** Raised when the stored memory changes its shape. Memory of another version is discarded. */
 const MEMORY_VERSION = 1;
 
 export interface DetectorMemory {
   readonly version: typeof MEMORY_VERSION;
   readonly cluster: string;
-  /** This says for each node whether it had quorum by its own last answer. */
+  /** For each node, whether it had quorum by its own last answer. */
   readonly quorate: Record<string, boolean>;
   readonly world: WorldMemory;
-  /** This holds the memory of each detector under its name. */
+  /** The memory of each detector under its name. */
   readonly parts: Record<string, object>;
 }
 

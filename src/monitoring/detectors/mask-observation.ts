@@ -4,7 +4,7 @@ import { maskFields, maskLogLines } from '../../core/text/outside-text.ts';
 import type { Stepwise } from '../../core/waiting/give-way.ts';
 import { isWebhookEndpoint } from './notification-text.ts';
 
-/** These are large, come every few seconds, and quote no program. */
+/** These answers are large, come every few seconds, and quote no program. */
 const ONLY_STATES = /^\/cluster\/(resources|status|ha\/status)\b/;
 
 /** A single word is a name or an id, which must stay as it is: `secrets:vm-100-disk-0` is a volume. */

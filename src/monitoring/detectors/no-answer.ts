@@ -25,9 +25,9 @@ import { guestsLastSeen } from './unanswered/news.ts';
  */
 
 export interface NoAnswerMemory {
-  /** This is when the last usable answer came. */
+  /** When the last usable answer came. */
   seenAt?: number;
-  /** This is when `pass` last ran. Time in which the bot was not running does not count as time without an answer. */
+  /** When `pass` last ran. Time in which the bot was not running does not count as time without an answer. */
   passedAt?: number;
   /** It is set while the alert is open, and says since when there is no answer. */
   since?: number;
@@ -38,7 +38,7 @@ export interface NoAnswerMemory {
   why?: string;
   /** The cluster is there, but it refuses the token, or the bot refuses its certificate. */
   obstacle?: 'token' | RefusedCertificate;
-  /** This is the sort of obstacle that the open alert names. */
+  /** The sort of obstacle that the open alert names. */
   postedObstacle?: 'token' | 'certificate';
   ha?: HaProgress;
 }
@@ -46,7 +46,7 @@ export interface NoAnswerMemory {
 interface HaProgress {
   /** Each is a digest of when the LRMs and the master last wrote. Several are kept, as each node may be stuck in another past. */
   stamps: string[];
-  /** These are the first and the last of the polls in a row that showed nothing new. */
+  /** The first and the last of the polls in a row that showed nothing new. */
   unseen?: { from: number; to: number; why: string };
   /** It is set while the alert about HA is open, and says since when its state is unknown. */
   since?: number;

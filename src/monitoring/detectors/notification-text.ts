@@ -14,7 +14,7 @@ export interface ProxmoxNotification {
   /** It is in epoch seconds. */
   readonly timestamp?: number;
   readonly type: string;
-  /** This is the short name. In a notification about fencing, it names the failed node (PVE 9.2). */
+  /** The short name. In a notification about fencing, it names the failed node (PVE 9.2). */
   readonly hostname?: string;
   readonly jobId?: string;
   readonly datastore?: string;

@@ -31,11 +31,11 @@ import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAft
  */
 
 export interface NotificationsMemory {
-  /** These are digests of what was reported lately, since several matchers send the same notification. */
+  /** Digests of what was reported lately, since several matchers send the same notification. */
   heard: string[];
-  /** These are the nodes whose fencing is known only from a mail, each with its time. */
+  /** The nodes whose fencing is known only from a mail, each with its time. */
   fenced: Record<string, number>;
-  /** These are the disks that smartd complained of, by incident, each with the time of its last mail. */
+  /** The disks that smartd complained of, by incident, each with the time of its last mail. */
   disks?: Record<string, Pick<SmartdMail, 'node' | 'disk'> & { readonly at: number }>;
 }
 

@@ -24,17 +24,17 @@ const POLL_TAKES = 5;
 const LONGEST_POLL_GAP = 30;
 
 export interface QuorumMemory {
-  /** These are the names of all members, online or not. */
+  /** The names of all members, online or not. */
   members: string[];
-  /** This is when any node last said that it has quorum. */
+  /** When any node last said that it has quorum. */
   quorateAt?: number;
-  /** This is the first poll since then in which no node did. */
+  /** The first poll since then in which no node did. */
   since?: number;
-  /** This is when a node last said that it has none. */
+  /** When a node last said that it has none. */
   deniedAt?: number;
-  /** These are the nodes that have said since then that they have no quorum. */
+  /** The nodes that have said since then that they have no quorum. */
   said: string[];
-  /** These are the members that a node without quorum last listed as offline. */
+  /** The members that a node without quorum last listed as offline. */
   offline?: string[];
   /** It is set while the alert is open. */
   lost?: { startedAt: number };

@@ -33,15 +33,15 @@ interface PlacedGuest extends GuestName {
 /** An outage is a time in which no node with quorum answered. */
 interface Outage {
   since: number;
-  /** This is the first poll that got no answer at all. */
+  /** The first poll that got no answer at all. */
   silentAt?: number;
   /** Some node answered, and had no quorum. */
   noQuorum?: true;
-  /** This is when a node with quorum answered again. */
+  /** When a node with quorum answered again. */
   backAt?: number;
   /** These guests were found to have been down, by vmid. */
   down: Record<number, PlacedGuest>;
-  /** This says for each of them since when it runs again. */
+  /** For each of them, since when it runs again. */
   up: Record<number, number>;
   /** These nodes have booted since the outage began. */
   reset: string[];
@@ -54,7 +54,7 @@ export interface RestartedGuestsMemory {
   ran: Record<number, PlacedGuest>;
   quorateAt?: number;
   outage?: Outage;
-  /** This holds for each incident the guests that were still down when it was posted. */
+  /** For each incident, the guests that were still down when it was posted. */
   stillDown?: Record<string, readonly GuestName[]>;
 }
 

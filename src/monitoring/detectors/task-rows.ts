@@ -2,7 +2,7 @@ import { TaskLogRow, TaskRow } from '../../core/pve/answers/tasks.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
 import { oncePerAnswer, readableRows } from './read-answers.ts';
 
-/** These are the readable rows of `/cluster/tasks` or of `/nodes/N/tasks`. */
+/** The readable rows of `/cluster/tasks` or of `/nodes/N/tasks`. */
 export const taskRows = oncePerAnswer((data): readonly TaskRow[] => readableRows(TaskRow, data));
 
 export const TASK_LIST_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
@@ -16,7 +16,7 @@ export function tasksWithUpid(data: unknown) {
   return taskRows(data).filter((row): row is TaskRow & { upid: string } => row.upid !== undefined);
 }
 
-/** These are the lines of a log that have both a number and a text. */
+/** The lines of a log that have both a number and a text. */
 export function numberedLogLines(data: unknown) {
   return readableRows(TaskLogRow, data).filter(
     (line): line is { n: number; t: string } => line.n !== undefined && line.t !== undefined,
@@ -27,7 +27,7 @@ export function logTexts(data: unknown): string[] {
   return readableRows(TaskLogRow, data).flatMap((line) => line.t ?? []);
 }
 
-/** This is a task that says where and when it began. Times are epoch seconds. */
+/** A task that says where and when it began. Times are epoch seconds. */
 export type StartedTask = TaskRow & { node: string; type: string; starttime: number };
 
 export const readStartedTasks = oncePerAnswer((data): readonly StartedTask[] =>

@@ -13,11 +13,11 @@ import { pathWithoutQuery, readableRows, strictName } from './read-answers.ts';
  */
 
 export interface UpdatesMemory {
-  /** This says for each node when its updates were last reported, and how many there were. */
+  /** For each node, when its updates were last reported, and how many there were. */
   told: Record<string, { at: number; count: number }>;
   /** These nodes refused their list. For the packages of Proxmox, the installed versions show the updates as well. */
   refused?: string[];
-  /** This says for each node whether it gives its whole list, of which the versions are only a part. */
+  /** For each node, whether it gives its whole list, of which the versions are only a part. */
   listed?: Record<string, boolean>;
 }
 
@@ -25,7 +25,7 @@ const UPDATES_PATH = /^\/nodes\/([^/]+)\/apt\/update$/;
 const VERSIONS_PATH = /^\/nodes\/([^/]+)\/apt\/versions$/;
 const UpdateRow = z.object({ Package: strictName });
 const VersionRow = z.object({ Package: strictName, OldVersion: strictName, Version: strictName });
-/** This is a little less than a week, since the hour differs from week to week. */
+/** A little less than a week, since the hour differs from week to week. */
 const REPEAT_AFTER = WEEK - 6 * HOUR;
 const IMPORTANT_PACKAGE = /^(pve-|proxmox-|qemu-server|libpve|corosync|ceph|zfs|linux)/;
 

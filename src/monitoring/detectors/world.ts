@@ -17,13 +17,13 @@ type LastSync = DetectorWorld['syncs'][string];
 
 export interface WorldMemory {
   readonly guests: Record<number, WorldGuest>;
-  /** This is when the guests were last listed, in epoch seconds. */
+  /** When the guests were last listed, in epoch seconds. */
   listedAt?: number;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
-  /** This is when a vmid was last missing from the list. It outlives the guest, as another may get that vmid at once. */
+  /** When a vmid was last missing from the list. It outlives the guest, as another may get that vmid at once. */
   destroyedAt?: Record<number, number>;
-  /** This is the RAM of each node. */
+  /** The RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
   rights?: DetectorWorld['rights'];

@@ -11,7 +11,7 @@ import { within } from '../../core/waiting/within.ts';
 import { type ConfiguredBackupServer, listOnBackupServer } from './backup-server.ts';
 import type { BackupTaskLogs, LogGap } from './task-logs.ts';
 
-/** These are the places that know of backups without a right to make or delete any. */
+/** The places that know of backups without a right to make or delete any. */
 
 export interface BackupSources {
   readonly servers: readonly ConfiguredBackupServer[];

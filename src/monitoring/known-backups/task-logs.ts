@@ -25,7 +25,7 @@ interface BackupTask {
   readonly start: number;
 }
 
-/** These are the backups that one task has finished. */
+/** The backups that one task has finished. */
 interface LoggedRun {
   readonly node: string;
   readonly storage: string;

@@ -20,7 +20,7 @@ import { readWrittenHabits, writeHabits } from './written.ts';
 
 /** `bascule init` looks at the guests that exist, and writes down how new containers are made and which rules hold. */
 
-/** This is a cluster of the config. Its token is the one that the draft has at the moment. */
+/** A cluster of the config. Its token is the one that the draft has at the moment. */
 export interface ClusterInDraft {
   readonly name: string;
   readonly entry: ClusterConfig;
@@ -95,7 +95,7 @@ function rulesTurnedDown(site: SiteSurvey, habits: SettledHabits, { flags }: Hab
   return ALL_HOUSE_RULES.filter((rule) => rule !== 'snapshots' && !chosen.includes(rule));
 }
 
-/** This is the way where the token for changes is there before the look at the guests. */
+/** The way where the token for changes is there before the look at the guests. */
 export async function settleHabitsAndRights(prompter: Prompter, cluster: ClusterInDraft, sources: HabitAnswerSources) {
   const site = await trySurvey(cluster);
   if ('problem' in site) {

@@ -51,7 +51,7 @@ export const proposeVlan: HabitProposer = (site, { bridge }) => {
   return { value: usual.value, evidence: `${shareOfGuests(usual.count, guests)} there` };
 };
 
-/** These are the guests in the chosen network. Of a VM without cloud-init, Proxmox does not know the addresses. */
+/** The guests in the chosen network. Of a VM without cloud-init, Proxmox does not know the addresses. */
 function neighboursIn({ guests }: SiteSurvey, { bridge, vlan = 'none' }: SettledHabits): readonly GuestDetail[] {
   return containersOrVms(
     guests.filter((guest) => {

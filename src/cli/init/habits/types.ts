@@ -50,7 +50,7 @@ export interface SurveyedNode {
   readonly unread?: readonly string[];
 }
 
-/** This is all that the proposals go by. It is read once, and nothing is asked of the cluster afterwards. */
+/** All that the proposals go by. It is read once, and nothing is asked of the cluster afterwards. */
 export interface SiteSurvey extends RuleFacts {
   /** The nodes that answered. */
   readonly nodes: readonly SurveyedNode[];

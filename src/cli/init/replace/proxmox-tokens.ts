@@ -51,7 +51,7 @@ function removableId(place: SecretPlace, old: string | undefined): string | unde
 }
 
 interface TokenTrial extends SecretTrial {
-  /** These are the privileges that the token has on any path. */
+  /** The privileges that the token has on any path. */
   readonly privileges: readonly string[];
 }
 

@@ -7,7 +7,7 @@ import type { ConfigDraft, InitRun, Prompter } from '../types.ts';
 
 /** A setting that holds a secret. */
 export interface SecretPlace {
-  /** This is the path of the config. */
+  /** The path of the config. */
   readonly file: string;
   readonly draft: ConfigDraft;
   readonly path: readonly string[];
@@ -18,7 +18,7 @@ export interface Replacing extends SecretPlace {
   readonly run: InitRun;
 }
 
-/** This is what one server says to a secret. Only its explicit no counts as refused. */
+/** What one server says to a secret. Only its explicit no counts as refused. */
 export interface SecretTrial {
   readonly where: string;
   /** A dormant token has expired or is disabled, and works again when somebody undoes that. */

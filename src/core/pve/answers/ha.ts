@@ -5,7 +5,7 @@ import { flag, maybe, name, num, text } from './fields.ts';
 export const HaStatusRow = z.object({
   type: maybe(name),
   node: maybe(name),
-  /** This is a text for people: `ovh1 (active, watchdog active, Tue Dec 22 19:28:03 2026)`. */
+  /** A text for people: `ovh1 (active, watchdog active, Tue Dec 22 19:28:03 2026)`. */
   status: maybe(text),
   timestamp: maybe(num),
   quorate: maybe(flag),

@@ -52,7 +52,7 @@ export function clearDamagedBackups(
   damage.later = damage.later.filter((backup) => !matches(backup));
 }
 
-/** This is the last second whose year has four digits. */
+/** The last second whose year has four digits. */
 const LATEST_TIME = 253_402_300_799;
 
 const SnapshotRow = z.object({

@@ -2,7 +2,7 @@ import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import type { OpenTroubles } from '../../systems/tracking.ts';
 
-/** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
+/** What monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
 export type PbsJobType = 'verify' | 'prune' | 'gc' | 'sync' | 'tape-backup';
 
@@ -13,7 +13,7 @@ export interface PbsDatastore {
 
 /** A job is one thing that works or fails by itself. */
 export interface PbsJob extends PbsDatastore {
-  /** This is the type of the job. */
+  /** The type of the job. */
   readonly work: PbsJobType;
   /** It sets the job apart from the others of its datastore, and is empty where there is only one, as for garbage collection. */
   readonly id: string;
@@ -26,7 +26,7 @@ export interface PbsRun extends PbsJob {
   readonly good: boolean;
   /** It ended with warnings. */
   readonly doubtful?: boolean;
-  /** This is when it ended. */
+  /** When it ended. */
   readonly at: number;
   readonly startedAt?: number;
   /** A run that is known from its mail, or from the state of a backup, has none. */
@@ -44,7 +44,7 @@ export interface PbsRun extends PbsJob {
 }
 
 export interface BackupDamage {
-  /** These are the damaged backups, as the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
+  /** The damaged backups, as the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
   backups: string[];
   /** These runs found damage and have not said where. Each is a UPID, or a backup that was named without its namespace. */
   unnamed: string[];
@@ -58,23 +58,23 @@ export interface BackupDamage {
   gone: string[];
 }
 
-/** This is an open alert about one job. */
+/** An open alert about one job. */
 export interface PbsAlert {
   readonly incident: string;
-  /** This is the newest run that failed. */
+  /** The newest run that failed. */
   run: PbsRun;
   /** The job itself does not work. The next successful run ends that, but says nothing of `damage`. */
   isFailing: boolean;
   /** Of the jobs that share the id, these are the ones that fail. */
   names: string[];
   damage?: BackupDamage;
-  /** This is the gist of why it fails now, once that is no longer why it failed at first. */
+  /** The gist of why it fails now, once that is no longer why it failed at first. */
   newReason?: string;
-  /** This is the direction and the remote of a sync: `to offsite/mirror`. */
+  /** The direction and the remote of a sync: `to offsite/mirror`. */
   way?: string;
   /** These groups were not synced. */
   groups?: readonly string[];
-  /** This is the first warning in the log of a prune or a garbage collection. */
+  /** The first warning in the log of a prune or a garbage collection. */
   warning?: string;
   /** Garbage collection missed chunks of these backups. The server goes on listing them as verified. */
   withMissingChunks?: readonly string[];
@@ -142,25 +142,25 @@ interface NamespaceContent {
 export interface PbsMemory {
   /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
-  /** This says for each `pbs:<server>` when its newest known task ended. */
+  /** For each `pbs:<server>`, when its newest known task ended. */
   newest: Record<string, number>;
   /** These incidents of earlier releases are still open, one for each datastore and type of job. */
   open: string[];
-  /** These are the latest runs, since each may come both as a task and as a mail. */
+  /** The latest runs, since each may come both as a task and as a mail. */
   heard: { key: string; at: number; good: boolean; server?: string; isMail?: boolean }[];
-  /** These are the open alerts. */
+  /** The open alerts. */
   troubles?: PbsAlert[];
-  /** This says for each job when it last worked. */
+  /** For each job, when it last worked. */
   worked?: Record<string, number>;
-  /** This is the UPID that the list of jobs last showed for each `server/type/job`. */
+  /** The UPID that the list of jobs last showed for each `server/type/job`. */
   lastRuns?: Record<string, string>;
-  /** These are the runs whose log says more, by UPID, until it was read or refused. */
+  /** The runs whose log says more, by UPID, until it was read or refused. */
   unread?: Record<string, PbsRun>;
-  /** This says for each server and endpoint when it was last answered, for as long as it is not asked again. */
+  /** For each server and endpoint, when it was last answered, for as long as it is not asked again. */
   answered?: Record<string, number>;
-  /** These are the namespaces of each `server/datastore`. An empty list means that they could not be read. */
+  /** The namespaces of each `server/datastore`. An empty list means that they could not be read. */
   namespaces?: Record<string, string[]>;
-  /** This says for each `server/datastore` when each list of its content was last answered. */
+  /** For each `server/datastore`, when each list of its content was last answered. */
   surveyed?: Record<string, Record<string, number>>;
   jobs?: Record<string, PbsJobState>;
   /** When the jobs of each `server/type` were last listed. */

@@ -22,7 +22,7 @@ export function parsePbsSnapshotName(name: string): PbsBackupGroup | undefined {
   return { namespace: parseNamespace(path), type, id };
 }
 
-/** This is for the names that monitoring has stored as damaged, which must be readable. */
+/** For the names that monitoring has stored as damaged, which must be readable. */
 export function parseKnownSnapshotName(name: string): PbsBackupGroup {
   const group = parsePbsSnapshotName(name);
   if (!group) throw new Error(`the stored name of a damaged backup cannot be read: ${name}`);

@@ -7,7 +7,7 @@ import { parsePbsSnapshotName } from './snapshots.ts';
 /** Reads what only the log of a task on a backup server says: which job it was, which way it went, and what exactly failed. */
 
 export interface PbsLog {
-  /** This is the name of a prune job, or the source of a pull by hand. The id of the task has neither. */
+  /** The name of a prune job, or the source of a pull by hand. The id of the task has neither. */
   readonly name: string | undefined;
   /** It reads `to offsite/mirror`. The list of tasks names the remote alike for a push and a pull (PBS 3.2, 4.0). */
   readonly way: string | undefined;

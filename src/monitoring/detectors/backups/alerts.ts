@@ -30,9 +30,9 @@ type GuestResults = NonNullable<News['guests']>;
 
 export interface BackupNewsSource {
   readonly log: VzdumpLog;
-  /** This is when the run ended, in epoch seconds. */
+  /** When the run ended, in epoch seconds. */
   readonly end: number;
-  /** This is the guest that the id of its task names. */
+  /** The guest that the id of its task names. */
   readonly vmid?: number | undefined;
 }
 

@@ -15,15 +15,15 @@ import { wouldBackupsBeListed } from '../rights/sight.ts';
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 
 export interface ArchiveMemory {
-  /** This says for each vmid when it was first seen. 0: it existed when monitoring started. */
+  /** For each vmid, when it was first seen. 0: it existed when monitoring started. */
   since: Record<number, number>;
-  /** This says for each storage when it was last listed with anything in it. */
+  /** For each storage, when it was last listed with anything in it. */
   listed: Record<string, number>;
-  /** This is the time of each guest's newest good backup on any storage. */
+  /** The time of each guest's newest good backup on any storage. */
   good: Record<number, number>;
-  /** This is the same for each `node/storage`. The first release stored only `good`. */
+  /** The same for each `node/storage`. The first release stored only `good`. */
   goodOn?: Record<string, Record<number, number>>;
-  /** This says for each storage since when it lists nothing at all, and when it last did so. */
+  /** For each storage, since when it lists nothing at all, and when it last did so. */
   empty?: Record<string, { since: number; at: number }>;
   /** These storages are known only from task logs. */
   logged?: Record<string, true>;

@@ -15,9 +15,9 @@ export interface AwaitedBackup {
   /** Without a vmid, the alert waits for the next run of its job on that node. */
   readonly vmid?: number | undefined;
   readonly storage?: string | undefined;
-  /** This is when the failed run began. */
+  /** When the failed run began. */
   readonly start?: number | undefined;
-  /** This is when it ended. */
+  /** When it ended. */
   readonly since: number;
   /** It is set where the log does not name the guest, and says why it was guessed: a job has it, or it ran on that node. */
   readonly by?: 'job' | 'node' | undefined;
@@ -27,11 +27,11 @@ export interface AwaitedBackup {
 
 export interface AwaitedBackupsMemory {
   jobs: MonitoredBackupJob[];
-  /** This holds the waits of each open incident. */
+  /** The waits of each open incident. */
   waiting?: Record<string, AwaitedBackup[]>;
-  /** This holds for each open incident the guests that are no longer waited for, though they were not backed up. */
+  /** For each open incident, the guests that are no longer waited for, though they were not backed up. */
   lost?: Record<string, number[]>;
-  /** This is the end of the last successful run by storage and vmid. It is needed since tasks are not always seen in order. */
+  /** The end of the last successful run by storage and vmid. It is needed since tasks are not always seen in order. */
   good?: Record<string, Record<number, number>>;
   /** Earlier releases stored these two instead of `waiting`: the guests by incident and node, and the storage by incident. */
   open?: Record<string, Record<string, number[]>>;
@@ -58,13 +58,13 @@ export function upgradeAwaitedBackups(memory: AwaitedBackupsMemory): AwaitedBack
 }
 
 export interface EndedBackupRun {
-  /** This is the incident that a failure of the run belongs to. */
+  /** The incident that a failure of the run belongs to. */
   readonly key: string;
   readonly node: string;
   readonly jobId: string | undefined;
   readonly start: number | undefined;
   readonly end: number;
-  /** This is where it wrote to. It is undefined where nothing says so. */
+  /** Where it wrote to. It is undefined where nothing says so. */
   readonly storage: string | undefined;
   readonly command: VzdumpCommand | undefined;
   /** These guests have a new backup. */

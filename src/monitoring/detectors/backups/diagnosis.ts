@@ -9,7 +9,7 @@ import { guestPart, quoted } from '../../../core/text/parts.ts';
 export interface BackupErrorContext {
   readonly node: string;
   readonly storage: string | undefined;
-  /** This is the guest that has the error. It is absent when the run as a whole has it. */
+  /** The guest that has the error. It is absent when the run as a whole has it. */
   readonly vmid?: number | undefined;
   /** Storages of one name need not be one storage: each node has a `local` of its own. */
   readonly isShared: (storage: string) => boolean;
@@ -19,7 +19,7 @@ export interface BackupDiagnosis {
   readonly blames: BackupCulprit;
   /** It is the same for failures that have one cause. For a storage, it is the key of that storage's alert. */
   readonly cause: string;
-  /** This says what to do, without the last step of trying again. */
+  /** What to do, without the last step of trying again. */
   readonly step?: Advice;
   /** The advice ends with `step`: "then retry" is not added. */
   readonly isLast?: true;

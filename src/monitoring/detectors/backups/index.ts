@@ -39,7 +39,7 @@ export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackupsMemor
   heard: ReportedRun[];
   /** The first release stored neither this nor `sweptAt`. */
   frozen?: FrozenGuests;
-  /** This is when alerts were last checked for guests that are gone. */
+  /** When alerts were last checked for guests that are gone. */
   sweptAt?: number;
   incomplete?: IncompleteBackups;
   /** The storages whose datastore had lost chunks when they were last listed. */
@@ -50,7 +50,7 @@ interface ReportedRun {
   readonly node: string;
   readonly at: number;
   readonly kind: string;
-  /** This is its first guest. It is absent for a run that ended before it reached any. */
+  /** Its first guest. It is absent for a run that ended before it reached any. */
   readonly vmid?: number;
   readonly storage?: string;
   readonly jobId?: string;

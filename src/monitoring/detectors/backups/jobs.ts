@@ -6,7 +6,7 @@ import { taskWasKilled } from '../../../core/pve/upid.ts';
 import type { VzdumpCommand } from '../../../core/pve/vzdump-log.ts';
 import { readableRows } from '../read-answers.ts';
 
-/** This is what monitoring stores of a row of `/cluster/backup`. */
+/** What monitoring stores of a row of `/cluster/backup`. */
 export interface MonitoredBackupJob {
   readonly id: string;
   /** Only a job whose id was generated has it. */
@@ -45,7 +45,7 @@ export function readMonitoredBackupJobs(data: unknown): MonitoredBackupJob[] {
     }));
 }
 
-/** This is what is known of a run whose job is searched for. */
+/** What is known of a run whose job is searched for. */
 export interface BackupRunTraits {
   readonly node: string;
   readonly start: number;

@@ -25,7 +25,7 @@ import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 const MAX_RUNNING_TIME_IF_QUIET = 12 * HOUR;
 const QUIET_AFTER = 4 * HOUR;
 const MAX_RUNNING_TIME = DAY;
-/** This is the end even for the largest guest. */
+/** The end even for the largest guest. */
 const MAX_RUNNING_TIME_IF_MOVING = 3 * DAY;
 /** That Proxmox called it running longer ago than this proves nothing about now. */
 const STATUS_VALID_FOR = HOUR;

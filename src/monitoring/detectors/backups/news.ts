@@ -24,7 +24,7 @@ import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZD
 export interface BackupRunResult {
   readonly kind: NewsKind;
   readonly severity: Severity;
-  /** This says why the whole run failed. */
+  /** Why the whole run failed. */
   readonly reason?: string;
   /** The reason in fields. */
   readonly cause?: BackupFailureCause | undefined;
@@ -102,7 +102,7 @@ export interface BackupRunInfo {
   readonly startedAt?: number;
   readonly endedAt?: number;
   readonly seconds?: number;
-  /** This is the number in the exit status. The log may show fewer. */
+  /** The number in the exit status. The log may show fewer. */
   readonly warnings?: number;
   readonly facts?: FactsToReport<'backup-failed'>;
 }

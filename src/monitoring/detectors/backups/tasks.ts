@@ -23,9 +23,9 @@ export interface BackupTask {
   end?: number;
   user: string;
   token?: string;
-  /** This is its exit status, which is absent while it runs. */
+  /** Its exit status, which is absent while it runs. */
   exit?: string;
-  /** This is its log by line number, without the noise. As keys, numbers keep their order. */
+  /** Its log by line number, without the noise. As keys, numbers keep their order. */
   lines: Record<number, string>;
   /** The log was read up to this line. */
   upTo: number;
@@ -33,13 +33,13 @@ export interface BackupTask {
   gap?: true;
   /** The log was read to its end: to the line `TASK …`, or to the last that a killed task has. */
   whole?: true;
-  /** This is when its end was first seen. */
+  /** When its end was first seen. */
   endSeen?: number;
-  /** This is when it was last asked for. It is shifted to make the next question come sooner or later. */
+  /** When it was last asked for. It is shifted to make the next question come sooner or later. */
   lookedAt: number;
-  /** This is when its log was last read. */
+  /** When its log was last read. */
   logAt?: number;
-  /** This is when Proxmox last said that it runs. */
+  /** When Proxmox last said that it runs. */
   runsAt?: number;
   /** It was reported as still running. */
   long?: true;
@@ -51,9 +51,9 @@ export interface BackupTasksMemory {
   tasks: Record<string, BackupTask>;
   /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
-  /** This says for each node when its newest known task began. */
+  /** For each node, when its newest known task began. */
   newest: Record<string, number>;
-  /** This says for each vmid when a guest with it was last destroyed. */
+  /** For each vmid, when a guest with it was last destroyed. */
   destroyed?: Record<string, number>;
   /** The tasks of the cluster were last read at `listedAt`. The endpoints in `toAsk` have what that list has dropped. */
   listedAt?: number;

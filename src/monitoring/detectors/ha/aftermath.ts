@@ -30,7 +30,7 @@ import { haViewOf } from './view.ts';
 const TIME_TO_ACT = MINUTE;
 /** A job that is due, or a failback, normally overwrites the copy within this time of the node's return. */
 const OVERWRITTEN_WITHIN = 3 * MINUTE;
-/** This is less than the time between two polls, so each of them asks once. */
+/** Less than the time between two polls, so each of them asks once. */
 const ASK_EVERY = 5;
 
 /** Follows these jobs of the node from now on. */

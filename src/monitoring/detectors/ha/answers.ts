@@ -42,15 +42,15 @@ export interface HaServiceRow {
   readonly group?: string;
   readonly sid: string;
   readonly node: string;
-  /** This is its state at the CRM, which is absent while it is queued. */
+  /** Its state at the CRM, which is absent while it is queued. */
   readonly crm?: string;
-  /** This is the state on display, which is `starting` until the LRM has confirmed it. */
+  /** The state on display, which is `starting` until the LRM has confirmed it. */
   readonly state: string;
-  /** This is the state that people asked for. */
+  /** The state that people asked for. */
   readonly request?: string;
 }
 
-/** This is the answer of `/cluster/ha/status/current`. */
+/** The answer of `/cluster/ha/status/current`. */
 export interface HaCurrentAnswer {
   readonly quorate?: boolean;
   readonly master?: {
@@ -65,7 +65,7 @@ export interface HaCurrentAnswer {
   readonly services: readonly HaServiceRow[];
 }
 
-/** This is the answer of `/cluster/ha/status/manager_status`. */
+/** The answer of `/cluster/ha/status/manager_status`. */
 export interface HaManagerAnswer {
   readonly quorate?: boolean;
   readonly timestamp?: number;
@@ -82,7 +82,7 @@ export interface HaManagerAnswer {
   readonly lrms: readonly LrmRow[];
 }
 
-/** This is the answer of `/cluster/status`. */
+/** The answer of `/cluster/status`. */
 export interface MembershipAnswer {
   readonly quorate?: boolean;
   readonly nodes: readonly { readonly name: string; readonly online: boolean }[];
@@ -169,7 +169,7 @@ function parseManagerStatus(data: unknown): HaManagerAnswer | undefined {
   };
 }
 
-/** These are the nodes in `/cluster/status`. */
+/** The nodes in `/cluster/status`. */
 export const clusterMemberRows = oncePerAnswer((data) =>
   readableRows(ClusterStatusRow, rowsOfType(data, 'node')).filter(
     (row): row is ClusterStatusRow & { name: string } => row.name !== undefined,

@@ -9,7 +9,7 @@ import { stated } from '../../../core/text/stated.ts';
 /** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
 
 export interface FailoverDisk {
-  /** This is its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
+  /** Its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
   readonly disk: string;
   /** It is undefined for a folder of the host. */
   readonly storage?: string;

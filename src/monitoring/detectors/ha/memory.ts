@@ -8,48 +8,48 @@ import type { HaServiceRow } from './answers.ts';
 import type { FailoverDisk } from './data-loss.ts';
 
 /**
- * This is what monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
+ * What monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
  * clock unless a comment names another.
  */
 
 export interface NodeMemory {
-  /** This is the timestamp that its LRM last wrote, by the node's clock. */
+  /** The timestamp that its LRM last wrote, by the node's clock. */
   stamp?: number;
-  /** This is when `stopall` last stopped all its guests, as each shutdown in order does. */
+  /** When `stopall` last stopped all its guests, as each shutdown in order does. */
   stoppedAll?: number;
-  /** This is when `startall` last ended. That task runs at each boot, and waits for quorum. */
+  /** When `startall` last ended. That task runs at each boot, and waits for quorum. */
   startedAll?: number;
-  /** This is its last sign of life: `stamp` by the bot's clock. */
+  /** Its last sign of life: `stamp` by the bot's clock. */
   alive?: number;
-  /** This is when `stamp` was last seen to change. */
+  /** When `stamp` was last seen to change. */
   movedAt?: number;
-  /** This is when `stamp` was last read. */
+  /** When `stamp` was last read. */
   lookedAt?: number;
   /** Its clock is this many seconds behind the bot's, where it is wrong. */
   skew?: number;
   /** The mode of its LRM is active, restart, shutdown, maintenance or disarm. */
   mode?: string;
-  /** This is when that mode was first seen. */
+  /** When that mode was first seen. */
   modeAt?: number;
-  /** This is what `/cluster/status` says of it. */
+  /** What `/cluster/status` says of it. */
   online?: boolean;
-  /** This is when `online` was last read, whether true or false. */
+  /** When `online` was last read, whether true or false. */
   onlineAt?: number;
-  /** This is when `online` was last true. */
+  /** When `online` was last true. */
   lastOnline?: number;
   /** This counts the answers of `/cluster/status` in a row that lacked it. */
   missed?: number;
-  /** This is its `node_status` at the HA manager. */
+  /** Its `node_status` at the HA manager. */
   state?: string;
-  /** This is when `state` was last read. */
+  /** When `state` was last read. */
   stateAt?: number;
-  /** This is since when it has that state, going by the manager's timestamp. */
+  /** Since when it has that state, going by the manager's timestamp. */
   stateSince?: number;
   /** A person asked it into maintenance. */
   requested?: boolean;
-  /** This is when the node itself last answered. */
+  /** When the node itself last answered. */
   answeredAt?: number;
-  /** This is the first time after that at which it took no connection. */
+  /** The first time after that at which it took no connection. */
   refusedAt?: number;
   /** Since then, it says itself that it has no quorum. */
   cutSince?: number;
@@ -61,7 +61,7 @@ export interface NodeMemory {
   cut?: boolean;
   /** It gave no answer at least once after `cutSince`, so it may have been reset. */
   cutSilent?: boolean;
-  /** This is when its last outage or maintenance ended. */
+  /** When its last outage or maintenance ended. */
   backAt?: number;
   /** The node is back, but this outage stays open while a guest is down whose failover failed. */
   unsolved?: NodeOutageMemory;
@@ -69,20 +69,20 @@ export interface NodeMemory {
   evacuated?: Record<string, GuestName>;
   /** These guests have returned after its maintenance, by sid. */
   movedBack?: Record<string, GuestName>;
-  /** This is its current outage or maintenance. */
+  /** Its current outage or maintenance. */
   open?: NodeOutageMemory;
 }
 
 /** A run of this replication job overwrites the lost changes on the node `returns`, once that is back. */
 export type RescueJob = { job: string; returns: string };
 
-/** This is a time in which a node is unreachable, reboots, is shut down or is in maintenance. */
+/** A time in which a node is unreachable, reboots, is shut down or is in maintenance. */
 export interface NodeOutageMemory {
   kind: 'node-lost' | 'node-reboot' | 'node-shutdown' | 'node-maintenance';
   startedAt: number;
-  /** This is when monitoring first missed the node. A timestamp from before that is no return. */
+  /** When monitoring first missed the node. A timestamp from before that is no return. */
   noticedAt?: number;
-  /** This is when HA or the cluster gave the node up. */
+  /** When HA or the cluster gave the node up. */
   at?: number;
   /** This sums up what was last reported, so that nothing is reported twice. */
   said?: string;
@@ -95,16 +95,16 @@ export interface NodeOutageMemory {
   isFoundLate?: true;
   /** Since then the node is up again, but HA has not finished with it. */
   up?: number;
-  /** This is its last sign of life before it came up again, and so when its guests died. */
+  /** Its last sign of life before it came up again, and so when its guests died. */
   diedAt?: number;
-  /** This is by when it was back. It is kept for the end of an alert that stays open. */
+  /** By when it was back. It is kept for the end of an alert that stays open. */
   returned?: { backBy: number; isBound: boolean };
   fenceSince?: number;
   fencedAt?: number;
-  /** This is when its fencing was reported as stuck. */
+  /** When its fencing was reported as stuck. */
   stalledSince?: number;
   cause?: string;
-  /** These are the kinds of news that this one replaces. They are reported once. */
+  /** The kinds of news that this one replaces. They are reported once. */
   instead?: News['kind'][];
   /** These guests were running there when it began. */
   guests: GuestName[];
@@ -123,18 +123,18 @@ export interface NodeOutageMemory {
   moved: number;
   /** A person started these guests elsewhere. Each says where, what its copy there lacks, and since when it runs. */
   recovered?: (GuestName & { to: string; dataLoss: DataLoss; upAt?: number })[];
-  /** These are the newest starts of its guests on other nodes, by vmid. `upAt` is when that task succeeded. */
+  /** The newest starts of its guests on other nodes, by vmid. `upAt` is when that task succeeded. */
   starts?: Record<number, { node: string; upAt?: number }>;
   /** The failover of these services failed, and they have not run since. */
   givenUp?: string[];
 }
 
-/** This is what follows from the lost changes that a node has. It outlasts the outage of the node. */
+/** What follows from the lost changes that a node has. It outlasts the outage of the node. */
 export interface FailoverAftermath {
   jobs: Record<string, EndangeredJob>;
   /** This sums up what was last reported in the alert about what is left to do. */
   saidCleanup?: string;
-  /** This says why a job is no longer followed without proof that it replicates again. */
+  /** Why a job is no longer followed without proof that it replicates again. */
   unproven?: CardText;
   /** HA will not bring these guests home, and a move there deletes nothing. */
   mayGoHome?: number[];
@@ -142,11 +142,11 @@ export interface FailoverAftermath {
 
 export interface EndangeredJob {
   vmid: number;
-  /** This is when its guest was seen elsewhere. */
+  /** When its guest was seen elsewhere. */
   since: number;
-  /** This is when the node failed. */
+  /** When the node failed. */
   lostAt?: number;
-  /** This is `since` of the first job of the same outage, by which the alert of that outage is found. */
+  /** `since` of the first job of the same outage, by which the alert of that outage is found. */
   outageAt?: number;
   /** The guest was last seen on this node. */
   host?: string;
@@ -155,7 +155,7 @@ export interface EndangeredJob {
   balancer?: true;
   /** No setting would have stopped HA from moving the guest to the node. */
   hadToLeaveHa?: true;
-  /** This is what the guest's new node last said of the job. */
+  /** What the guest's new node last said of the job. */
   run?: {
     source: string;
     target: string;
@@ -166,14 +166,14 @@ export interface EndangeredJob {
   };
   /** A run failed during its transfer, and so may have rolled the old disks back. */
   wasWrittenTo?: true;
-  /** This is what has become of the old disks. */
+  /** What has become of the old disks. */
   fate?: 'overwritten' | 'in-use';
   /** The job was enabled after that. If it is disabled later, that is not because of this outage. */
   replicatesAgain?: true;
-  /** This is the copy as it was last reported. */
+  /** The copy as it was last reported. */
   said?: EndangeredCopy;
   disabled?: boolean;
-  /** This is when the alert of the node ended. */
+  /** When the alert of the node ended. */
   backAt?: number;
   /** The job was disabled then, or later. */
   wasLeftDisabled?: true;
@@ -191,14 +191,14 @@ export interface HaServiceMemory {
   failback?: boolean;
   autoRebalance?: boolean;
   group?: string;
-  /** This is the node that it was on before. It is set until the service runs on the new one. */
+  /** The node that it was on before. It is set until the service runs on the new one. */
   cameFrom?: string;
   /** A start or a replication did not find its volumes on that node. */
   noDisksOn?: string;
-  /** These are its last start and its last move, while their failure explains its state. */
+  /** Its last start and its last move, while their failure explains its state. */
   failedStart?: FailedTask;
   failedMove?: FailedTask;
-  /** This is the JSON of what was last reported about its missing disks. */
+  /** The JSON of what was last reported about its missing disks. */
   saidDisks?: string;
   /** Since then it is starting on this node, and was not confirmed running. */
   starting?: number;
@@ -206,12 +206,12 @@ export interface HaServiceMemory {
   leaving?: { at: number; state: string; startFailed: boolean };
   /** HA wants it on this node, as the manager last said. */
   target?: string;
-  /** These are the moves in a row that ended where they began. `told` is set while their alert is open. */
+  /** The moves in a row that ended where they began. `told` is set while their alert is open. */
   tries?: { count: number; since: number; last: number; told?: true };
   recoverySince?: number;
   /** It was reported that HA finds no node for it. */
   stalled?: boolean;
-  /** This is when it entered the state `error`. */
+  /** When it entered the state `error`. */
   error?: number;
   /** Since then it is no longer in that state, but it has not run yet. */
   errorLeftAt?: number;
@@ -230,20 +230,20 @@ export interface HaMove {
   kind: 'failover' | 'planned' | 'failback' | 'relocated' | 'evacuated' | 'back' | 'undecided';
   from: string;
   to: string;
-  /** These are all nodes that it was sent to, in order. */
+  /** All nodes that it was sent to, in order. */
   tried: string[];
   startedAt: number;
   /** The guest is known to have run until then. Without it, `startedAt` counts. */
   ranUntil?: number;
   /** Its node failed at an unknown time after `startedAt`. */
   isFoundLate?: true;
-  /** This is when monitoring learnt of a failover, which may be long after it. */
+  /** When monitoring learnt of a failover, which may be long after it. */
   foundAt?: number;
   /** No task shows whether it was a migration or a failover. */
   isUnexplained?: true;
   /** It was on the new node by then. */
   movedAt: number;
-  /** This is when it was first seen leaving. */
+  /** When it was first seen leaving. */
   at?: number;
   fencedAt?: number;
   /** Its node was shut down in order. */
@@ -269,30 +269,30 @@ export interface HaMemory {
   nodes: Record<string, NodeMemory>;
   services: Record<string, HaServiceMemory>;
   /**
-   * This holds for each job its last successful sync, to which node that went, and when the next run begins or has begun,
+   * For each job, its last successful sync, to which node that went, and when the next run begins or has begun,
    * by the source's clock. It is kept when a failover reverses the job.
    */
   replicas: Record<string, { guest: number; source?: string; target: string; lastSync: number; due?: number }>;
-  /** These are the replication jobs as they are configured, by id. */
+  /** The replication jobs as they are configured, by id. */
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
-  /** This is when the list of all jobs was last asked for. */
+  /** When the list of all jobs was last asked for. */
   jobsAskedAt?: number;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;
   config?: HaConfigMemory;
   /** This holds, by sid, the node that HA noted when a guest left it for its maintenance. */
   maintenanceOrigins?: Record<string, string>;
-  /** This is the `armed-state` in the last status of HA. */
+  /** The `armed-state` in the last status of HA. */
   armedState?: string;
   master?: {
     node: string;
-    /** This is the timestamp that it last wrote, by its own clock. */
+    /** The timestamp that it last wrote, by its own clock. */
     stamp?: number;
-    /** This is the same by the bot's clock. */
+    /** The same by the bot's clock. */
     wroteAt?: number;
-    /** This is when `stamp` was last seen to change. */
+    /** When `stamp` was last seen to change. */
     movedAt: number;
-    /** This is when `stamp` was last read. */
+    /** When `stamp` was last read. */
     lookedAt: number;
     /** It still writes, or is idle. */
     fresh: boolean;
@@ -301,17 +301,17 @@ export interface HaMemory {
   };
   /** It is set while HA is disarmed. `said` sums up what was last reported. */
   disarm?: { startedAt: number; disarmedAt?: number; mode?: string; said?: string };
-  /** These are the nodes on which each service has failed to start, by sid. */
+  /** The nodes on which each service has failed to start, by sid. */
   failed: Record<string, string[]>;
-  /** This is when the services were last read from a master that writes. */
+  /** When the services were last read from a master that writes. */
   currentAt?: number;
-  /** This is when any node last answered with quorum. */
+  /** When any node last answered with quorum. */
   quorateAt?: number;
-  /** This is the first such answer after a pause. */
+  /** The first such answer after a pause. */
   resumedAt?: number;
-  /** This is the last such answer before that pause. */
+  /** The last such answer before that pause. */
   pausedAt?: number;
-  /** This is when the tasks of the cluster were last read. */
+  /** When the tasks of the cluster were last read. */
   tasksAt?: number;
   catchUp?: CatchUp;
   /** `/cluster/status` was read, so no other answer makes a node known. */
@@ -321,7 +321,7 @@ export interface HaMemory {
 /** `answer` is missing while the endpoint cannot be read. */
 type ConfigAnswer<T> = { askedAt: number; readAt?: number; answer?: T };
 
-/** This is the configuration of HA as it was last read, by endpoint. */
+/** The configuration of HA as it was last read, by endpoint. */
 interface HaConfigMemory {
   '/cluster/ha/rules'?: ConfigAnswer<HaRuleRow[]>;
   '/cluster/ha/groups'?: ConfigAnswer<HaGroupRow[]>;
@@ -333,7 +333,7 @@ interface HaConfigMemory {
 export interface CatchUp {
   readonly pausedAt: number;
   readonly resumedAt: number;
-  /** This is the last sign of life of each node before the pause. */
+  /** The last sign of life of each node before the pause. */
   readonly aliveAt: Record<string, number>;
   /** This counts the answers since then about the members and the state of HA. */
   statusAnswers: number;
@@ -345,12 +345,11 @@ export interface CatchUp {
   booted?: readonly string[];
 }
 
-/** This is what the HA detector works with while it takes in one answer. */
 export interface HaContext {
   readonly memory: HaMemory;
   readonly world: Readonly<DetectorWorld>;
   readonly at: number;
-  /** This is the latest time that any node wrote, since the bot's own clock may be wrong. */
+  /** The latest time that any node wrote, since the bot's own clock may be wrong. */
   readonly clusterNow: number;
   report(news: DetectedNews): void;
 }

@@ -12,18 +12,18 @@ import type { HaMemory, HaServiceMemory } from './memory.ts';
  * disks of a guest lie before it starts it elsewhere (pve-ha-manager 5.2).
  */
 
-/** This is `facts.missingDisks` of news. */
+/** `facts.missingDisks` of news. */
 export const missingDisksFact = z.object({
   /** This node has the guest and lacks its disks. */
   on: z.string(),
   /** It lacks only these, such as `efidisk0`, and has the others. */
   only: z.array(z.string()).optional(),
-  /** This is what a start from the first of the copies would lose. */
+  /** What a start from the first of the copies would lose. */
   lossFromCopy: z.custom<DataLoss>().optional(),
   /** The guest ran last on this node, which has the disks themselves. A bot that started later may not know it. */
   from: z.string().optional(),
   fromIsUp: z.literal(true).optional(),
-  /** These are the replicas on other nodes, the best first. `isUnsure` marks one of which no run was seen. */
+  /** The replicas on other nodes, the best first. `isUnsure` marks one of which no run was seen. */
   copies: z.array(z.object({ job: z.string(), node: z.string(), isUnsure: z.literal(true).optional() })),
 });
 export type MissingDisks = z.output<typeof missingDisksFact>;

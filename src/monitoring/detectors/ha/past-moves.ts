@@ -7,9 +7,9 @@ export interface PastMove {
   readonly to: string;
   /** The guest was on the new node by then. */
   readonly at: number;
-  /** This is when its migration began. A move without one was a failover (pve-ha-manager 5.2). */
+  /** When its migration began. A move without one was a failover (pve-ha-manager 5.2). */
   readonly migratedAt?: number;
-  /** This is when it first ran on the new node. */
+  /** When it first ran on the new node. */
   upAt?: number;
 }
 

@@ -157,11 +157,11 @@ export interface AbsenceEvidence {
   readonly isAway: boolean;
   /** More than the silence of its LRM shows that it is away. */
   readonly isProven: boolean;
-  /** These are the seconds since its last sign of life. */
+  /** The seconds since its last sign of life. */
   readonly silentFor: number;
-  /** This is the time of the newest evidence that it is alive, or 0 without any. */
+  /** The time of the newest evidence that it is alive, or 0 without any. */
   readonly seenAliveAt: number;
-  /** This is the time of the newest evidence that it is away, or 0 without any. */
+  /** The time of the newest evidence that it is away, or 0 without any. */
   readonly seenAwayAt: number;
 }
 

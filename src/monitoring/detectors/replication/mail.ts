@@ -33,7 +33,7 @@ interface FailureMail {
 
 export interface ReplicationMailMemory {
   jobs: Record<string, ReplicationJobMemory>;
-  /** These are the alerts that a mail opened for jobs that polling has not seen yet. */
+  /** The alerts that a mail opened for jobs that polling has not seen yet. */
   mailed: Record<string, ReplicationAlert>;
   /** These mails were reported, each as `job/failures/time`. */
   heard: string[];

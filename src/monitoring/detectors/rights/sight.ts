@@ -51,5 +51,5 @@ export function serversWithHiddenDatastores(world: Pick<DetectorWorld, 'rights' 
   });
 }
 
-/** This is the key of the alert about missing rights, and of its entry in `systems.ignore`. */
+/** The key of the alert about missing rights, and of its entry in `systems.ignore`. */
 export const missingRightsKey = (source: string): string => `unanswered/rights/${source.replace(':', '/')}`;

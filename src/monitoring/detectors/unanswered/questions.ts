@@ -142,7 +142,7 @@ function questionToNodes(path: string, node: string | undefined): QuestionFields
   return { ...topic, id: node ? `${node}/${path}` : path, source: 'nodes', node };
 }
 
-/** These are the lists from which the verification state of all backups is read each day. */
+/** The lists from which the verification state of all backups is read each day. */
 const DATASTORE_LIST = /^\/admin\/datastore\/([^/]+)\/(namespace|snapshots(?:\?ns=[^&]+)?)$/;
 
 /** A web address or a whole backup server that does not answer is posted as down. */

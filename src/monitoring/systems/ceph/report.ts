@@ -10,7 +10,7 @@ import { type CephIdentity, cephHostNoun } from './identity.ts';
 export const isCephDataStateKnown = (status: CephStatusSummary): boolean =>
   status.manager?.active !== false && countPlacementGroups(status, 'not reported', 'starting') === 0;
 
-/** This is true only while nothing blocks reads or writes. */
+/** True only while nothing blocks reads or writes. */
 export function describeCephData(status: CephStatusSummary): string {
   if (!isCephDataStateKnown(status)) return 'Ceph does not report now whether all data can be used.';
   const lacksCopies = findCephCheck(status, 'PG_DEGRADED') || countPlacementGroups(status, 'with copies missing') > 0;

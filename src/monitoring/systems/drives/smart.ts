@@ -140,7 +140,7 @@ function countersInText(words: string): SmartCounters {
   return counters;
 }
 
-/** These are in the order in which Proxmox prefers them, so that both of its answers give the same value. */
+/** In the order in which Proxmox prefers them, so that both of its answers give the same value. */
 const WEAR_NAMES = [
   /Media_Wearout_Indicator/,
   /SSD_Life_Left/,

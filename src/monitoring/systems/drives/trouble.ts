@@ -24,7 +24,7 @@ interface Fault {
   readonly after?: number;
 }
 
-/** This is the advice of the card that smartd's mail opens, so that one drive asks for one thing. */
+/** The advice of the card that smartd's mail opens, so that one drive asks for one thing. */
 const REPLACE_STEP = { id: 'replace-drive', says: 'check its backups, then replace it.' };
 const testStep = (device: string) => ({
   id: 'test-drive',

@@ -160,7 +160,7 @@ function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: Nod
   return `All back after the ${event} of ${node}`;
 }
 
-/** This is no alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
+/** Not an alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
 export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number): DetectedNews {
   const { node, troubles, hasAgent, inMaintenance } = checked;
   const unknown = unknownLines(reboot, checked);

@@ -6,7 +6,7 @@ import { distinctNodesOf, type NetworkFindings, type NetworkMemory, newestTimeOf
 
 /** Checks the latency of each corosync link. Its cuts are only shown: `corosync-links.ts` posts them. */
 
-/** These are what Proxmox asks for, and where it expects trouble (pvecm.adoc). */
+/** What Proxmox asks for, and where it expects trouble (pvecm.adoc). */
 const WANTED_MS = 5;
 const SLOW_MS = 10;
 const FAST_AGAIN_MS = 8;

@@ -8,7 +8,7 @@ import { type NodeSanPaths, type SanTrouble, SWITCH_REBOOT_TIME } from './paths.
  * Checks volume groups and thin pools before they fill. What the alert about full storages covers is only shown here.
  */
 
-/** These are percentages. LVM's own monitor warns from 80 on, too. */
+/** Percentages. LVM's own monitor warns from 80 on, too. */
 const FULL_FROM = { warning: 80, critical: 95 } as const;
 
 type OnNode<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };

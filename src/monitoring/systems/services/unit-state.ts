@@ -6,7 +6,7 @@ import { SYSTEMD_UNIT_NAME } from '../../../core/systems/systemd-units.ts';
 
 const word = z.string().regex(/^[a-z0-9-]{1,24}$/);
 
-/** These are LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
+/** LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
 export const systemdUnitFacts = z.object({
   name: z.string().regex(SYSTEMD_UNIT_NAME),
   load: word,

@@ -23,7 +23,7 @@ export const fillFraction = ({ used, total }: FillLevel): number => used / total
 export const freeBytesOf = ({ used, total }: FillLevel): number => Math.max(0, total - used);
 
 const SAMPLE_SPACING = 15 * MINUTE;
-/** This is one day more than a week, so that what is cleaned up weekly has been seen before. */
+/** One day more than a week, so that what is cleaned up weekly has been seen before. */
 const KEPT_FOR = 8 * DAY;
 /** Of what is older, each half day keeps its highest and its lowest sample. */
 const KEPT_WHOLE_FOR = 10 * HOUR;
