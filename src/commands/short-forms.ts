@@ -3,7 +3,7 @@ import { SEVERAL_GUESTS_HINT, takesSeveralGuests } from './guest-lists.ts';
 
 /**
  * `start wiki` is short for `ct start wiki` or `vm start wiki`. The parser reads such a line with the options of the
- * container's command, which has all that the VM's has, and those of the node's. src/chat/long-form.ts then finds out which one is meant.
+ * container's command, which has all that the VM's has, and those of the node's. src/chat/targets/long-form.ts then finds out which one is meant.
  */
 
 const SUMMARIES: Readonly<Record<string, string>> = {

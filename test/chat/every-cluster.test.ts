@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { askEveryCluster } from '../../src/chat/every-cluster.ts';
+import { askEveryCluster } from '../../src/chat/answers/every-cluster.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { ReadCommand } from '../../src/core/commands/command.ts';

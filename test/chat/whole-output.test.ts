@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withWholeOutput } from '../../src/chat/whole-output.ts';
+import { withWholeOutput } from '../../src/chat/answers/whole-output.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 
 const listOf = (count: number): Card => ({

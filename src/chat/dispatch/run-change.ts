@@ -1,0 +1,90 @@
+import { checkOptions } from '../../commands/parse.ts';
+import { CLUSTER_OPTION } from '../../commands/registry.ts';
+import { ALL_CLUSTERS, type ChangeCommand } from '../../core/commands/command.ts';
+import { commandForKind } from '../../core/commands/guest-selection.ts';
+import { Failed, fail } from '../../core/failure.ts';
+import { plannedVmids } from '../../requests/plan-for-guests.ts';
+import { refusalOfMembers } from '../../requests/refused-part.ts';
+import { againIfReservationLost } from '../../requests/reservation-lost.ts';
+import { withWaitingNote } from '../answers/waiting-note.ts';
+import type { ChatParts } from '../dependencies.ts';
+import { assertRolesKnownUnlessStopping } from '../refusals/command-guards.ts';
+import { earlyDenial, refuseByPolicy, replyNotAllowed } from '../refusals/policy-refusals.ts';
+import { findWindowStart } from '../refusals/window-start.ts';
+import { type CommandInvocation, type DispatchTools, progressFor } from './invocation.ts';
+
+export async function runChangeCommand(
+  command: ChangeCommand,
+  asked: CommandInvocation,
+  tools: DispatchTools,
+): Promise<void> {
+  assertRolesKnownUnlessStopping(command, asked.doubt);
+  const { forOtherKind, guests = [] } = asked.parsed;
+  const commands = forOtherKind && 'plan' in forOtherKind ? [command, forOtherKind] : [command];
+  const denials = new Map(commands.map((own) => [own.name, earlyDenial(own, asked, tools.parts)]));
+  for (const own of commands) {
+    const denial = denials.get(own.name);
+    if (!denial) continue;
+    // The policies may refuse only the containers of a selection, or only its VMs.
+    const judged = guests.map((target) => {
+      const name = commandForKind(command.name, target.type);
+      return { target, command: name, verdict: denials.get(name) };
+    });
+    const refused = { ...asked, parsed: { ...asked.parsed, command: own } };
+    const windowStart = await findWindowStart(command, asked, tools);
+    return refuseByPolicy(refused, refusalOfMembers(judged) ?? denial, tools.parts, windowStart);
+  }
+  const { clusters, planning, requests } = tools.parts;
+  const { ask, person } = asked;
+  const values = checkOptions(asked.parsed, tools.root);
+  const options = { ...asked.parsed.options };
+  const isForAll = command.spansClusters && options[CLUSTER_OPTION]?.toLowerCase() === ALL_CLUSTERS;
+  if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
+  await assertBelowWaitingLimit(asked, tools.parts);
+  const reply = asked.isFromButton ? undefined : ask.reply;
+  const submitter = { person, actor: ask.actor, place: ask.place, reply };
+  await againIfReservationLost(async () => {
+    const plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
+      planning.plan(command, values, {
+        person,
+        place: ask.place,
+        cluster: asked.cluster ?? '',
+        at: asked.at,
+        reader: asked.parsed.reader,
+        showProgress: progressFor(asked, tools.parts),
+        onLongWait,
+      }),
+    );
+    for (const vmid of plannedVmids(plan)) {
+      const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, vmid);
+      if (exceeded) throw new Failed(exceeded.failure);
+    }
+    // A joint plan may have left guests out, or put one of the other kind first.
+    if (plan.members) options['vmid'] = plannedVmids(plan).join(',');
+    const { refused } = await requests.submit(
+      commands.find(({ name }) => name === plan.command) ?? command,
+      options,
+      plan,
+      submitter,
+    );
+    if (refused) await replyNotAllowed(asked, refused, tools.parts, await findWindowStart(command, asked, tools, plan));
+  });
+}
+
+/** What is approved for later counts only against a further set time, so that it never blocks urgent work. */
+async function assertBelowWaitingLimit({ person, at }: CommandInvocation, { config, store }: ChatParts): Promise<void> {
+  const limit = config.limits.waiting;
+  const waiting = await store.requests({
+    states: at ? ['waiting', 'approved'] : ['waiting'],
+    requester: person.id,
+    limit,
+  });
+  if (waiting.length >= limit)
+    fail('conflict', {
+      what: `Not planned: ${limit} of your requests are still waiting`,
+      why: at
+        ? 'That is the limit for one person (limits.waiting), with those that are approved for later'
+        : 'Waiting requests reserve guest numbers and addresses, which others then cannot use',
+      next: 'cancel some of them: {root}approval list',
+    });
+}

@@ -1,0 +1,70 @@
+import { policyQuestion } from '../../access/policy-questions.ts';
+import { offerAt } from '../../commands/set-time.ts';
+import type { Command } from '../../core/commands/command.ts';
+import type { PolicyVerdict } from '../../core/people/policy.ts';
+import type { SetTime } from '../../core/plans/plan.ts';
+import { formatSetTime } from '../../core/plans/set-time.ts';
+import { offerForOthers } from '../../core/plans/some-guests.ts';
+import { NOT_ALLOWED } from '../../core/text/common-words.ts';
+import { failureCard, notAllowedFailure, verdictDetails } from '../../requests/failures.ts';
+import { keepingSetTime, storeOfferButtons, withActions } from '../buttons/offer-buttons.ts';
+import type { ChatParts } from '../dependencies.ts';
+import { auditNotRun, type CommandInvocation } from '../dispatch/invocation.ts';
+import { clusterOrBot } from '../targets/choose-cluster.ts';
+
+/** The policies' no, if they give one before the cluster has been read or a plan made. */
+export function earlyDenial(
+  command: Command,
+  asked: CommandInvocation,
+  { judge, people, planning }: ChatParts,
+): PolicyVerdict | undefined {
+  // Only the plan will show whether that person loses access.
+  const named = people.find(asked.parsed.options['person'] ?? '', asked.ask.place.platform);
+  const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '', asked.at, named?.id);
+  const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
+  const early = command.risk !== 'read' || command.judgesItsTarget === true;
+  const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early });
+  // `allows` is cheaper than `decide`, and a yes needs no reasons.
+  if (judge.allows(mayRun)) return undefined;
+  const verdict = judge.decide(mayRun);
+  return verdict.answer === 'denied' ? verdict : undefined;
+}
+
+export async function refuseByPolicy(
+  asked: CommandInvocation,
+  verdict: PolicyVerdict,
+  parts: ChatParts,
+  windowStart?: SetTime,
+): Promise<void> {
+  const by = verdict.policies.length > 0 ? `decided by ${verdict.policies.join(', ')}` : '';
+  await auditNotRun(asked, 'refused', { why: verdict.why, by }, parts);
+  await replyNotAllowed(asked, verdict, parts, windowStart);
+}
+
+/** Every preset keeps these for admins, like all that is destructive. */
+const ADMIN_ACTIONS = ['audit.show', 'readonly.off'];
+
+/** Replies `ct stop NOT ALLOWED: 110`, with whom to ask, or with a button for the time at which it is allowed. */
+export async function replyNotAllowed(
+  asked: CommandInvocation,
+  verdict: PolicyVerdict,
+  parts: ChatParts,
+  windowStart?: SetTime,
+): Promise<void> {
+  const { ask, at, doubt, parsed, person } = asked;
+  const { command, options } = parsed;
+  const target = options[command.positional?.[0] ?? ''];
+  let what = `${command.name} ${NOT_ALLOWED}`;
+  if (target !== undefined) what += `: ${target}`;
+  if (at) what += `, ${formatSetTime(at)}`;
+  const next = windowStart
+    ? `request it for ${formatSetTime(windowStart)}, when the policies allow it`
+    : parts.people.whomToAsk(person, verdict, command.risk === 'destructive' || ADMIN_ACTIONS.includes(command.action));
+  const card = failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict));
+  const later = windowStart ? [offerAt(parsed, windowStart)] : [];
+  const forOthers = offerForOthers(verdict.part?.others ?? [], options);
+  const offering = { ...card, offers: [...later, ...forOthers] };
+  const { offers = [] } = asked.cluster === undefined ? offering : await parts.setups.fit(asked.cluster, offering);
+  const buttons = await storeOfferButtons(offers, asked, parts);
+  await ask.reply(withActions(keepingSetTime(card, options, ask.place, parts), buttons));
+}

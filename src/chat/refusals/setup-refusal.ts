@@ -1,0 +1,64 @@
+import { missingOptions, type ParsedCommand } from '../../commands/parse.ts';
+import type { Card } from '../../core/chat/card.ts';
+import type { ChatPlace } from '../../core/chat/chat.ts';
+import type { ByHandGuest } from '../../core/commands/by-hand.ts';
+import { Failed } from '../../core/failure.ts';
+import type { Person } from '../../core/people/person.ts';
+import { initStepsFor, type SetupObstacle } from '../../core/site/init-steps.ts';
+import { setupRefusalCard } from '../../messages/fit-card.ts';
+import type { ChatParts } from '../dependencies.ts';
+
+/** A command that the bot was not set up for is refused before any form, policy or plan. */
+
+interface Asked {
+  readonly parsed: ParsedCommand;
+  readonly cluster: string;
+  readonly person: Person;
+  readonly place: ChatPlace;
+}
+
+type Parts = Pick<ChatParts, 'clusters' | 'planning' | 'setups'>;
+
+/** Somebody who may not see the cluster learns nothing of its set-up: the policies refuse them. */
+export async function obstacleToCommand(asked: Asked, { planning, setups }: Parts): Promise<SetupObstacle | undefined> {
+  const { cluster, parsed, person, place } = asked;
+  const { command } = parsed;
+  if (initStepsFor(command).length === 0) return undefined;
+  const obstacle = await setups.currentObstacle(cluster, command);
+  if (!obstacle || !planning.visibleClusters(person, place).includes(cluster)) return undefined;
+  const planExplains = typeof command.needsSsh === 'object' && command.needsSsh.planExplains;
+  if (planExplains && !obstacle.steps.includes('changes') && missingOptions(parsed).length === 0) return undefined;
+  return obstacle;
+}
+
+export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, parts: Parts): Promise<Card> {
+  const { cluster, parsed } = asked;
+  const guest = await findNamedGuest(asked, parts);
+  const byHand = await parts.setups.byHand(cluster, parsed, guest);
+  const nodes = [guest?.node, parsed.options['node'], parsed.options['target']].flatMap((node) => node ?? []);
+  return { ...setupRefusalCard(parsed.command, { obstacle, byHand }), nodes };
+}
+
+const TYPE_OF_NOUN = { ct: 'lxc', vm: 'qemu' } as const;
+
+/** Throws Failed if there is no such guest, since a line for it would help nobody. */
+async function findNamedGuest(asked: Asked, { clusters, planning }: Parts): Promise<ByHandGuest | undefined> {
+  const { command, options } = asked.parsed;
+  const [noun] = command.name.split(' ');
+  const ofJob = noun === 'replication' ? options['job']?.replace(/^(\d+)-\d+$/, '$1') : undefined;
+  const wanted = options['vmid'] ?? ofJob;
+  const reader = clusters.get(asked.cluster)?.reader();
+  if (!command.byHand || !wanted || !reader || !namesExistingGuest(command.name, wanted)) return undefined;
+  const type = noun === 'ct' || noun === 'vm' ? TYPE_OF_NOUN[noun] : undefined;
+  try {
+    return await planning.viewFor(asked.person, asked.place, reader).findGuest(wanted, type);
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.sent === undefined) throw error;
+    // Proxmox does not answer, which is when the line is needed most.
+    return /^\d+$/.test(wanted) ? { vmid: Number(wanted), type } : undefined;
+  }
+}
+
+/** Some commands take a new number, that of a destroyed guest, or several. */
+const namesExistingGuest = (command: string, wanted: string): boolean =>
+  !['ct create', 'ct restore', 'vm restore', 'backup delete'].includes(command) && !wanted.includes(',');
