@@ -8,7 +8,7 @@ import type { PolicyVerdict } from '../core/people/policy.ts';
 import { type NodeCall, type Plan, planFingerprint } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { ButtonVerb, NewAuditEntry, RequestButton } from '../core/store/store.ts';
-import { buttonRef } from './plan-card.ts';
+import { buttonRef } from './cards/plan-card.ts';
 
 /** These functions make a request as it is first stored: its record, its buttons, and its entries in the audit. */
 

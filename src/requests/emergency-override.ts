@@ -18,7 +18,7 @@ import { nextTimeOfDay } from '../incidents/quiet-hours.ts';
 import { clusterAlertRoutes } from '../incidents/routes.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { announcementPlaces, mentionsOnPlatform, placeKey, sharedPlaces } from '../messages/places.ts';
-import { buttonRef } from './plan-card.ts';
+import { buttonRef } from './cards/plan-card.ts';
 import type { Planning } from './planning.ts';
 
 export interface EmergencyOverrideParts {

@@ -27,15 +27,15 @@ import {
   requestsSharingLocks,
 } from '../runs/queue.ts';
 import { describeApprovers, lacksOtherAdmin } from './approvers.ts';
-import { REVOKING_ACTIONS } from './as-approved.ts';
-import { requestCard } from './cards.ts';
-import { denialCard, isFreshDenial } from './denial.ts';
+import { requestCard } from './cards/cards.ts';
+import { denialCard, isFreshDenial } from './cards/denial.ts';
+import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
+import type { RequestCardContext } from './cards/plan-card.ts';
+import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
+import { REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
-import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './ended-results.ts';
 import { internalErrorCard } from './failures.ts';
-import type { RequestCardContext } from './plan-card.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
-import { buttonsRefusedToAll } from './refused-buttons.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
 export const LOG_EDIT_MS = 1000;

@@ -5,9 +5,9 @@ import { cardText, cardTimeNear } from '../core/text/card-text.ts';
 import { CAN_APPROVE_UNTIL } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
+import type { RequestCardContext } from './cards/plan-card.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { confirmationWord } from './forms.ts';
-import type { RequestCardContext } from './plan-card.ts';
 
 /** These functions say for whom a request waits. */
 

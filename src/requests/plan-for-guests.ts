@@ -3,7 +3,7 @@ import { makeJointPlan } from '../core/changes/joint-plan.ts';
 import type { ChangeCommand, PlanContext } from '../core/commands/command.ts';
 import { commandForKind, findSelectedGuests } from '../core/commands/guest-selection.ts';
 import type { Plan } from '../core/plans/plan.ts';
-import type { PlanningParts } from './plan-context.ts';
+import type { PlanningParts } from './plan-facts/plan-context.ts';
 
 /** The guests for which a plan was made, which may be fewer than were selected. */
 export const plannedVmids = (plan: Plan): readonly number[] =>

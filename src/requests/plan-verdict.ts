@@ -15,7 +15,7 @@ import type { PolicyCircumstances, PolicyJudge, PolicyNeed, PolicyVerdict } from
 import { type RequestRecord, requesterReason, type Vote } from '../core/plans/request.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
 import { sayOnce } from '../core/text/say-once.ts';
-import { describeLabelChanges } from './label-changes.ts';
+import { describeLabelChanges } from './plan-facts/label-changes.ts';
 import { describeRefusedPart, refusalOfMembers } from './refused-part.ts';
 
 export interface JudgedRequest

@@ -32,17 +32,17 @@ import { describeMissed, namesInOptions, withSecondTry } from '../core/waiting/b
 import type { Awaited } from '../core/waiting/deadline.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { HIDDEN_RIVAL, outdates } from '../runs/queue.ts';
-import { mayLackAnAnswer } from './as-approved.ts';
-import { withLabelChanges } from './label-changes.ts';
-import { whyNodeMayBeOn } from './node-still-off.ts';
+import { mayLackAnAnswer } from './changed-plans/as-approved.ts';
 import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess } from './own-removal.ts';
-import { type Asking, makePlanContext, type PlanningParts } from './plan-context.ts';
+import { withLabelChanges } from './plan-facts/label-changes.ts';
+import { whyNodeMayBeOn } from './plan-facts/node-still-off.ts';
+import { type Asking, makePlanContext, type PlanningParts } from './plan-facts/plan-context.ts';
+import { withUnseenPools } from './plan-facts/unseen-pools.ts';
+import { windowEndFacts } from './plan-facts/window-end.ts';
 import { planForGuests } from './plan-for-guests.ts';
 import { type JudgedRequest, judgeDecision, judgePlan, whyScheduleIsStuck } from './plan-verdict.ts';
-import { withUnseenPools } from './unseen-pools.ts';
-import { windowEndFacts } from './window-end.ts';
 
-export { commandPrefixAt, type PlanningParts } from './plan-context.ts';
+export { commandPrefixAt, type PlanningParts } from './plan-facts/plan-context.ts';
 
 /** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
 export class Planning {

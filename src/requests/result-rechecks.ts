@@ -13,7 +13,7 @@ import type { RequestRecord } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { escalationPlaces, placeKey } from '../messages/places.ts';
-import { readStoredLapse, standingResultsLike, storeLapse } from './ended-results.ts';
+import { readStoredLapse, standingResultsLike, storeLapse } from './cards/ended-results.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { waitingRequestCard } from '../../src/requests/waiting-card.ts';
+import { waitingRequestCard } from '../../src/requests/cards/waiting-card.ts';
 import { openRoom, type Room } from './discord-server-with-bot.ts';
 
 /** Nobody is asked to approve a plan that Discord has cut, without a way to read all of it. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
-import { readNodeOutage } from '../../src/requests/outages.ts';
+import { readNodeOutage } from '../../src/requests/plan-facts/outages.ts';
 import { die, lose, powerLoss, recover, run, three } from './node-timelines.ts';
 import { T0, type Timeline, told } from './timeline.ts';
 

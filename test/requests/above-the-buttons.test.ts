@@ -5,7 +5,7 @@ import type { PolicyNeed } from '../../src/core/people/policy.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { requestCard } from '../../src/requests/cards.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
 import { readConfirmation } from '../../src/requests/forms.ts';
 import { cases } from '../checks/cases.ts';
 import { START } from '../runs/scripted.ts';

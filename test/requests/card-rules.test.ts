@@ -9,9 +9,9 @@ import { LEFT_ALONE } from '../../src/core/plans/own-work.ts';
 import type { Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RequestRecord, StepRecord } from '../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { requestCard } from '../../src/requests/cards.ts';
-import type { RequestCardContext } from '../../src/requests/plan-card.ts';
-import { begunStepLines, stepWarningLines } from '../../src/requests/step-lines.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
+import type { RequestCardContext } from '../../src/requests/cards/plan-card.ts';
+import { begunStepLines, stepWarningLines } from '../../src/requests/cards/step-lines.ts';
 import { CT, NODE_CALL, START } from '../runs/scripted.ts';
 import { approvals, guest, sample, vote } from './samples.ts';
 

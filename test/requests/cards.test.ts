@@ -4,8 +4,8 @@ import type { PolicyNeed } from '../../src/core/people/policy.ts';
 import type { RequestRecord, StepRecord, Vote } from '../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
-import { requestCard } from '../../src/requests/cards.ts';
-import type { RequestCardContext } from '../../src/requests/plan-card.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
+import type { RequestCardContext } from '../../src/requests/cards/plan-card.ts';
 import { commandNamed, planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 

@@ -5,8 +5,8 @@ import { rebootStep } from '../../src/core/operations/guest/power.ts';
 import { joinMembers } from '../../src/core/plans/members.ts';
 import { completePlan, type Plan } from '../../src/core/plans/plan.ts';
 import type { RequestRecord, RequestState, StepState } from '../../src/core/plans/request.ts';
-import { requestCard } from '../../src/requests/cards.ts';
-import type { RequestCardContext } from '../../src/requests/plan-card.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
+import type { RequestCardContext } from '../../src/requests/cards/plan-card.ts';
 import { messageProblems } from '../support/oracles/discord-message.ts';
 
 function memberPlan(vmid: number, reserves: readonly string[]): Plan {

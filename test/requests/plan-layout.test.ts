@@ -11,7 +11,7 @@ import type { Plan } from '../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { bold } from '../../src/core/text/parts.ts';
 import { cardWithPrefix, withRoot } from '../../src/messages/command-prefix.ts';
-import { requestCard } from '../../src/requests/cards.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
 import { START } from '../runs/scripted.ts';
 import { visibleText } from '../support/platforms/slack-text.ts';
 import { commandNamed } from '../support/views/call-command.ts';

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { buttonsRefusedToAll } from '../../src/requests/refused-buttons.ts';
+import { buttonsRefusedToAll } from '../../src/requests/cards/refused-buttons.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { PLACE, sample } from './samples.ts';
 

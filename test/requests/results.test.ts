@@ -10,7 +10,7 @@ import {
   resultsEndedBy,
   standingResultsLike,
   storeLapse,
-} from '../../src/requests/ended-results.ts';
+} from '../../src/requests/cards/ended-results.ts';
 import { ResultRechecks } from '../../src/requests/result-rechecks.ts';
 import { failed, inTurn, JumpingClock, row } from '../runs/scripted.ts';
 import { sample } from './samples.ts';

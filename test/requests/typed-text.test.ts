@@ -5,7 +5,7 @@ import { inQuotes } from '../../src/core/text/parts.ts';
 import { withClusterInCommands } from '../../src/messages/cluster-on-card.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
-import { requestCard } from '../../src/requests/cards.ts';
+import { requestCard } from '../../src/requests/cards/cards.ts';
 import { START } from '../runs/scripted.ts';
 import { approvals, sample, vote } from './samples.ts';
 

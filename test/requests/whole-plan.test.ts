@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Card, withoutPlanFile } from '../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
-import { fitFailureToCard, fitPlanToCard } from '../../src/requests/whole-plan.ts';
+import { fitFailureToCard, fitPlanToCard } from '../../src/requests/cards/whole-plan.ts';
 import { sample } from './samples.ts';
 
 /** Each limit of a chat is tried from both sides. A line counts with its line break. */

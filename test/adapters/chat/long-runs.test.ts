@@ -5,7 +5,7 @@ import { render } from '../../../adapters/web/render.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/plans/request.ts';
-import { requestCard } from '../../../src/requests/cards.ts';
+import { requestCard } from '../../../src/requests/cards/cards.ts';
 
 const moves = Array.from({ length: 500 }, (_, n) => ({
   name: `move-${n}`,

@@ -3,7 +3,7 @@ import type { NodeUpdateIntent } from '../../../handlers/node/update/intent.ts';
 import { nodeUpdate } from '../../../handlers/node/update.ts';
 import { planAspects } from '../../../src/access/plan-aspects.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
-import { withEarlierFactsPlaced } from '../../../src/requests/earlier-facts.ts';
+import { withEarlierFactsPlaced } from '../../../src/requests/cards/earlier-facts.ts';
 import { planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/views/fake-updates.ts';

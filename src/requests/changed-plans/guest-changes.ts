@@ -1,6 +1,6 @@
-import type { ChangedGuest } from '../core/changes/change.ts';
-import type { Plan } from '../core/plans/plan.ts';
-import { hasSameIdentity } from '../core/pve/guest-identity.ts';
+import type { ChangedGuest } from '../../core/changes/change.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+import { hasSameIdentity } from '../../core/pve/guest-identity.ts';
 
 /** Describes how the guests differ between two plans. `label` must not name a guest that the requester may not see. */
 export function describeGuestChanges(

@@ -1,11 +1,11 @@
-import { MINUTE } from '../core/basics/time-units.ts';
-import type { ClusterReader } from '../core/cluster/cluster.ts';
-import { Failed } from '../core/failure.ts';
-import type { NodeReader } from '../core/node-program/nodes.ts';
-import type { OffNode } from '../core/plans/plan.ts';
-import { findSignOfLife } from '../core/pve/sign-of-life.ts';
-import type { Store } from '../core/store/store.ts';
-import { formatClockTime, formatDuration } from '../core/text/format.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
+import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import { Failed } from '../../core/failure.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import type { OffNode } from '../../core/plans/plan.ts';
+import { findSignOfLife } from '../../core/pve/sign-of-life.ts';
+import type { Store } from '../../core/store/store.ts';
+import { formatClockTime, formatDuration } from '../../core/text/format.ts';
 import { readNodeOutage } from './outages.ts';
 
 /** Within this time no node can boot, start its guests and become unreachable again. */

@@ -1,12 +1,12 @@
-import { targetResource } from '../access/policy-questions.ts';
-import { type ChangedGuest, type GuestChange, isGuestChange } from '../core/changes/change.ts';
-import { changesOfPlan } from '../core/changes/step-changes.ts';
-import type { ClusterReader } from '../core/cluster/cluster.ts';
-import type { GuestLabels } from '../core/cluster/guests.ts';
-import type { PlanContext } from '../core/commands/command.ts';
-import { NAME_KEY } from '../core/operations/guest/config.ts';
-import type { PolicyAspect, PolicyJudge } from '../core/people/policy.ts';
-import type { Plan } from '../core/plans/plan.ts';
+import { targetResource } from '../../access/policy-questions.ts';
+import { type ChangedGuest, type GuestChange, isGuestChange } from '../../core/changes/change.ts';
+import { changesOfPlan } from '../../core/changes/step-changes.ts';
+import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import type { GuestLabels } from '../../core/cluster/guests.ts';
+import type { PlanContext } from '../../core/commands/command.ts';
+import { NAME_KEY } from '../../core/operations/guest/config.ts';
+import type { PolicyAspect, PolicyJudge } from '../../core/people/policy.ts';
+import type { Plan } from '../../core/plans/plan.ts';
 
 /** A guest's labels are its tags, its pool and its name. This file is about changes to those that a site policy reads. */
 

@@ -1,24 +1,24 @@
-import { formatCommandLine } from '../commands/parse.ts';
-import { hasStages } from '../core/changes/stages.ts';
-import type { Card, CardButton } from '../core/chat/card.ts';
-import type { CardWithOffers } from '../core/commands/command.ts';
-import { hasUndoSteps } from '../core/plans/plan.ts';
-import { titleInSentence } from '../core/plans/plan-title.ts';
-import { isClosedAsUnknown, type RequestRecord, type RunRecord } from '../core/plans/request.ts';
+import { formatCommandLine } from '../../commands/parse.ts';
+import { hasStages } from '../../core/changes/stages.ts';
+import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { CardWithOffers } from '../../core/commands/command.ts';
+import { hasUndoSteps } from '../../core/plans/plan.ts';
+import { titleInSentence } from '../../core/plans/plan-title.ts';
+import { isClosedAsUnknown, type RequestRecord, type RunRecord } from '../../core/plans/request.ts';
 import {
   isScriptCall,
   isScriptUnderWay,
   SCRIPT_IS_BEING_STOPPED,
   STOP_NEEDS_SECOND_PERSON,
-} from '../core/plans/script-stop.ts';
-import { sameRequestFor } from '../core/plans/some-guests.ts';
-import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../core/text/common-words.ts';
+} from '../../core/plans/script-stop.ts';
+import { sameRequestFor } from '../../core/plans/some-guests.ts';
+import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
+import { capitalizeUnlessName } from '../failures.ts';
+import { jointResultCard } from '../several-guests/joint-result-card.ts';
+import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
 import { quotedReasonLines } from './denial.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
-import { capitalizeUnlessName } from './failures.ts';
-import { jointResultCard } from './joint-result-card.ts';
-import { listGuestsByState, readMemberResults } from './member-results.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { awaitingSetTimeCard, missedSetTimeCard } from './set-time-cards.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';

@@ -1,9 +1,9 @@
-import { HOUR, toMs } from '../core/basics/time-units.ts';
-import type { Card, CardText } from '../core/chat/card.ts';
-import type { ChatPlace } from '../core/chat/chat.ts';
-import { titleInSentence } from '../core/plans/plan-title.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { quoted } from '../core/text/parts.ts';
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
+import type { ChatPlace } from '../../core/chat/chat.ts';
+import { titleInSentence } from '../../core/plans/plan-title.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { quoted } from '../../core/text/parts.ts';
 
 /** A denial gets a message of its own: the requester has looked away by then, and an edited card notifies nobody. */
 

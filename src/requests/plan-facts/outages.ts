@@ -1,7 +1,7 @@
-import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
-import type { NodeOutage } from '../core/commands/command.ts';
-import type { Store } from '../core/store/store.ts';
-import { lastOutageOfNode } from '../incidents/outage.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import type { NodeOutage } from '../../core/commands/command.ts';
+import type { Store } from '../../core/store/store.ts';
+import { lastOutageOfNode } from '../../incidents/outage.ts';
 
 /**
  * Resolves what monitoring saw of an unreachable node: its last sign of life, and whether HA has fenced it since. It is

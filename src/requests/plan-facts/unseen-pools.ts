@@ -1,6 +1,6 @@
-import type { ClusterReader } from '../core/cluster/cluster.ts';
-import type { Plan } from '../core/plans/plan.ts';
-import { hasPrivilegeOnPath } from '../core/pve/token-privileges.ts';
+import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 
 /**
  * Proxmox shows a guest's pool only to a token with Pool.Audit on it (VE 9.2, source). So a guest that shows no pool

@@ -1,6 +1,6 @@
-import { Failed } from '../core/failure.ts';
-import { membersOfPlan } from '../core/plans/members.ts';
-import { canonicalJson, type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plans/plan.ts';
+import { Failed } from '../../core/failure.ts';
+import { membersOfPlan } from '../../core/plans/members.ts';
+import { canonicalJson, type Plan, type PlanRisk, planFingerprint, riskKeys } from '../../core/plans/plan.ts';
 import { hasAnotherGuest } from './guest-changes.ts';
 
 /** These functions compare a plan that was made again with the one that people approved. */

@@ -1,10 +1,10 @@
-import type { People } from '../access/people.ts';
-import type { ChatPlace } from '../core/chat/chat.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import type { ButtonVerb } from '../core/store/store.ts';
-import { excludedApprovers } from './approvers.ts';
-import type { EmergencyOverride } from './emergency-override.ts';
-import type { Planning } from './planning.ts';
+import type { People } from '../../access/people.ts';
+import type { ChatPlace } from '../../core/chat/chat.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import type { ButtonVerb } from '../../core/store/store.ts';
+import { excludedApprovers } from '../approvers.ts';
+import type { EmergencyOverride } from '../emergency-override.ts';
+import type { Planning } from '../planning.ts';
 
 export interface RefusedButtonsParts {
   readonly people: Pick<People, 'possibleClickers'>;

@@ -1,9 +1,9 @@
-import type { CardText } from '../core/chat/card.ts';
-import type { ChangeCommand } from '../core/commands/command.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { maskSecrets } from '../core/text/mask-secrets.ts';
-import { quoted } from '../core/text/parts.ts';
-import { quoteWord } from '../core/text/quote-word.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import type { ChangeCommand } from '../../core/commands/command.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { maskSecrets } from '../../core/text/mask-secrets.ts';
+import { quoted } from '../../core/text/parts.ts';
+import { quoteWord } from '../../core/text/quote-word.ts';
 
 const MENTION = /<@!?([A-Za-z0-9]+)(?:\|[^>]*)?>/g;
 const ONESELF = /(?<![^,;\s])@?(?:me|myself)(?![^,;\s])/gi;

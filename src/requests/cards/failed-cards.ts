@@ -1,15 +1,15 @@
-import { formatCommandLine } from '../commands/parse.ts';
-import { hasStages } from '../core/changes/stages.ts';
-import type { Card } from '../core/chat/card.ts';
-import type { CardWithOffers } from '../core/commands/command.ts';
-import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
-import { splitLeftovers } from '../core/plans/leftover-lines.ts';
-import { wasLeftAlone } from '../core/plans/own-work.ts';
-import { titleInSentence } from '../core/plans/plan-title.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { optionsWithoutSetTime } from '../core/plans/set-time.ts';
-import { listAtMost } from '../core/text/format.ts';
-import { capitalizeUnlessName } from './failures.ts';
+import { formatCommandLine } from '../../commands/parse.ts';
+import { hasStages } from '../../core/changes/stages.ts';
+import type { Card } from '../../core/chat/card.ts';
+import type { CardWithOffers } from '../../core/commands/command.ts';
+import { guestsNotStartedByBoot } from '../../core/operations/node/power.ts';
+import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
+import { wasLeftAlone } from '../../core/plans/own-work.ts';
+import { titleInSentence } from '../../core/plans/plan-title.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
+import { listAtMost } from '../../core/text/format.ts';
+import { capitalizeUnlessName } from '../failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 

@@ -1,10 +1,10 @@
-import type { CommandRegistry } from '../commands/registry.ts';
-import type { Card } from '../core/chat/card.ts';
-import type { ChangeCommand, ResultLapse } from '../core/commands/command.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import type { Store, StoredOffer } from '../core/store/store.ts';
-import { outcomeCardKey, requestCardKey } from '../messages/keys.ts';
-import { ANSWER_NOTICE_PREFIX } from '../messages/notices.ts';
+import type { CommandRegistry } from '../../commands/registry.ts';
+import type { Card } from '../../core/chat/card.ts';
+import type { ChangeCommand, ResultLapse } from '../../core/commands/command.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import type { Store, StoredOffer } from '../../core/store/store.ts';
+import { outcomeCardKey, requestCardKey } from '../../messages/keys.ts';
+import { ANSWER_NOTICE_PREFIX } from '../../messages/notices.ts';
 import { isUndoStep } from './step-lines.ts';
 
 /**

@@ -1,10 +1,10 @@
-import { MINUTE, toMs, WEEK } from '../core/basics/time-units.ts';
-import { expectedSecondsOf } from '../core/changes/duration.ts';
-import { partsOfPlan } from '../core/changes/parts.ts';
-import type { Fact } from '../core/chat/card.ts';
-import type { PolicyNeed, PolicyVerdict } from '../core/people/policy.ts';
-import { endsTemporaryStep, type Plan } from '../core/plans/plan.ts';
-import { formatTimeWithZone } from '../core/text/format.ts';
+import { MINUTE, toMs, WEEK } from '../../core/basics/time-units.ts';
+import { expectedSecondsOf } from '../../core/changes/duration.ts';
+import { partsOfPlan } from '../../core/changes/parts.ts';
+import type { Fact } from '../../core/chat/card.ts';
+import type { PolicyNeed, PolicyVerdict } from '../../core/people/policy.ts';
+import { endsTemporaryStep, type Plan } from '../../core/plans/plan.ts';
+import { formatTimeWithZone } from '../../core/text/format.ts';
 
 /** A question about hundreds of guests is slow, so a closed time that is shorter than this may be missed. */
 const MINUTES_BETWEEN_QUESTIONS = 15;

@@ -1,15 +1,15 @@
-import { type Card, type CardFile, type CardText, pointToWholePlan } from '../core/chat/card.ts';
+import { type Card, type CardFile, type CardText, pointToWholePlan } from '../../core/chat/card.ts';
 import {
   LONGEST_CARD_DETAILS,
   LONGEST_CARD_LINE,
   leadingLinesWithin,
   lengthOfLines,
-} from '../core/chat/card-limits.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
-import { layOutTable } from '../core/text/table.ts';
-import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
-import { withRoot } from '../messages/command-prefix.ts';
+} from '../../core/chat/card-limits.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
+import { layOutTable } from '../../core/text/table.ts';
+import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
+import { withRoot } from '../../messages/command-prefix.ts';
 
 /** People must be able to read all that they approve. A plan that a chat would cut comes as a file beside its card. */
 

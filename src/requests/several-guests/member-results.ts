@@ -1,8 +1,8 @@
-import { currentMember, membersOfPlan, rowsOfMember } from '../core/plans/members.ts';
-import type { RequestRecord, StepRecord } from '../core/plans/request.ts';
-import { vmidAndName } from '../core/text/parts.ts';
-import type { RequestCardContext } from './plan-card.ts';
-import { isUndoStep } from './step-lines.ts';
+import { currentMember, membersOfPlan, rowsOfMember } from '../../core/plans/members.ts';
+import type { RequestRecord, StepRecord } from '../../core/plans/request.ts';
+import { vmidAndName } from '../../core/text/parts.ts';
+import type { RequestCardContext } from '../cards/plan-card.ts';
+import { isUndoStep } from '../cards/step-lines.ts';
 
 /** With `stopped`, somebody has stopped the run half way through this guest. With `refused`, a new check has. */
 export type MemberState = 'unknown' | 'failed' | 'refused' | 'stopped' | 'under-way' | 'done' | 'not-begun';

@@ -1,10 +1,10 @@
-import type { CardText } from '../core/chat/card.ts';
-import { lengthOfLines } from '../core/chat/card-limits.ts';
-import type { Plan } from '../core/plans/plan.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
-import { nameGuests, numberGuests, sayOnce } from '../core/text/say-once.ts';
-import { triesEveryGuest } from '../runs/locks.ts';
-import { inPieces, type PlanContent } from './plan-layout.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import { lengthOfLines } from '../../core/chat/card-limits.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
+import { nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
+import { triesEveryGuest } from '../../runs/locks.ts';
+import { inPieces, type PlanContent } from '../cards/plan-layout.ts';
 
 /** So many guests get a line each. */
 const MOST_ROWS = 8;

@@ -1,14 +1,14 @@
-import type { Card, CardButton } from '../core/chat/card.ts';
-import type { PolicyNeed } from '../core/people/policy.ts';
-import { titleForApprovers } from '../core/plans/plan-title.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { formatSetTime } from '../core/plans/set-time.ts';
-import type { ButtonVerb } from '../core/store/store.ts';
-import { cardText } from '../core/text/card-text.ts';
-import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../core/text/common-words.ts';
-import { capitalize } from '../core/text/format.ts';
-import { REVOKING_ACTIONS } from './as-approved.ts';
-import { statusLine } from './missing-votes.ts';
+import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { PolicyNeed } from '../../core/people/policy.ts';
+import { titleForApprovers } from '../../core/plans/plan-title.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { formatSetTime } from '../../core/plans/set-time.ts';
+import type { ButtonVerb } from '../../core/store/store.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../../core/text/common-words.ts';
+import { capitalize } from '../../core/text/format.ts';
+import { REVOKING_ACTIONS } from '../changed-plans/as-approved.ts';
+import { statusLine } from '../missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { fitPlanToCard } from './whole-plan.ts';
 

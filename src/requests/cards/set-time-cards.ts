@@ -1,12 +1,12 @@
-import type { Card, CommandOffer } from '../core/chat/card.ts';
-import type { CardWithOffers } from '../core/commands/command.ts';
-import type { SetTime } from '../core/plans/plan.ts';
-import { titleInSentence } from '../core/plans/plan-title.ts';
-import { isClosedAsUnknown, type RequestRecord } from '../core/plans/request.ts';
-import { formatSetTime } from '../core/plans/set-time.ts';
-import { sameRequestFor } from '../core/plans/some-guests.ts';
-import { CANCEL_REQUEST } from '../core/text/common-words.ts';
-import { capitalizeUnlessName } from './failures.ts';
+import type { Card, CommandOffer } from '../../core/chat/card.ts';
+import type { CardWithOffers } from '../../core/commands/command.ts';
+import type { SetTime } from '../../core/plans/plan.ts';
+import { titleInSentence } from '../../core/plans/plan-title.ts';
+import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.ts';
+import { formatSetTime } from '../../core/plans/set-time.ts';
+import { sameRequestFor } from '../../core/plans/some-guests.ts';
+import { CANCEL_REQUEST } from '../../core/text/common-words.ts';
+import { capitalizeUnlessName } from '../failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
 export function awaitingSetTimeCard(request: RequestRecord, at: SetTime, scene: RequestCardContext): Card {

@@ -1,8 +1,8 @@
-import { toSeconds } from '../core/basics/time-units.ts';
-import { LONGEST_CARD_LINE, leadingLinesWithin } from '../core/chat/card-limits.ts';
-import type { RequestRecord, StepRecord } from '../core/plans/request.ts';
-import { countOf, formatDuration } from '../core/text/format.ts';
-import { truncate } from '../core/text/untrusted.ts';
+import { toSeconds } from '../../core/basics/time-units.ts';
+import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limits.ts';
+import type { RequestRecord, StepRecord } from '../../core/plans/request.ts';
+import { countOf, formatDuration } from '../../core/text/format.ts';
+import { truncate } from '../../core/text/untrusted.ts';
 
 /** These functions write the lines about single steps on the card of a run. */
 

@@ -1,5 +1,5 @@
-import type { Fact } from '../core/chat/card.ts';
-import type { Plan } from '../core/plans/plan.ts';
+import type { Fact } from '../../core/chat/card.ts';
+import type { Plan } from '../../core/plans/plan.ts';
 
 /** Plans that were stored before facts said where they stand have only these labels to tell it. */
 const EARLIER_LABELS: readonly (readonly [RegExp, Fact['stands'], command?: string])[] = [

@@ -1,11 +1,11 @@
-import { canonicalJson } from '../core/basics/json.ts';
-import type { ChangedGuest } from '../core/changes/change.ts';
-import type { ChangeCommand, PlanPreview } from '../core/commands/command.ts';
-import { membersOfPlan } from '../core/plans/members.ts';
-import type { Plan } from '../core/plans/plan.ts';
-import { guestLabel } from '../core/pve/guest-label.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
-import { sayOnce } from '../core/text/say-once.ts';
+import { canonicalJson } from '../../core/basics/json.ts';
+import type { ChangedGuest } from '../../core/changes/change.ts';
+import type { ChangeCommand, PlanPreview } from '../../core/commands/command.ts';
+import { membersOfPlan } from '../../core/plans/members.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+import { guestLabel } from '../../core/pve/guest-label.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
+import { sayOnce } from '../../core/text/say-once.ts';
 import { describeGuestChanges } from './guest-changes.ts';
 
 /** Each change gets a line, up to this number. The rest is only counted. */
