@@ -21,8 +21,8 @@ import {
   sharesGuest,
   waitingForRunNote,
 } from './queue.ts';
-import { PlanRun } from './run.ts';
 import type { RunnerParts } from './runner-hooks.ts';
+import { PlanRun } from './sequence/run.ts';
 
 const PLAN_WAS_ALTERED =
   'the stored plan is not the one that was approved: somebody changed the store. Check the audit';

@@ -12,7 +12,7 @@ import { makeLog } from '../../src/core/log.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { WAS_NOT_RUN } from '../../src/core/text/common-words.ts';
 import { AuditAnchors, parseAuditAnchor, readAuditAnchors } from '../../src/health/audit-anchors.ts';
-import { runSignature } from '../../src/runs/signature.ts';
+import { runSignature } from '../../src/runs/writers/signature.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 const key = createAuditSealer(Buffer.alloc(32, 7));

@@ -6,7 +6,7 @@ import { createCtStep } from '../../src/core/operations/guest/create-ct.ts';
 import { stopStep } from '../../src/core/operations/guest/power.ts';
 import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { type ApiCall, type Plan, RUN_MARKER } from '../../src/core/plans/plan.ts';
-import { restrictToApprovedPlan } from '../../src/runs/approved-writer.ts';
+import { restrictToApprovedPlan } from '../../src/runs/writers/approved-writer.ts';
 import { hurried } from '../support/fakes/bot-world.ts';
 
 /** A run's hands make the calls of its approved plan, over the real wire, and no others. */

@@ -7,12 +7,12 @@ import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plans/plan.ts';
 import { MAX_UNITS_PER_CONTAINER } from '../../src/core/systems/systemd-units.ts';
-import { compareUnitsWithOriginal } from '../../src/runs/copy-units.ts';
 import { DowntimeTracker, readAbsence } from '../../src/runs/downtime.ts';
-import { waitUntilListed } from '../../src/runs/listed-guests.ts';
-import { lastStepHasWaited, secondsSinceLastStep } from '../../src/runs/pauses.ts';
-import { isRevertOfStep } from '../../src/runs/pending-settings.ts';
-import { runSignature } from '../../src/runs/signature.ts';
+import { lastStepHasWaited, secondsSinceLastStep } from '../../src/runs/sequence/pauses.ts';
+import { compareUnitsWithOriginal } from '../../src/runs/steps/copy-units.ts';
+import { waitUntilListed } from '../../src/runs/steps/listed-guests.ts';
+import { isRevertOfStep } from '../../src/runs/undo/pending-settings.ts';
+import { runSignature } from '../../src/runs/writers/signature.ts';
 import { CT, failed, goldenSteps, inTurn, JumpingClock, move, row, START, VM } from './scripted.ts';
 
 /** The small rules of runs, each with one case for each of its branches. */

@@ -3,7 +3,7 @@ import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import type { ClusterWriter } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { createVmStep } from '../../src/core/operations/guest/create-vm.ts';
-import { performStep } from '../../src/runs/step.ts';
+import { performStep } from '../../src/runs/steps/step.ts';
 
 test.each([
   [8, 'failed'],

@@ -4,7 +4,7 @@ import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import { LEFT_ALONE } from '../../src/core/plans/own-work.ts';
 import type { NewAuditEntry, StoredStep } from '../../src/core/store/store.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import type { RunJournal } from '../../src/runs/journal.ts';
+import type { RunJournal } from '../../src/runs/steps/journal.ts';
 import { CT, failed, inTurn, journalOf, note, requestOf, row, START, sees, VM } from './scripted.ts';
 
 /** What a run writes down about its steps, and what it reads from that. */

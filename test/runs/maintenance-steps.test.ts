@@ -6,10 +6,10 @@ import type { ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import { LEFT_ALONE } from '../../src/core/plans/own-work.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { isStepNeedless, waitAtGate } from '../../src/runs/gate.ts';
-import { LostNodes } from '../../src/runs/lost-nodes.ts';
-import { noteStoppedGuests, whyLeftAlone } from '../../src/runs/own-guests.ts';
-import type { SameGuestCheck } from '../../src/runs/same-guest.ts';
+import { LostNodes } from '../../src/runs/guards/lost-nodes.ts';
+import { noteStoppedGuests, whyLeftAlone } from '../../src/runs/guards/own-guests.ts';
+import type { SameGuestCheck } from '../../src/runs/guards/same-guest.ts';
+import { isStepNeedless, waitAtGate } from '../../src/runs/steps/gate.ts';
 import { CT, failed, inTurn, journalOf, move, note, requestOf, row, START, sees, VM } from './scripted.ts';
 
 /** Node maintenance takes hours, in which people move guests and other nodes fail. */

@@ -13,7 +13,7 @@ import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
 import { Runner } from '../../src/runs/runner.ts';
-import { performStep } from '../../src/runs/step.ts';
+import { performStep } from '../../src/runs/steps/step.ts';
 import { hurried } from '../support/fakes/bot-world.ts';
 import { approvedRequest, nodeCall as call } from '../support/views/node-run.ts';
 

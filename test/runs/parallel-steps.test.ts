@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import { groupParallelSteps, runStepsInParallel } from '../../src/runs/parallel-steps.ts';
+import { groupParallelSteps, runStepsInParallel } from '../../src/runs/sequence/parallel-steps.ts';
 
 const step = (name: string, beside?: PlannedStep['beside']) =>
   ({ name, ...(beside ? { beside } : {}) }) as unknown as PlannedStep;

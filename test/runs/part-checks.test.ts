@@ -7,8 +7,8 @@ import { joinMembers } from '../../src/core/plans/members.ts';
 import type { Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { PartChecks } from '../../src/runs/part-checks.ts';
-import { StepTurns } from '../../src/runs/step-turns.ts';
+import { PartChecks } from '../../src/runs/guards/part-checks.ts';
+import { StepTurns } from '../../src/runs/sequence/step-turns.ts';
 import { CT, failed, goldenRequest, journalOf, note, requestOf, row, START, VM } from './scripted.ts';
 
 /** In a long run, checks and policies are asked again before each part, and each step waits for its turn. */

@@ -6,7 +6,7 @@ import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { RequestMessages } from '../../src/requests/messages.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import { performStep } from '../../src/runs/step.ts';
+import { performStep } from '../../src/runs/steps/step.ts';
 import { hurried, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Runs in the places where a process dies, an answer is lost, or somebody else has been there meanwhile. */

@@ -20,8 +20,8 @@ import {
 } from '../../src/core/plans/plan.ts';
 import type { KeptRecord } from '../../src/core/store/kept-records.ts';
 import type { NewAuditEntry } from '../../src/core/store/store.ts';
-import { restrictToApprovedPlan } from '../../src/runs/approved-writer.ts';
-import { routingWriter } from '../../src/runs/routing-writer.ts';
+import { restrictToApprovedPlan } from '../../src/runs/writers/approved-writer.ts';
+import { routingWriter } from '../../src/runs/writers/routing-writer.ts';
 import { failureOf } from '../support/fakes/failures.ts';
 import { fakeView, fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { argsOfCall, looseCall } from '../support/views/node-run.ts';

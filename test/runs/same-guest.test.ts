@@ -12,8 +12,8 @@ import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { removeReplicationStep, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { rollbackStep } from '../../src/core/operations/snapshots.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
+import { SameGuestCheck } from '../../src/runs/guards/same-guest.ts';
 import type { RunnerParts } from '../../src/runs/runner-hooks.ts';
-import { SameGuestCheck } from '../../src/runs/same-guest.ts';
 import {
   CT,
   current,

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { NodeCall } from '../../src/core/plans/plan.ts';
-import { withScriptStop } from '../../src/runs/script-stop.ts';
+import { withScriptStop } from '../../src/runs/steps/script-stop.ts';
 import { failed, NODE_CALL, note, requestOf } from './scripted.ts';
 
 /** A script runs for three pauses of its watcher, and somebody may ask to stop it. */

@@ -8,7 +8,7 @@ import type { ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import type { NodeCall, Plan, PlannedStep, RecordWrite } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { type RunContext, RunJournal } from '../../src/runs/journal.ts';
+import { type RunContext, RunJournal } from '../../src/runs/steps/journal.ts';
 
 /** For tables of cases about one part of a run: a cluster whose answers are written in the table, and a clock that jumps. */
 

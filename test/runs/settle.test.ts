@@ -3,8 +3,8 @@ import type { ClusterWriter, ProbeAnswer } from '../../src/core/cluster/cluster.
 import { migrateStep } from '../../src/core/operations/guest/migrate.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { deleteReplicaStep } from '../../src/core/operations/replication.ts';
-import type { StepWork } from '../../src/runs/journaled-step.ts';
-import { performStep } from '../../src/runs/step.ts';
+import type { StepWork } from '../../src/runs/steps/journaled-step.ts';
+import { performStep } from '../../src/runs/steps/step.ts';
 
 /** Proxmox took the call; the looks afterwards see this, for as long as the step waits. */
 async function accepted(work: StepWork, seen: ProbeAnswer) {

@@ -9,8 +9,8 @@ import type { CallResult, ProbeAnswer } from '../../src/core/plans/call-result.t
 import { noteWithWarnings } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import type { StepTools, StepWork } from '../../src/runs/journaled-step.ts';
-import { performStep } from '../../src/runs/step.ts';
+import type { StepTools, StepWork } from '../../src/runs/steps/journaled-step.ts';
+import { performStep } from '../../src/runs/steps/step.ts';
 import { CT, failed, inTurn, JumpingClock, move, NODE_CALL, row, START, sees, VM } from './scripted.ts';
 
 /** How one step ends, for each thing that its call, its task and its probe can answer. */

@@ -4,8 +4,8 @@ import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import type { ApiCall, PlannedStep, Probe, UndoCall } from '../../src/core/plans/plan.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { leaveSharedStateToOthers } from '../../src/runs/shared-state.ts';
-import { RunUndo } from '../../src/runs/undo.ts';
+import { leaveSharedStateToOthers } from '../../src/runs/guards/shared-state.ts';
+import { RunUndo } from '../../src/runs/undo/undo.ts';
 import { CT, failed, inTurn, journalOf, NODE_CALL, note, requestOf, row, sees } from './scripted.ts';
 
 /** A run undoes only what is known to be its own doing, and names what is still there. */

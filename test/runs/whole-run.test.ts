@@ -5,7 +5,7 @@ import type { ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import type { ApiCall, PlannedStep, Probe } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { NewAuditEntry, StoredStep } from '../../src/core/store/store.ts';
-import { PlanRun } from '../../src/runs/run.ts';
+import { PlanRun } from '../../src/runs/sequence/run.ts';
 import { CT, failed, JumpingClock, requestOf, row, START, sees } from './scripted.ts';
 
 /** Which calls a run sends and how it ends. A step calls the path that is its name, and its undo that path with a minus. */

@@ -1,10 +1,10 @@
-import { type GuestChange, isGuestChange } from '../core/changes/change.ts';
-import { changesOfPlan } from '../core/changes/step-changes.ts';
-import type { GuestLookup } from '../core/cluster/guest-lookup.ts';
-import { Failed } from '../core/failure.ts';
-import type { PlannedStep } from '../core/plans/plan.ts';
-import { throwIfInterrupted } from './interrupted.ts';
-import type { RunnerParts } from './runner-hooks.ts';
+import { type GuestChange, isGuestChange } from '../../core/changes/change.ts';
+import { changesOfPlan } from '../../core/changes/step-changes.ts';
+import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
+import { Failed } from '../../core/failure.ts';
+import type { PlannedStep } from '../../core/plans/plan.ts';
+import { throwIfInterrupted } from '../interrupted.ts';
+import type { RunnerParts } from '../runner-hooks.ts';
 
 /** The pauses double up to the longest. Together they last 25 s, which is more than two rounds of pvestatd. */
 const FIRST_PAUSE_MS = 125;

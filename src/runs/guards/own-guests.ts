@@ -1,7 +1,7 @@
-import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../core/plans/own-work.ts';
-import type { Plan } from '../core/plans/plan.ts';
-import { mapWithLimit } from '../core/waiting/slices.ts';
-import type { RunJournal } from './journal.ts';
+import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../../core/plans/own-work.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+import { mapWithLimit } from '../../core/waiting/slices.ts';
+import type { RunJournal } from '../steps/journal.ts';
 import type { SameGuestCheck } from './same-guest.ts';
 
 /** Node maintenance moves back and starts only the guests that it has itself moved and stopped. */

@@ -1,12 +1,12 @@
-import type { Clock } from '../core/clock.ts';
-import type { CallResult, ClusterConnection, ClusterWriter } from '../core/cluster/cluster.ts';
-import { fail } from '../core/failure.ts';
-import type { NodeWriter, SshConnection } from '../core/node-program/nodes.ts';
-import { definitionOf } from '../core/operations/index.ts';
-import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../core/plans/plan.ts';
-import type { Store } from '../core/store/store.ts';
-import { compareUnitsWithOriginal } from './copy-units.ts';
-import { nodesWithoutSsh } from './nodes-without-ssh.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { CallResult, ClusterConnection, ClusterWriter } from '../../core/cluster/cluster.ts';
+import { fail } from '../../core/failure.ts';
+import type { NodeWriter, SshConnection } from '../../core/node-program/nodes.ts';
+import { definitionOf } from '../../core/operations/index.ts';
+import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../../core/plans/plan.ts';
+import type { Store } from '../../core/store/store.ts';
+import { nodesWithoutSsh } from '../nodes-without-ssh.ts';
+import { compareUnitsWithOriginal } from '../steps/copy-units.ts';
 
 export interface RoutingWriterParts {
   readonly store: Pick<Store, 'keptRecord' | 'writeRecord'>;

@@ -1,14 +1,14 @@
-import { HOUR, toMs } from '../core/basics/time-units.ts';
-import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import { isNodeMaintenance } from '../core/plans/locks.ts';
-import type { PlannedStep } from '../core/plans/plan.ts';
-import { formatDuration } from '../core/text/format.ts';
-import { throwIfInterrupted } from './interrupted.ts';
-import type { RunContext, RunJournal } from './journal.ts';
-import { RunLocks } from './locks.ts';
-import { LostNodes } from './lost-nodes.ts';
-import { whyLeftAlone } from './own-guests.ts';
-import type { PartVerdict } from './part-checks.ts';
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { isNodeMaintenance } from '../../core/plans/locks.ts';
+import type { PlannedStep } from '../../core/plans/plan.ts';
+import { formatDuration } from '../../core/text/format.ts';
+import { LostNodes } from '../guards/lost-nodes.ts';
+import { whyLeftAlone } from '../guards/own-guests.ts';
+import type { PartVerdict } from '../guards/part-checks.ts';
+import { throwIfInterrupted } from '../interrupted.ts';
+import { RunLocks } from '../locks.ts';
+import type { RunContext, RunJournal } from '../steps/journal.ts';
 
 export type TurnVerdict = PartVerdict | { readonly kind: 'left-alone'; readonly note: string };
 

@@ -1,19 +1,19 @@
-import { MINUTE, toMs } from '../core/basics/time-units.ts';
-import { type ChangedGuest, type GuestChange, isGuestChange } from '../core/changes/change.ts';
-import { changesOfStep } from '../core/changes/step-changes.ts';
-import type { Clock } from '../core/clock.ts';
-import type { CurrentGuest, GuestLookup } from '../core/cluster/guest-lookup.ts';
-import { Failed, unlessFailed } from '../core/failure.ts';
-import { operationOf } from '../core/operations/index.ts';
-import { guestLock } from '../core/plans/lock-names.ts';
-import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { hasMarker } from '../core/pve/guest-config.ts';
-import { hasSameIdentity } from '../core/pve/guest-identity.ts';
-import { guestLabel } from '../core/pve/guest-label.ts';
-import { mapWithLimit } from '../core/waiting/slices.ts';
-import { changedSettings, settingsChangeOf } from './pending-settings.ts';
-import type { RunnerParts } from './runner-hooks.ts';
+import { MINUTE, toMs } from '../../core/basics/time-units.ts';
+import { type ChangedGuest, type GuestChange, isGuestChange } from '../../core/changes/change.ts';
+import { changesOfStep } from '../../core/changes/step-changes.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { CurrentGuest, GuestLookup } from '../../core/cluster/guest-lookup.ts';
+import { Failed, unlessFailed } from '../../core/failure.ts';
+import { operationOf } from '../../core/operations/index.ts';
+import { guestLock } from '../../core/plans/lock-names.ts';
+import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { hasMarker } from '../../core/pve/guest-config.ts';
+import { hasSameIdentity } from '../../core/pve/guest-identity.ts';
+import { guestLabel } from '../../core/pve/guest-label.ts';
+import { mapWithLimit } from '../../core/waiting/slices.ts';
+import type { RunnerParts } from '../runner-hooks.ts';
+import { changedSettings, settingsChangeOf } from '../undo/pending-settings.ts';
 
 /** A guest whose node does not answer is read again after each of these pauses. */
 const RETRY_PAUSES_MS = [1000, 5000] as const;

@@ -1,8 +1,8 @@
-import { Failed } from '../core/failure.ts';
-import { type Effect, fillPlaceholders, type Json, type NodeCall } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { isScriptCall, stopLacksSecondPerson } from '../core/plans/script-stop.ts';
-import type { RunnerParts } from './runner-hooks.ts';
+import { Failed } from '../../core/failure.ts';
+import { type Effect, fillPlaceholders, type Json, type NodeCall } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import { isScriptCall, stopLacksSecondPerson } from '../../core/plans/script-stop.ts';
+import type { RunnerParts } from '../runner-hooks.ts';
 
 interface Run {
   readonly parts: RunnerParts;

@@ -1,16 +1,16 @@
-import type { Json } from '../core/basics/json.ts';
-import type { ClusterWriter, ProbeAnswer, StepTrace } from '../core/cluster/cluster.ts';
-import type { GuestLookup } from '../core/cluster/guest-lookup.ts';
-import { Failed } from '../core/failure.ts';
-import { currentMember } from '../core/plans/members.ts';
-import { LEFT_ALONE } from '../core/plans/own-work.ts';
-import type { PlannedStep } from '../core/plans/plan.ts';
-import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../core/plans/request.ts';
-import type { NewAuditEntry, StoredStep } from '../core/store/store.ts';
-import { Interrupted } from './interrupted.ts';
+import type { Json } from '../../core/basics/json.ts';
+import type { ClusterWriter, ProbeAnswer, StepTrace } from '../../core/cluster/cluster.ts';
+import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
+import { Failed } from '../../core/failure.ts';
+import { currentMember } from '../../core/plans/members.ts';
+import { LEFT_ALONE } from '../../core/plans/own-work.ts';
+import type { PlannedStep } from '../../core/plans/plan.ts';
+import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../../core/plans/request.ts';
+import type { NewAuditEntry, StoredStep } from '../../core/store/store.ts';
+import type { SameGuestCheck } from '../guards/same-guest.ts';
+import { Interrupted } from '../interrupted.ts';
+import type { RunnerParts } from '../runner-hooks.ts';
 import type { StepWork } from './journaled-step.ts';
-import type { RunnerParts } from './runner-hooks.ts';
-import type { SameGuestCheck } from './same-guest.ts';
 import { withScriptStop } from './script-stop.ts';
 import { performStep } from './step.ts';
 

@@ -1,16 +1,16 @@
-import { MINUTE, toMs } from '../core/basics/time-units.ts';
-import { isGuestChange } from '../core/changes/change.ts';
-import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
-import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
-import { changesOfPlan, changesOfStep } from '../core/changes/step-changes.ts';
-import { hasElapsed } from '../core/clock.ts';
-import { type Failure, failure } from '../core/failure.ts';
-import { hasMissedSetTime, lastTurnOf } from '../core/plans/due.ts';
-import { endsTemporaryStep, type PlannedStep } from '../core/plans/plan.ts';
-import { formatSetTime } from '../core/plans/set-time.ts';
-import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
-import { throwIfInterrupted } from './interrupted.ts';
-import type { RunContext, RunJournal } from './journal.ts';
+import { MINUTE, toMs } from '../../core/basics/time-units.ts';
+import { isGuestChange } from '../../core/changes/change.ts';
+import { onlyEndsAccess } from '../../core/changes/checked-plan.ts';
+import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../../core/changes/parts.ts';
+import { changesOfPlan, changesOfStep } from '../../core/changes/step-changes.ts';
+import { hasElapsed } from '../../core/clock.ts';
+import { type Failure, failure } from '../../core/failure.ts';
+import { hasMissedSetTime, lastTurnOf } from '../../core/plans/due.ts';
+import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
+import { formatSetTime } from '../../core/plans/set-time.ts';
+import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
+import { throwIfInterrupted } from '../interrupted.ts';
+import type { RunContext, RunJournal } from '../steps/journal.ts';
 
 /** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */
 export type PartVerdict =

@@ -1,6 +1,6 @@
-import type { GuestSettings } from '../core/cluster/guest-settings.ts';
-import { type ApiCall, isApiCall, type PlannedStep, type Probe, type UndoCall } from '../core/plans/plan.ts';
-import { isSameSetting } from '../core/pve/stored-setting.ts';
+import type { GuestSettings } from '../../core/cluster/guest-settings.ts';
+import { type ApiCall, isApiCall, type PlannedStep, type Probe, type UndoCall } from '../../core/plans/plan.ts';
+import { isSameSetting } from '../../core/pve/stored-setting.ts';
 
 /**
  * Proxmox writes new settings down as pending, and then applies them one by one. It refuses the call when one cannot be

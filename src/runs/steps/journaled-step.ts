@@ -1,12 +1,12 @@
-import type { Clock } from '../core/clock.ts';
-import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../core/cluster/cluster.ts';
-import type { GuestLookup } from '../core/cluster/guest-lookup.ts';
-import { Failed } from '../core/failure.ts';
-import { operationOf } from '../core/operations/index.ts';
-import type { Effect, Probe } from '../core/plans/plan.ts';
-import { shortenQuotedCommand } from '../core/pve/error-lines.ts';
-import type { StoredStep } from '../core/store/store.ts';
-import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../core/cluster/cluster.ts';
+import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
+import { Failed } from '../../core/failure.ts';
+import { operationOf } from '../../core/operations/index.ts';
+import type { Effect, Probe } from '../../core/plans/plan.ts';
+import { shortenQuotedCommand } from '../../core/pve/error-lines.ts';
+import type { StoredStep } from '../../core/store/store.ts';
+import { throwIfInterrupted, unlessInterrupted } from '../interrupted.ts';
 
 /** Together these outlast a connection that gets no answer, which Linux gives up after about two minutes. */
 const MAX_OBSERVATIONS = 50;

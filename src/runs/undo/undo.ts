@@ -1,13 +1,15 @@
-import type { Clock } from '../core/clock.ts';
-import type { GuestLookup } from '../core/cluster/guest-lookup.ts';
-import type { GuestSettings } from '../core/cluster/guest-settings.ts';
-import { unlessFailed } from '../core/failure.ts';
-import { describeWhatStays, manualCleanupLines } from '../core/plans/leftover-lines.ts';
-import { isNodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import type { StoredStep } from '../core/store/store.ts';
-import type { RunContext, RunJournal } from './journal.ts';
-import type { StepWork } from './journaled-step.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
+import type { GuestSettings } from '../../core/cluster/guest-settings.ts';
+import { unlessFailed } from '../../core/failure.ts';
+import { describeWhatStays, manualCleanupLines } from '../../core/plans/leftover-lines.ts';
+import { isNodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import type { StoredStep } from '../../core/store/store.ts';
+import type { SameGuestCheck } from '../guards/same-guest.ts';
+import { ownsSharedState, sharedStepEndedBy } from '../guards/shared-state.ts';
+import type { RunContext, RunJournal } from '../steps/journal.ts';
+import type { StepWork } from '../steps/journaled-step.ts';
 import {
   changedSettings,
   keysLeftPending,
@@ -15,8 +17,6 @@ import {
   type SettingsChange,
   settingsChangeOf,
 } from './pending-settings.ts';
-import type { SameGuestCheck } from './same-guest.ts';
-import { ownsSharedState, sharedStepEndedBy } from './shared-state.ts';
 
 /** The last undo row of a step is kept for dropping the settings that the step left pending. */
 const REVERT_INDEX = 9;

@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import { failedUnitsIn, howToInspectBackup } from '../core/backups/backup-check.ts';
-import type { CallResult } from '../core/cluster/cluster.ts';
-import { Failed, fail } from '../core/failure.ts';
-import type { NodeReader } from '../core/node-program/nodes.ts';
-import type { NodeCall } from '../core/plans/plan.ts';
-import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/systems/systemd-units.ts';
-import { truncate } from '../core/text/untrusted.ts';
+import { failedUnitsIn, howToInspectBackup } from '../../core/backups/backup-check.ts';
+import type { CallResult } from '../../core/cluster/cluster.ts';
+import { Failed, fail } from '../../core/failure.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import type { NodeCall } from '../../core/plans/plan.ts';
+import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../../core/systems/systemd-units.ts';
+import { truncate } from '../../core/text/untrusted.ts';
 
 type Original = NonNullable<NodeCall['original']>;
 

@@ -1,10 +1,10 @@
-import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
-import type { CallResult, ProbeAnswer, TaskResult } from '../core/cluster/cluster.ts';
-import { Failed, FailedWithResult, type Failure, unlessFailed } from '../core/failure.ts';
-import { operationOf } from '../core/operations/index.ts';
-import { isNodeCall, type Probe } from '../core/plans/plan.ts';
-import type { StoredStep } from '../core/store/store.ts';
-import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
+import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
+import type { CallResult, ProbeAnswer, TaskResult } from '../../core/cluster/cluster.ts';
+import { Failed, FailedWithResult, type Failure, unlessFailed } from '../../core/failure.ts';
+import { operationOf } from '../../core/operations/index.ts';
+import { isNodeCall, type Probe } from '../../core/plans/plan.ts';
+import type { StoredStep } from '../../core/store/store.ts';
+import { throwIfInterrupted, unlessInterrupted } from '../interrupted.ts';
 import { describeTaskFailure, JournaledStep, type StepTools, type StepWork } from './journaled-step.ts';
 import { LostAnswer, type NormalCourse } from './lost-answer.ts';
 

@@ -1,8 +1,8 @@
-import { MINUTE, toMs } from '../core/basics/time-units.ts';
-import type { ProbeAnswer, TaskResult } from '../core/cluster/cluster.ts';
-import { unlessFailed } from '../core/failure.ts';
-import { isNodeCall } from '../core/plans/plan.ts';
-import type { StoredStep } from '../core/store/store.ts';
+import { MINUTE, toMs } from '../../core/basics/time-units.ts';
+import type { ProbeAnswer, TaskResult } from '../../core/cluster/cluster.ts';
+import { unlessFailed } from '../../core/failure.ts';
+import { isNodeCall } from '../../core/plans/plan.ts';
+import type { StoredStep } from '../../core/store/store.ts';
 import { describeTaskFailure, type JournaledStep } from './journaled-step.ts';
 
 /** The pauses before each probe add up to two minutes. */

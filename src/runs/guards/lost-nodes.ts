@@ -1,12 +1,12 @@
-import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import { isBookkeeping } from '../core/changes/parts.ts';
-import { changesOfStep } from '../core/changes/step-changes.ts';
-import type { Clock } from '../core/clock.ts';
-import type { ClusterConnection, Node } from '../core/cluster/cluster.ts';
-import { Failed } from '../core/failure.ts';
-import type { PlannedStep } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import type { RunJournal } from './journal.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { isBookkeeping } from '../../core/changes/parts.ts';
+import { changesOfStep } from '../../core/changes/step-changes.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { ClusterConnection, Node } from '../../core/cluster/cluster.ts';
+import { Failed } from '../../core/failure.ts';
+import type { PlannedStep } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import type { RunJournal } from '../steps/journal.ts';
 
 const POLL_PAUSE_MS = 10_000;
 /** An update of corosync takes a node out of the cluster for seconds. After this time HA's watchdog would reset it. */

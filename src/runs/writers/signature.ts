@@ -1,4 +1,4 @@
-import { truncate } from '../core/text/untrusted.ts';
+import { truncate } from '../../core/text/untrusted.ts';
 
 const MAX_NAME_LENGTH = 40;
 const MAX_APPROVERS = 3;

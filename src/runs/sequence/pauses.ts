@@ -1,5 +1,5 @@
-import { toSeconds } from '../core/basics/time-units.ts';
-import type { StoredStep } from '../core/store/store.ts';
+import { toSeconds } from '../../core/basics/time-units.ts';
+import type { StoredStep } from '../../core/store/store.ts';
 
 /** These functions read from the journal how long a run has stood still. */
 

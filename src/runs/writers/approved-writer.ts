@@ -1,5 +1,5 @@
-import type { ClusterWriter } from '../core/cluster/cluster.ts';
-import { fail } from '../core/failure.ts';
+import type { ClusterWriter } from '../../core/cluster/cluster.ts';
+import { fail } from '../../core/failure.ts';
 import {
   canonicalJson,
   type Effect,
@@ -11,8 +11,8 @@ import {
   type Plan,
   type Probe,
   RUN_MARKER,
-} from '../core/plans/plan.ts';
-import { isRevertOfStep } from './pending-settings.ts';
+} from '../../core/plans/plan.ts';
+import { isRevertOfStep } from '../undo/pending-settings.ts';
 
 /**
  * The writer that a run gets: it does the effects of its approved plan and no others, with the named holes filled.

@@ -1,5 +1,5 @@
-import type { Plan, PlannedStep } from '../core/plans/plan.ts';
-import type { RunJournal } from './journal.ts';
+import type { Plan, PlannedStep } from '../../core/plans/plan.ts';
+import type { RunJournal } from '../steps/journal.ts';
 
 /** Others may want the state of a step with `shared` too, as Ceph's noout. A run ends it only if it is the run's alone. */
 
