@@ -3,7 +3,7 @@ import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/alerts/ke
 import { hasTrait } from '../core/alerts/news-kinds.ts';
 import { judgeRejoin } from '../core/ha/rejoin.ts';
 import type { Store } from '../core/store/store.ts';
-import { copiesOfAlert, nodeUpSince } from './alert-copies.ts';
+import { copiesOfAlert, nodeUpSince } from './failover/alert-copies.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 
 /** This file reads from a cluster's open alerts which nodes must not rejoin it. */

@@ -10,8 +10,8 @@ import type { Log } from '../core/log.ts';
 import type { StoreFault } from '../core/store/store.ts';
 import { quoted } from '../core/text/parts.ts';
 import { placeKey } from '../messages/places.ts';
-import { groupNews } from './grouping.ts';
-import { buildPagerMessage } from './pager-message.ts';
+import { groupNews } from './grouping/grouping.ts';
+import { buildPagerMessage } from './pagers/message.ts';
 import {
   type AdminLookup,
   clusterAlertRoutes,

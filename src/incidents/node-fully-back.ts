@@ -5,12 +5,12 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { bodyOf, titleOf } from './card-text.ts';
-import { openIncident } from './grouping.ts';
-import type { IncidentMessages } from './messages.ts';
+import { bodyOf, titleOf } from './cards/card-text.ts';
+import { alertThreadName } from './cards/thread-cards.ts';
+import { openIncident } from './grouping/grouping.ts';
+import { silenceCovers } from './muting/silences.ts';
+import type { IncidentMessages } from './notifying/messages.ts';
 import type { IncidentParts } from './parts.ts';
-import { silenceCovers } from './silences.ts';
-import { alertThreadName } from './thread-cards.ts';
 
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
   `back/${cluster}/${node}/${startedAt}/`;

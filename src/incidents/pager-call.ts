@@ -6,9 +6,9 @@ import { type HttpAnswer, HttpClient, type HttpRequest, requestShortAnswer } fro
 import { describeFileError } from '../core/text/file-problem.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { isUnknownCaCode } from '../core/text/tls-problem.ts';
-import { basicLoginOf, describeAnswer, requestedWaitMs, saysFailure } from './pager-answer.ts';
-import type { PagerFormat, PagerMessage, PagerRequest, PagerTarget } from './pager-services/format.ts';
-import { loadPagerFormat } from './pager-services/index.ts';
+import { basicLoginOf, describeAnswer, requestedWaitMs, saysFailure } from './pagers/answer.ts';
+import type { PagerFormat, PagerMessage, PagerRequest, PagerTarget } from './pagers/services/format.ts';
+import { loadPagerFormat } from './pagers/services/index.ts';
 
 export interface PagerResult {
   readonly isTaken: boolean;

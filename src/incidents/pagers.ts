@@ -8,6 +8,7 @@ import type { Clock } from '../core/clock.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store/store.ts';
 import type { Notices } from '../messages/notices.ts';
+import { leadOf } from './across-clusters/shared-card.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { PagerResult } from './pager-call.ts';
 import {
@@ -19,13 +20,12 @@ import {
   pagerNewsOf,
   parsePagerCall,
   serializePagerCall,
-} from './pager-calls-due.ts';
-import { PagerFailures } from './pager-failures.ts';
-import { buildPagerMessage } from './pager-message.ts';
-import type { Pager, PagerMessage } from './pager-services/format.ts';
+} from './pagers/calls-due.ts';
+import { PagerFailures } from './pagers/failures.ts';
+import { buildPagerMessage } from './pagers/message.ts';
+import type { Pager, PagerMessage } from './pagers/services/format.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { routeQuietUntil, whyRouteRejects } from './routes.ts';
-import { leadOf } from './shared-card.ts';
 
 export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'> {
   readonly config: Pick<Config, 'pagers' | 'clusters'>;

@@ -9,8 +9,8 @@ import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import type { OfferChecks } from '../messages/offer-checks.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import type { SharedCauseParts } from './across-clusters/shared-causes.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
-import type { SharedCauseParts } from './shared-causes.ts';
 
 /** These types say what the classes of this folder need from the rest of the bot. */
 

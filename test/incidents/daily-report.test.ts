@@ -3,8 +3,8 @@ import { worded } from '../../src/core/alerts/advice.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { agePart } from '../../src/core/text/parts.ts';
-import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report-card.ts';
-import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report-notes.ts';
+import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report/card.ts';
+import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report/notes.ts';
 import { news, of, T } from './failover-samples.ts';
 
 /** The daily report. */

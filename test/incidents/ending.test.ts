@@ -2,7 +2,12 @@ import { expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import { type Course, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../src/core/alerts/news.ts';
-import { hasEndedWithoutProof, type IncidentEnding, incidentEnding, newsHeadline } from '../../src/incidents/ending.ts';
+import {
+  hasEndedWithoutProof,
+  type IncidentEnding,
+  incidentEnding,
+  newsHeadline,
+} from '../../src/incidents/grouping/ending.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
 import { news, of, scene } from './failover-samples.ts';
 

@@ -4,8 +4,8 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { guestPart } from '../../src/core/text/parts.ts';
-import { incidentOffers } from '../../src/incidents/card.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { incidentOffers } from '../../src/incidents/cards/card.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { drawnCard, withWording } from '../support/fakes/wording.ts';
 
 /** One backup job whose parts run on two nodes, and the storage that they all write to. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { pictureAsSvg } from '../../adapters/pictures/index.ts';
 import type { News } from '../../src/core/alerts/news.ts';
-import { incidentCard } from '../../src/incidents/card.ts';
+import { incidentCard } from '../../src/incidents/cards/card.ts';
 import { moved, of, scene, T } from './failover-samples.ts';
 
 /** The picture at the end of a failover's card: what each guest cost. */

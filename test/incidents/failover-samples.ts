@@ -1,7 +1,7 @@
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
 /** A cluster `off` whose node ovh2 fails. 13:41:21 in Paris is 12:41:21 UTC. */

@@ -4,9 +4,9 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import { NO_ORDERS, type NodeOrders } from '../../src/core/alerts/keep-off.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import type { Advice } from '../../src/core/chat/card.ts';
-import { incidentCard } from '../../src/incidents/card.ts';
-import { buildPagerMessage } from '../../src/incidents/pager-message.ts';
-import { fitMessage } from '../../src/incidents/pager-services/text.ts';
+import { incidentCard } from '../../src/incidents/cards/card.ts';
+import { buildPagerMessage } from '../../src/incidents/pagers/message.ts';
+import { fitMessage } from '../../src/incidents/pagers/services/text.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
 import { news, of, scene } from './failover-samples.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { runGivingWay } from '../../src/core/waiting/give-way.ts';
-import { groupNews, groupNewsInSteps } from '../../src/incidents/grouping.ts';
+import { groupNews, groupNewsInSteps } from '../../src/incidents/grouping/grouping.ts';
 
 test('many news become the same incidents while other work gets its turn', async () => {
   const full = {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
-import { incidentCard } from '../../src/incidents/card.ts';
-import { groupNews, openMembers } from '../../src/incidents/grouping.ts';
-import { silencedReason } from '../../src/incidents/silences.ts';
+import { incidentCard } from '../../src/incidents/cards/card.ts';
+import { groupNews, openMembers } from '../../src/incidents/grouping/grouping.ts';
+import { silencedReason } from '../../src/incidents/muting/silences.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
 /** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */

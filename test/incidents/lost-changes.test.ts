@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/cards/card.ts';
+import { threadLineHash } from '../../src/incidents/cards/thread-cards.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
-import { threadLineHash } from '../../src/incidents/thread-cards.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import type { HaMemory } from '../../src/monitoring/detectors/ha/memory.ts';
 import { blankDetectorMemory } from '../../src/monitoring/detectors/index.ts';

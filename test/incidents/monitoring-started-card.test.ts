@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import { NO_ORDERS } from '../../src/core/alerts/keep-off.ts';
 import { summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
-import { startCard } from '../../src/incidents/monitoring-started-card.ts';
+import { startCard } from '../../src/incidents/first-card/card.ts';
 
 test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
   const titles = {

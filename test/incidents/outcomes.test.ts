@@ -7,9 +7,9 @@ import { HOUR } from '../../src/core/basics/time-units.ts';
 import { cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { agePart } from '../../src/core/text/parts.ts';
-import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
-import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
-import { sharedReportCard } from '../../src/incidents/daily-report-shared.ts';
+import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
+import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
+import { sharedReportCard } from '../../src/incidents/daily-report/shared.ts';
 import { withWording } from '../support/fakes/wording.ts';
 import { type Night, openNight, textOf } from './alerts-without-chat.ts';
 

@@ -9,9 +9,9 @@ import { configRemarks } from '../../src/config/remarks.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { pagerSchema } from '../../src/config/schema-pagers.ts';
 import { callPager } from '../../src/incidents/pager-call.ts';
-import { buildPagerMessage } from '../../src/incidents/pager-message.ts';
-import type { PagerMessage } from '../../src/incidents/pager-services/format.ts';
-import { codeBlocksOf, fitMessage } from '../../src/incidents/pager-services/text.ts';
+import { buildPagerMessage } from '../../src/incidents/pagers/message.ts';
+import type { PagerMessage } from '../../src/incidents/pagers/services/format.ts';
+import { codeBlocksOf, fitMessage } from '../../src/incidents/pagers/services/text.ts';
 import { startProxy } from '../support/fakes/proxy.ts';
 import { type Answer, listen, type Received } from '../support/platforms/loopback.ts';
 import {

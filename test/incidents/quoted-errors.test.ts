@@ -4,7 +4,7 @@ import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { Observation } from '../../src/core/alerts/news.ts';
 import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lose, recover } from '../monitoring/node-timelines.ts';

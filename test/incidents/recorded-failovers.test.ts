@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { backupCoverageDetector } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { oldestBackup } from '../../src/monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';

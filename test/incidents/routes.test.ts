@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
-import { isReminderDue } from '../../src/incidents/reminders.ts';
+import { silenceCovers } from '../../src/incidents/muting/silences.ts';
+import { isReminderDue } from '../../src/incidents/notifying/reminders.ts';
 import { type AlertRoute, routesForIncident } from '../../src/incidents/routes.ts';
-import { silenceCovers } from '../../src/incidents/silences.ts';
 import { failover, news, of, T } from './failover-samples.ts';
 
 /** Where an incident is posted, and when somebody is reminded of it. */

@@ -4,7 +4,7 @@ import type { News } from '../../src/core/alerts/news.ts';
 import { readStoredNews } from '../../src/core/alerts/stored-news.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { guestPart, guestsPart, quoted } from '../../src/core/text/parts.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import { diagnoseBackupError } from '../../src/monitoring/detectors/backups/diagnosis.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
-import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
-import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
+import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
+import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
 import { Living } from './detector-driver.ts';
 import { bad, good, lines } from './vzdump-lines.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../src/cli/replay.ts';
-import { judgeNews } from '../../src/incidents/escalation.ts';
-import { groupCard } from '../../src/incidents/group-card.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { groupCard } from '../../src/incidents/cards/group-card.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
+import { judgeNews } from '../../src/incidents/notifying/escalation.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from '../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
 import { readHostBackups } from '../../src/monitoring/host-backups.ts';

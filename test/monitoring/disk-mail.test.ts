@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
-import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
-import { groupNews } from '../../src/incidents/grouping.ts';
+import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { gistOf, Living } from './detector-driver.ts';
 import { saidOf } from './recorded-cases.ts';

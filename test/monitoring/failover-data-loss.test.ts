@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/cards/card.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { describeDataLoss } from '../../src/monitoring/detectors/ha/data-loss.ts';
 import { blankDetectorMemory, type DetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';

@@ -1,6 +1,6 @@
 import { expect, expectTypeOf, test } from 'vitest';
 import type { Course, Detector, News } from '../../src/core/alerts/news.ts';
-import { nodeUpSince } from '../../src/incidents/alert-copies.ts';
+import { nodeUpSince } from '../../src/incidents/failover/alert-copies.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lose, powerLoss, recover, three } from './node-timelines.ts';
 import { Timeline } from './timeline.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
-import { groupCard } from '../../src/incidents/group-card.ts';
+import { groupCard } from '../../src/incidents/cards/group-card.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { outcomesIn } from '../../src/monitoring/outcomes.ts';
 import { gistOf, LivingAlone } from './detector-driver.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { describeNewsSubject } from '../../src/incidents/group-card.ts';
+import { describeNewsSubject } from '../../src/incidents/cards/group-card.ts';
 import { guestsWithoutBackupJob } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';

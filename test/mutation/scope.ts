@@ -23,7 +23,11 @@ const AREAS: Readonly<Record<string, Area>> = {
   requests: { files: ['src/requests/**/*.ts'] },
   runs: { files: ['src/runs/**/*.ts'] },
   endings: {
-    files: ['src/incidents/ending.ts', 'src/monitoring/systems/tracking.ts', 'src/monitoring/**/alert-ends.ts'],
+    files: [
+      'src/incidents/grouping/ending.ts',
+      'src/monitoring/systems/tracking.ts',
+      'src/monitoring/**/alert-ends.ts',
+    ],
     functions: {
       within: 'src/monitoring/**/*.ts',
       names: /(?<!')\b(PROVEN_WELL|NO_LONGER_SEEN|endsAs|endOf|proves(?=[:(])|is\w*Healthy|hasEnded(?=\())\b/g,

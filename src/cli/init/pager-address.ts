@@ -1,5 +1,5 @@
 import { chatOfAddress, isHttpsOrLoopback, type PagerService } from '../../config/schema-pagers.ts';
-import type { PagerTarget } from '../../incidents/pager-services/format.ts';
+import type { PagerTarget } from '../../incidents/pagers/services/format.ts';
 
 /** What a pasted text says about its service. Without `service`, the address could be of any. */
 export type PastedPager = Pick<PagerTarget, 'service' | 'url' | 'fields'> | { readonly problem: string };

@@ -6,9 +6,9 @@ import { isHttpsOrLoopback, PAGER_SERVICES } from '../../config/schema-pagers.ts
 import { describeFileError } from '../../core/text/file-problem.ts';
 import { visibleLine } from '../../core/text/untrusted.ts';
 import { callPager, type PagerResult, sendPagerRequest } from '../../incidents/pager-call.ts';
-import type { PagerTarget } from '../../incidents/pager-services/format.ts';
-import { matrixEndpointUrl } from '../../incidents/pager-services/matrix.ts';
-import { telegramMethodUrl } from '../../incidents/pager-services/telegram.ts';
+import type { PagerTarget } from '../../incidents/pagers/services/format.ts';
+import { matrixEndpointUrl } from '../../incidents/pagers/services/matrix.ts';
+import { telegramMethodUrl } from '../../incidents/pagers/services/telegram.ts';
 import { readPager, readPagerLogin } from './pager-address.ts';
 import type { Prompter } from './types.ts';
 

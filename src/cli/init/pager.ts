@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isOneWayChat } from '../../config/schema-pagers.ts';
 import { asText } from '../../core/basics/json.ts';
 import { CHAT_SERVICES, PLATFORMS } from '../../core/chat/platforms.ts';
-import type { PagerTarget } from '../../incidents/pager-services/format.ts';
+import type { PagerTarget } from '../../incidents/pagers/services/format.ts';
 import { type PagerTrial, tryPager } from './pager-trial.ts';
 import { freeName } from './proxmox.ts';
 import { isServiceSetUp } from './services.ts';

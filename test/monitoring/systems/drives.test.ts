@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../src/core/alerts/news.ts';
-import { groupNews } from '../../../src/incidents/grouping.ts';
+import { groupNews } from '../../../src/incidents/grouping/grouping.ts';
 import { Living } from '../detector-driver.ts';
 import { T0 } from '../timeline.ts';
 import { notifying } from './notifying-titles.ts';

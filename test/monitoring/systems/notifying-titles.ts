@@ -1,7 +1,7 @@
 import type { Incident } from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { judgeNews } from '../../../src/incidents/escalation.ts';
-import { groupNews } from '../../../src/incidents/grouping.ts';
+import { groupNews } from '../../../src/incidents/grouping/grouping.ts';
+import { judgeNews } from '../../../src/incidents/notifying/escalation.ts';
 
 /** The titles of those news of one alert that notify, if an hour lies between them. */
 export function notifying(all: readonly News[]): string[] {

@@ -1,6 +1,6 @@
 import { worded } from '../../../src/core/alerts/advice.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { incidentCard } from '../../../src/incidents/card.ts';
+import { incidentCard } from '../../../src/incidents/cards/card.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 
 /** Lets a test write news as people read them. Unless it gives `advice`, each sentence after `Next:` is its own id. */

@@ -1,0 +1,96 @@
+import { type Wording, worded } from '../../core/alerts/advice.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { asText } from '../../core/basics/json.ts';
+import type { CardText, CommandOffer } from '../../core/chat/card.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { BACKUP_FAILED } from '../../core/text/common-words.ts';
+import { linesAtMost } from '../../core/text/format.ts';
+import { quoted, vmidsIn } from '../../core/text/parts.ts';
+import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
+import { distinctOffers } from '../cards/distinct-offers.ts';
+import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+
+/** Returns the members without those guests whose backup failed but who have been backed up since. */
+export function withoutBackedUpGuests(members: readonly News[], history: readonly News[]): readonly News[] {
+  const remaining = members.flatMap((member): News[] => {
+    if (!isFailedBackup(member.kind) || member.phase === 'ends') return [member];
+    const backedUp = backedUpSince(member, history);
+    const failed = guestsWithProblem(member);
+    const stillFailed = failed.filter(({ vmid }) => !backedUp.has(vmid));
+    if (stillFailed.length === failed.length) return [member];
+    if (stillFailed.length === 0) return [];
+    return [{ ...member, guests: stillFailed, ...partlyFixedWording(member, failed, stillFailed) }];
+  });
+  // Only the detector may say that all guests are backed up again.
+  return remaining.length > 0 ? remaining : members;
+}
+
+function backedUpSince(failure: News, history: readonly News[]): ReadonlySet<number> {
+  const later = history
+    .slice(history.indexOf(failure) + 1)
+    .filter(({ incident, facts }) => incident === failure.incident && !facts?.isUnproven);
+  const backedUp = later.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
+  return new Set(backedUp.map(({ vmid }) => vmid));
+}
+
+type Guests = ReturnType<typeof guestsWithProblem>;
+
+function partlyFixedWording({ lines, advice }: News, failed: Guests, stillFailed: Guests): Wording {
+  const backedUp = failed.filter((guest) => !stillFailed.includes(guest));
+  const isBackedUp = (vmid: number) => backedUp.some((guest) => guest.vmid === vmid);
+  const current = lines.filter((line) => vmidsIn(line).length === 0 || !vmidsIn(line).every(isBackedUp));
+  const title = `${BACKUP_FAILED}: ${listVmidsAndNames(stillFailed, 2)}`;
+  return worded(title, [`Backed up again: ${listVmidsAndNames(backedUp, 3)}`, ...current], advice);
+}
+
+const MAX_JOB_LINES = 3;
+
+/** A guest may be in several jobs, so the card says which one failed, and where that writes to. */
+export function failedJobLines(open: readonly News[]): readonly CardText[] {
+  const failures = open.filter(({ kind }) => isFailedBackup(kind));
+  const distinct = new Map(failures.map((news) => [[news.jobId, news.facts?.storage].join(), news]));
+  const lines = [...distinct.values()].flatMap(({ jobId, facts }): CardText[] => {
+    const storage = facts?.storage;
+    if (!jobId) return storage ? [`Storage: ${storage}`] : [];
+    return [cardText`Job: ${quoted(facts?.jobName ?? jobId)}${storage ? `, to storage ${storage}` : ''}`];
+  });
+  return linesAtMost(lines, MAX_JOB_LINES);
+}
+
+const MAX_BUTTONS = 3;
+
+/** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
+export function failedBackupOffers(open: readonly News[]): readonly CommandOffer[] {
+  const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
+  const isFull = (storage: string | undefined) =>
+    fullStorages.some(({ facts }) => storage === undefined || facts?.storage === storage);
+  const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
+  const retries = failures.flatMap((news) =>
+    guestsWithProblem(news).flatMap(({ vmid, error = '' }) => {
+      // A hook script may have run out of space somewhere else.
+      const lackedSpace = !news.blames?.includes('script') && /no space|out of space|quota/i.test(error);
+      return storagesToRetry(news, vmid)
+        .filter((storage) => !(lackedSpace && isFull(storage)))
+        .map((storage) => retryOffer(vmid, storage, news.facts?.backupMode));
+    }),
+  );
+  return [fullStorages.map(showSpaceOffer), retries].flatMap((offers) => distinctOffers(offers).slice(0, MAX_BUTTONS));
+}
+
+/** Where the news do not know the storage, it is undefined, and `backup run` takes that of the guest's job. */
+function storagesToRetry({ facts = {} }: News, vmid: number): readonly (string | undefined)[] {
+  const ofGuest = facts.oldBackups?.filter((old) => old.vmid === vmid).map(({ storage }) => storage);
+  return ofGuest ?? facts.oldOn ?? [facts.storage];
+}
+
+function showSpaceOffer({ facts, node }: News): CommandOffer {
+  const storage = asText(facts?.storage);
+  const options: Record<string, string> = { storage };
+  if (node) options['node'] = node;
+  return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
+}
+
+function retryOffer(vmid: number, storage: string | undefined, mode: string | undefined): CommandOffer {
+  const options = { vmid: String(vmid), ...(storage && { storage }), ...(mode && { mode }) };
+  return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };
+}

@@ -1,0 +1,103 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { DAY, toMs } from '../../core/basics/time-units.ts';
+import type { CommandOffer } from '../../core/chat/card.ts';
+import type { JudgeOffer } from '../../messages/offer-checks.ts';
+import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../../monitoring/detectors/ha/copy-text.ts';
+import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
+import { copiesOfAlert } from '../failover/alert-copies.ts';
+import { reachDisksOffers } from '../failover/card.ts';
+import { recoverGuestOffers } from '../failover/recovered-card.ts';
+import { openMembers } from '../grouping/grouping.ts';
+import { guestsWithProblem, nodeOfAlertKey } from '../kinds.ts';
+import { distinctOffers } from './distinct-offers.ts';
+
+/** More buttons of one kind would push Acknowledge out of sight. */
+const MAX_BUTTONS = 3;
+
+/** Returns the buttons that detectors have attached to their news. */
+export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
+  return distinctOffers(open.flatMap(({ offers = [] }) => offers)).slice(0, MAX_BUTTONS);
+}
+
+export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly CommandOffer[] {
+  const forFailedNode = [
+    ...lostChangesOffers(incident),
+    ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
+    ...recoverGuestOffers(incident, judge),
+  ];
+  if (forFailedNode.length > 0) return forFailedNode;
+
+  const open = withoutBackedUpGuests(openMembers(incident), incident.news);
+  const uncovered = open.filter(({ kind }) => kind === 'backup-not-covered');
+  if (uncovered.length > 0) return [...addToBackupJobOffers(uncovered), ...failedBackupOffers(open)];
+  if (isKind(incident.kind, 'replication-failed', 'replication-overdue', 'replication-never-run'))
+    return replicationOffers(open);
+
+  const offline = open.filter((news) => news.kind === 'storage-offline' && news.facts?.server === undefined);
+  if (offline.length > 0) return offline.slice(0, MAX_BUTTONS).map(silenceStorageOffer);
+
+  const forBackups = failedBackupOffers(open);
+  if (forBackups.length > 0) return forBackups;
+
+  if (KINDS[incident.kind].topic === 'quorum') return [{ label: 'Show quorum', command: 'quorum', options: {} }];
+  return [];
+}
+
+/** Whoever leaves a guest where it is for so long wants it there. */
+const MOVE_HOME_OFFERED_MS = toMs(DAY);
+
+/** Once all that a failover left is done, the guests that are still away can go home. */
+export function moveHomeOffers(
+  incident: Incident,
+  now: number,
+  nodeOfGuest?: (vmid: number) => string | undefined,
+): readonly CommandOffer[] {
+  const { kind, news, resolvedAt = 0 } = incident;
+  if (now - resolvedAt > MOVE_HOME_OFFERED_MS) return [];
+  const offers =
+    kind === 'failover-cleanup'
+      ? (news.findLast(({ phase }) => phase === 'ends')?.offers ?? [])
+      : copiesOfAlert(incident).flatMap((copy) => (copy.mayMoveHome ? moveHomeOffer(copy, copy.node) : []));
+  return offers
+    .filter(({ options }) => nodeOfGuest?.(Number(options['vmid'])) !== options['target'])
+    .slice(0, MAX_BUTTONS);
+}
+
+export function lostChangesOffers(incident: Incident): readonly CommandOffer[] {
+  if (nodeOfAlertKey(incident.key) !== undefined) return offersForCopies(copiesOfAlert(incident));
+  // The alert about a guest that runs twice names the enabled jobs that would overwrite its second copy.
+  const jobs = openMembers(incident).flatMap(({ facts }) => facts?.rescue ?? []);
+  return jobs.slice(0, MAX_BUTTONS).map(({ job }) => disableReplicationOffer(job));
+}
+
+function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
+  const vmids = [...new Set(open.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
+  if (vmids.length === 0) return [];
+  if (open.some(({ facts }) => facts?.noJobToJoin === true))
+    return [{ label: 'Create a backup job', style: 'primary', command: 'backup add', options: {} }];
+  const vmid = vmids.join(',');
+  const guests = vmids.length === 1 ? vmid : `all ${vmids.length}`;
+  return [{ label: `Add ${guests} to a backup job`, style: 'primary', command: 'backup cover', options: { vmid } }];
+}
+
+function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
+  const adviceByJob = new Map(open.flatMap(({ jobId, advice }) => (jobId ? [[jobId, advice?.id] as const] : [])));
+  // Asking for a run only makes a job due, which cannot help one that waits for another or for its scheduler.
+  const idleJobs = [...adviceByJob].filter(([, id]) => id !== 'check-running-job' && id !== 'check-scheduler');
+  return idleJobs.slice(0, MAX_BUTTONS).map(([job, advice]) => {
+    // Without a common snapshot, another run would only fail again.
+    const verb = advice === 'renew-replication' ? 'Renew' : 'Run';
+    const command = `replication ${verb.toLowerCase()}`;
+    return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
+  });
+}
+
+/** A storage may be off on purpose. Only it is silenced: other alerts of its node and of backups are still posted. */
+function silenceStorageOffer({ facts, node }: News): CommandOffer {
+  const storage = facts?.storage ?? '';
+  const command = 'alert silence';
+  if (node) return { label: `Silence ${storage} on ${node}…`, command, options: { storage, node, reason: '' } };
+  return { label: `Silence ${storage}…`, command, options: { storage, reason: '' } };
+}

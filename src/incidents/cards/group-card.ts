@@ -1,0 +1,177 @@
+import { adviceLines } from '../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { asText } from '../../core/basics/json.ts';
+import type { Card, CardText, Table } from '../../core/chat/card.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
+import { listFirstNames } from '../../core/text/format.ts';
+import { vmidAndName } from '../../core/text/parts.ts';
+import { ENDING_LABELS, incidentEnding } from '../grouping/ending.ts';
+import { isSystemNews } from '../grouping/system-groups.ts';
+import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { shellBlock, titleOf } from './card-text.ts';
+
+/** Several problems that seem to have one cause share this card, with one title and one table. */
+
+/** The table names this many members and counts the rest. */
+const MAX_ROWS = 40;
+/** Of steps that are the same action on different things, this many are shown. */
+const MAX_STEPS_ALIKE = 3;
+
+export function groupCard(
+  { state }: Pick<Incident, 'state'>,
+  members: readonly News[],
+): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
+  const open = members
+    .filter(({ phase }) => phase !== 'ends')
+    .toSorted((a, b) => Number(isRootCause(b)) - Number(isRootCause(a)));
+  const ended = members.filter(({ phase }) => phase === 'ends');
+  const openRows = open.flatMap(problemRows);
+  const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
+  const table = membersTable([...openRows, ...endedRows]);
+  if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
+
+  const steps = nextSteps(open);
+  const lines = [...commonReasonLines(openRows.map(([, reason]) => reason)), ...steps.lines];
+  const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
+  return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
+}
+
+function commonReasonLines(reasons: readonly string[]): string[] {
+  const alike = Map.groupBy(reasons, (reason) => reason);
+  if (alike.size === 1) return [...alike.keys()];
+  // A reason that only one member has stands in the table alone.
+  const shared = [...alike].filter(([, same]) => same.length > 1).sort(([, a], [, b]) => b.length - a.length);
+  return shared.slice(0, 3).map(([reason, same]) => `${same.length} × ${reason}`);
+}
+
+/** A member is called OK only when an answer of the cluster has shown that. */
+export function endedGroupTitle(members: readonly News[]): string {
+  const listNames = (items: readonly News[]) => listFirstNames([...new Set(items.map(describeNewsSubject))], 2);
+  const ending = incidentEnding({ state: 'resolved', news: members }) ?? 'resolved';
+  if (ending === 'resolved') return `Resolved: ${listNames(members)} are OK again`;
+  const okAgain = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
+  const unproven = members.filter((member) => !okAgain.includes(member));
+  const title = `${ENDING_LABELS[ending]}: ${listNames(unproven)}`;
+  if (okAgain.length === 0) return title;
+  return `${title}; OK again: ${listNames(okAgain)}`;
+}
+
+export function membersTable(allRows: Table['rows']): Table {
+  const rows = allRows.slice(0, MAX_ROWS);
+  if (allRows.length > MAX_ROWS) rows.push([`… ${allRows.length - MAX_ROWS} more`, '']);
+  if (rows.every((row) => row.length === 2)) return { columns: ['What', 'State'], rows };
+  return {
+    columns: ['What', 'State', 'Copy from'],
+    rows: rows.map(([name = '', state = '', copy = '']) => [name, state, copy]),
+  };
+}
+
+/** The cause stands first, as in `Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117 and 5 more`. */
+function openTitle(open: readonly News[], okAgainCount: number): string {
+  const byProblem = [...Map.groupBy(open, problemLabel)];
+  const parts = byProblem.slice(0, 3).map(([problem, members]) => `${problem}: ${listSubjects(members)}`);
+  if (okAgainCount > 0) parts.push(`${okAgainCount} OK again`);
+  return parts.join('; ');
+}
+
+/** Jobs of one datastore have the same subject, so that only their count shows how many fail. */
+function listSubjects(members: readonly News[]): string {
+  const names = [...new Set(members.flatMap(subjectNames))];
+  const areDatastoreJobs = names.length < members.length && members.every((news) => datastoreTask(news));
+  if (areDatastoreJobs) return `${members.length} jobs of ${listFirstNames(names, 2)}`;
+  return listFirstNames(names, 2);
+}
+
+const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage';
+
+export function problemLabel({ kind, facts }: News): string {
+  if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
+  return KINDS[kind].label;
+}
+
+function subjectNames(news: News): readonly string[] {
+  const { facts, incident, jobId, kind, node } = news;
+  if (isSystemNews(news)) return [asText(facts?.subject)];
+  if (isKind(kind, 'link-down', 'link-up'))
+    return [`corosync link ${ALERT_KEYS.corosyncLink.read(incident)?.link ?? incident}`];
+  if (kind === 'node-crashed' && node) return [node];
+  const inMaintenance = ALERT_KEYS.datastoreMaintenance.read(incident);
+  if (inMaintenance) return [`${inMaintenance.store} on ${inMaintenance.server}`];
+  const guests = guestsWithProblem(news);
+  if (!isRootCause(news) && guests.length > 0) return guests.map(vmidAndName);
+  const isAboutStorage = isRootCause(news) || isKind(kind, 'zfs-degraded', 'zfs-ok');
+  const storage = facts?.storage ?? facts?.pool;
+  if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
+  // The end of an alert about all guests names none of them.
+  if (incident === 'backup-age') return ['age of backups'];
+  if (incident === 'backup-coverage') return ['backup coverage'];
+  return [datastoreTask(news)?.target ?? facts?.jobName ?? jobId ?? ALERT_KEYS.any.read(incident)?.subject ?? incident];
+}
+
+/** Names the guests, storage, link or job that the news is about. */
+export const describeNewsSubject = (news: News): string => listFirstNames(subjectNames(news), 2);
+
+function datastoreTask({ facts }: News) {
+  if (facts?.datastore === undefined) return undefined;
+  return facts.work ?? { task: 'Backup server', target: `datastore ${facts.datastore}` };
+}
+
+/** One datastore may have several rows, so each names its task, and so may a guest with several replicas. */
+function rowName(news: News): string {
+  if (KINDS[news.kind].topic === 'replication' && news.to) return `${describeNewsSubject(news)} to ${news.to}`;
+  const { task, target } = datastoreTask(news) ?? {};
+  if (!task || !target) return describeNewsSubject(news);
+  if (news.jobId) return `${task} ${news.jobId}, ${target}`;
+  return `${task}, ${target}`;
+}
+
+/** Each guest whose backup failed has its own row, with its own reason. */
+function problemRows(news: News): readonly (readonly [name: string, reason: string, ...copyTime: string[]])[] {
+  if (news.facts?.copyTime) return [[rowName(news), shortReason(news), news.facts.copyTime]];
+  const guests = guestsWithProblem(news);
+  if (!isFailedBackup(news.kind) || guests.length === 0) return [[rowName(news), shortReason(news)]];
+  return guests.map((guest) => [vmidAndName(guest), guest.error ?? shortReason(news)]);
+}
+
+/** What follows from a cause needs no step of its own, unless all of it asks for one action, which then covers the cause. */
+function membersToActOn(open: readonly News[]): readonly News[] {
+  const causes = open.filter((news) => isRootCause(news) && news.advice);
+  const others = open.filter((news) => !isRootCause(news));
+  const action = others[0]?.advice?.id;
+  const isOneAction = action !== undefined && others.every(({ advice }) => advice?.id === action);
+  return causes.length === 0 || (causes.length === 1 && isOneAction) ? others : causes;
+}
+
+const isKeptOff = ({ advice }: News): boolean => advice?.id === 'keep-off';
+
+/** Members with the same step share a line. An order to keep a node off comes first, where a pager never cuts it. */
+function nextSteps(open: readonly News[]): { lines: CardText[]; code: string[] | undefined } {
+  const members = [...new Set([...open.filter(isKeptOff), ...membersToActOn(open)])];
+  const lines: CardText[] = [];
+  const code = new Set<string>();
+  const waiting: News[] = [];
+  for (const ofAction of Map.groupBy(members, ({ advice }) => advice?.id).values()) {
+    const byStep = Map.groupBy(ofAction, ({ advice }) => adviceLines(advice).map(cardTextAsString).join('\n'));
+    const steps = [...byStep.values()];
+    waiting.push(...steps.splice(MAX_STEPS_ALIKE).flat());
+    for (const sharing of steps) {
+      const label = sharing.length === members.length ? undefined : `Next for ${listSubjects(sharing)}: `;
+      lines.push(...adviceLines(sharing[0]?.advice, label));
+      for (const block of sharing.slice(0, MAX_STEPS_ALIKE).flatMap((news) => shellBlock([news]) ?? []))
+        code.add(block);
+    }
+  }
+  if (waiting.length > 0) lines.push(`The steps for ${listSubjects(waiting)} follow here when these are OK.`);
+  return { lines, code: code.size > 0 ? [...code] : undefined };
+}
+
+function shortReason(news: News): string {
+  const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;
+  if (guestError) return guestError;
+  // The error of a replication is mostly a whole command line.
+  if (news.kind === 'replication-failed' && news.facts?.reason) return news.facts.reason;
+  return news.facts?.error ?? news.facts?.reason ?? titleOf(news);
+}

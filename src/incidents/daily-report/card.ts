@@ -1,0 +1,242 @@
+import { DateTime } from 'luxon';
+import {
+  alertSince,
+  describeSilence,
+  distinctSilences,
+  type Incident,
+  type Silence,
+  withoutAges,
+} from '../../core/alerts/incident.ts';
+import { type KeepOffOrder, keepOffText } from '../../core/alerts/keep-off.ts';
+import type { News } from '../../core/alerts/news.ts';
+import type { Outcome, ShownOutcome } from '../../core/alerts/outcome.ts';
+import { checkedLines, summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
+import { toMs } from '../../core/basics/time-units.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
+import type { BackupCalendar } from '../../core/chat/picture.ts';
+import type { SystemReport } from '../../core/systems/systems.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { countOf, formatDate, formatDayNear, formatWeekdayAndTime } from '../../core/text/format.ts';
+import { quoted, vmidAndName } from '../../core/text/parts.ts';
+import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
+import { incidentCard } from '../cards/card.ts';
+import { hasEndedWithoutProof } from '../grouping/ending.ts';
+import { openMembers } from '../grouping/grouping.ts';
+import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import type { OldestCopies } from '../parts.ts';
+import { backupWarningLines, type DailyNotes, dailyNoteLines } from './notes.ts';
+
+/** The daily report says what is open, how the backups went, and what is easily forgotten. */
+
+const MONDAY = 1;
+const MAX_OPEN_LINES = 5;
+const MAX_ENDED_LINES = 8;
+
+/** In a backup test, a backup is restored to see whether that works. */
+export interface BackupTestResult {
+  /** The vmid and the name, such as `103 nutrition`. */
+  readonly guest: string;
+  readonly passed: boolean;
+  /** Whether the test also checked that the guest's services run, and not only that it starts. */
+  readonly checked: boolean;
+  /** The test ended at this time, in epoch milliseconds. */
+  readonly at: number;
+}
+
+export interface DailyReportFacts {
+  readonly cluster: string;
+  readonly zone: string;
+  readonly now: number;
+  readonly notes: DailyNotes;
+  /** The open incidents, and those that were resolved since the last daily report. */
+  readonly incidents: readonly Incident[];
+  readonly silences: readonly Silence[];
+  /** Monitoring has not completed a check of the cluster since the bot started. */
+  readonly isUnchecked?: boolean;
+  readonly outcomes?: readonly ShownOutcome[];
+  readonly keepOff?: readonly KeepOffOrder[];
+  readonly vitals?: OldestCopies;
+  /** These tests ran since the last daily report. */
+  readonly tests?: readonly BackupTestResult[];
+  /** The calendar is given only on Mondays. */
+  readonly backups?: BackupCalendar | undefined;
+  readonly systems?: readonly SystemReport[] | undefined;
+  readonly nameOf: (person: string) => string;
+}
+
+/** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
+export function reportSections(scene: DailyReportFacts) {
+  const { incidents, notes, outcomes = [] } = scene;
+  const open = incidents.filter(({ state }) => state === 'open');
+  const listed = open.slice(0, MAX_OPEN_LINES);
+  const ended = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
+  const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
+  const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
+  return {
+    open,
+    outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
+    unproven: endedLines(ended.filter(hasEndedWithoutProof), 'ended without proof', scene),
+    backups: backupSummary(notes, recentNews, open, outcomes),
+    remarks: [
+      ...backupWarningLines(notes, recentNews),
+      ...testLines(scene),
+      ...silenceLines(scene),
+      ...dailyNoteLines(notes, 'lines'),
+    ],
+    history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details')],
+  };
+}
+
+export function dailyReportCard(scene: DailyReportFacts): Card {
+  const { cluster, isUnchecked, now, zone, notes } = scene;
+  const { open, outcomes, unproven, backups, remarks, history } = reportSections(scene);
+  const lines = [
+    ...(scene.keepOff ?? []).map((order) => keepOffText(order)),
+    ...openLines(open, scene),
+    ...outcomes.doubts,
+    ...unproven,
+    ...checkedLines([outcomes.counts]),
+    backups.line,
+    ...remarks,
+  ];
+  if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
+  if (open.length > 0) lines.push('Next: {root}alert list');
+
+  const state = (open.length === 0 && outcomes.headline) || openProblems(open.length);
+  return {
+    title: `Daily report, cluster ${cluster}: ${isUnchecked ? 'state UNKNOWN' : state}`,
+    tone: open.length + unproven.length === 0 && !isUnchecked && outcomes.tone === 'good' ? 'good' : 'plain',
+    lines,
+    details: [...history, ...oldestCopyLines(scene)],
+    picture: scene.backups,
+    footer: reportFooter(scene),
+  };
+}
+
+export const openProblems = (count: number): string =>
+  count === 0 ? 'no open problems' : countOf(count, 'open problem');
+
+export const reportFooter = ({ now, notes, zone }: DailyReportFacts): string =>
+  `${formatDate(now, zone)} · since ${formatWeekdayAndTime(notes.since, zone)}`;
+
+const cardTitle = (incident: Incident, scene: DailyReportFacts): string =>
+  incidentCard(withoutAges(incident), scene).title;
+
+/** The line links to the card of its alert, where the buttons are. */
+export function openLine(incident: Incident, scene: DailyReportFacts): CardText {
+  const { held, id } = incident;
+  const link = { says: cardTitle(incident, scene), to: { alert: id } };
+  const whyNotPosted = held ? ` (${held})` : '';
+  return cardText`${link}, since ${formatDayNear(alertSince(incident), scene.now, scene.zone)}${whyNotPosted}`;
+}
+
+function openLines(open: readonly Incident[], scene: DailyReportFacts): readonly CardText[] {
+  const lines = open.slice(0, MAX_OPEN_LINES).map((incident) => openLine(incident, scene));
+  if (open.length > MAX_OPEN_LINES) lines.push(`and ${open.length - MAX_OPEN_LINES} more`);
+  return lines;
+}
+
+/** An alert that ended before anybody had to be notified appears here for the first time. */
+function endedLines(ended: readonly Incident[], how: string, scene: DailyReportFacts): readonly string[] {
+  const lines = ended.slice(0, MAX_ENDED_LINES).map((incident) => cardTitle(incident, scene));
+  if (ended.length > MAX_ENDED_LINES) lines.push(`and ${ended.length - MAX_ENDED_LINES} more ${how}`);
+  return lines;
+}
+
+/** An incident may go on for days, and what failed the night before last was in the previous report. */
+function happenedSince({ at, endedAt = at, startedAt }: News, since: number): boolean {
+  const seconds = endedAt ?? startedAt;
+  return seconds === undefined || toMs(seconds) >= since;
+}
+
+function distinctAffectedGuests(news: readonly News[]) {
+  return [...new Map(news.flatMap(guestsWithProblem).map((guest) => [guest.vmid, guest])).values()];
+}
+
+function backupSummary(
+  notes: DailyNotes,
+  recentNews: readonly News[],
+  open: readonly Incident[],
+  outcomes: readonly Outcome[],
+) {
+  const failedRuns = recentNews.filter(({ kind }) => isFailedBackup(kind));
+  const failed = distinctAffectedGuests(failedRuns);
+  const failedVmids = new Set(failed.map(({ vmid }) => vmid));
+
+  const problems = open.flatMap(openMembers);
+  const guestsWith = (kind: News['kind']) => distinctAffectedGuests(problems.filter((news) => news.kind === kind));
+  const withoutJob = guestsWith('backup-not-covered');
+  const tooOld = guestsWith('backup-too-old').filter(({ vmid }) => !failedVmids.has(vmid));
+
+  // A run in which some guests failed has still backed up the others.
+  const okInFailedRuns = failedRuns.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
+  // A guest may have two jobs, one of which failed.
+  const backedUp = new Set([...notes.backedUp, ...okInFailedRuns.map(({ vmid }) => vmid)]).difference(failedVmids);
+  const successfulRuns = backedUp.size === 0 ? (notes.counts['backup-succeeded'] ?? 0) : 0;
+  // A backup that was made in the night may be gone or damaged by now.
+  const lost = outcomes
+    .flatMap(({ question, state, guest }) => (question === 'backup' && state === 'bad' && guest ? [guest.vmid] : []))
+    .filter((vmid) => backedUp.delete(vmid));
+  // A new bot also hears of earlier nights, which say nothing of a guest that still waits for its backup.
+  for (const { question, state, guest } of outcomes)
+    if (question === 'backup' && state === 'excused' && guest) backedUp.delete(guest.vmid);
+  const isNamed = (vmid: number) => [...tooOld, ...withoutJob].some((guest) => guest.vmid === vmid);
+  const unusable = lost.filter((vmid) => !isNamed(vmid)).map((vmid) => ({ vmid }));
+
+  const parts: string[] = [];
+  if (backedUp.size > 0) parts.push(`${countOf(backedUp.size, 'guest')} OK`);
+  else if (successfulRuns > 0) parts.push(`${countOf(successfulRuns, 'run')} OK`);
+  if (failed.length > 0) parts.push(`${failed.length} failed (${listVmidsAndNames(failed)})`);
+  if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${listVmidsAndNames(tooOld)})`);
+  if (unusable.length > 0) parts.push(`${unusable.length} missing (${listVmidsAndNames(unusable)})`);
+  if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
+  return {
+    line: `Backups: ${parts.join(', ') || 'no finished run seen'}`,
+    backedUp: backedUp.size,
+    hasProblems: failed.length + tooOld.length + unusable.length + withoutJob.length > 0,
+  };
+}
+
+function testLines({ tests = [], zone }: DailyReportFacts): readonly string[] {
+  if (tests.length === 0) return [];
+  const failedFirst = tests.toSorted((a, b) => Number(a.passed) - Number(b.passed) || a.at - b.at);
+  const results = failedFirst.map(
+    (test) => `${test.guest} ${testResult(test)} (${formatWeekdayAndTime(test.at, zone)})`,
+  );
+  return [`Backup tests: ${results.join(', ')}`];
+}
+
+function testResult({ passed, checked }: BackupTestResult): string {
+  if (!passed) return 'failed';
+  return checked ? 'passed' : 'starts, services not checked';
+}
+
+function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
+  const advised = systems.flatMap(({ title, advice }) => (advice?.length ? `${title} (${advice.length})` : []));
+  if (advised.length === 0) return [];
+  return [`Advice on ${advised.join(', ')}: {root}rules check`];
+}
+
+/** The oldest replica and the oldest backup show what would be lost if everything failed now. */
+export function oldestCopyLines({ vitals, now, zone }: DailyReportFacts): readonly string[] {
+  const { replication, backup } = vitals ?? {};
+  const from = (at: number) => `from ${formatDayNear(toMs(at), now, zone)}`;
+  const lines: string[] = [];
+  if (replication) lines.push(`Oldest replica: ${replication.job}, ${from(replication.lastSync)}`);
+  if (backup) lines.push(`Oldest backup: ${vmidAndName(backup)}, ${from(backup.at)}`);
+  return lines;
+}
+
+/** A silence with no end is easily forgotten, so every report names it. */
+function silenceLines({ silences, nameOf }: DailyReportFacts): readonly CardText[] {
+  return distinctSilences(silences)
+    .filter(({ until }) => until === undefined)
+    .map((silence) => {
+      const { by, reason, id } = silence;
+      return cardText`Silenced with no end: ${describeSilence(silence)} by ${nameOf(by)}: ${quoted(reason)} (${id})`;
+    });
+}
+
+/** Monday's report also has what is posted only once a week, such as available updates. */
+export const isWeeklyReportDay = (now: number, zone: string): boolean =>
+  DateTime.fromMillis(now, { zone }).weekday === MONDAY;

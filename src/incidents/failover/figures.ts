@@ -1,0 +1,116 @@
+import type { DataLoss, GuestName, News } from '../../core/alerts/news.ts';
+import { toMs } from '../../core/basics/time-units.ts';
+import type { CardText, CardTextPart } from '../../core/chat/card.ts';
+import type { Claim, EventClaim } from '../../core/chat/claims.ts';
+import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { formatClockTime, formatZoneName } from '../../core/text/format.ts';
+import { joinText, vmidAndName } from '../../core/text/parts.ts';
+import { stated } from '../../core/text/stated.ts';
+import { describeDataLoss, lossClaims, summarizeDataLosses } from '../../monitoring/detectors/ha/data-loss.ts';
+import { downtimeClaim, downtimeOf } from '../../monitoring/detectors/ha/downtime.ts';
+import { clockWithZone } from '../cards/card-text.ts';
+
+/** Words the figures of a failover: when things happened, how long each guest was down, and what it lost. */
+
+/** These news are about one guest that left a failed node. */
+export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
+
+const MAX_NAMED_REPLICAS = 4;
+
+/** Only the news of HA's failovers state their downtime. */
+export const downtimeOfNews = (move: FailoverNews): number | undefined => move.facts?.downtime ?? downtimeOf(move);
+
+export function downtimeAndLossClaims(move: FailoverNews): Claim[] {
+  const { vmid } = move.guest;
+  const downtime = downtimeOfNews(move);
+  return [...lossClaims(vmid, move.dataLoss), ...(downtime === undefined ? [] : [downtimeClaim(vmid, downtime)])];
+}
+
+/** Each failover proves that the node was fenced before it, so the earliest is the best bound. */
+export function fencedBy(moves: readonly FailoverNews[]): number | undefined {
+  const times = moves.flatMap(({ facts }) => facts?.fencedAt ?? []);
+  return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+export const fencedClaim = (node: string, at: number): EventClaim<'fenced'> => ({
+  kind: 'event',
+  node,
+  event: 'fenced',
+  at,
+  isLatest: true,
+});
+
+const lossPart = ({ guest, dataLoss }: Pick<FailoverNews, 'guest' | 'dataLoss'>) =>
+  describeDataLoss(guest.vmid, dataLoss);
+
+export function describeDowntime(move: FailoverNews): CardText {
+  const { guest, to } = move;
+  const downtime = downtimeOfNews(move);
+  if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
+  return cardText`${vmidAndName(guest)} ${stated.downtime(downtimeClaim(guest.vmid, downtime))}`;
+}
+
+export function describeLoss(move: FailoverNews): CardText {
+  const { guest, dataLoss, to } = move;
+  const loss = lossPart(move);
+  if (move.facts?.byHand)
+    return cardText`${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
+  if (dataLoss?.seconds && !dataLoss.disks) return cardText`${vmidAndName(guest)} ${loss}.`;
+  return cardText`${vmidAndName(guest)}: ${loss}.`;
+}
+
+export function nodeTimeLines(
+  moves: readonly FailoverNews[],
+  node: string,
+  zone: string,
+  wasShutDown: boolean,
+): readonly CardText[] {
+  const lostAt = Math.min(...moves.flatMap(({ startedAt }) => startedAt ?? []));
+  const fencedAt = fencedBy(moves);
+  const times: CardTextPart[] = [];
+  if (Number.isFinite(lostAt)) {
+    const clock = formatClockTime(lostAt, zone);
+    if (moves.some(({ facts }) => facts?.isFoundLate)) times.push(`went down unseen, some time after ${clock}`);
+    else if (wasShutDown) times.push(`off since ${clock}`);
+    else times.push(stated.eventTime({ kind: 'event', node, event: 'lost', at: lostAt }, zone));
+  }
+  if (fencedAt !== undefined) times.push(stated.eventTime(fencedClaim(node, fencedAt), zone));
+  if (times.length === 0) return [];
+  return [cardText`${node}: ${joinText(times, ', ')} ${formatZoneName(toMs(fencedAt ?? lostAt), zone)}`];
+}
+
+/** Says from which replica each guest runs now. */
+export function replicaLines(moves: readonly FailoverNews[], zone: string): readonly CardText[] {
+  const replicas = moves.flatMap(({ dataLoss, guest }) => {
+    if (dataLoss?.lastSync === undefined || dataLoss.isForecast) return [];
+    return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}${dataLoss.orNewer ? ' or newer' : ''}`;
+  });
+  if (replicas.length === 0) return [];
+  const more = replicas.length > MAX_NAMED_REPLICAS ? ' …' : '';
+  return [`Started from replica: ${replicas.slice(0, MAX_NAMED_REPLICAS).join(', ')}${more}`];
+}
+
+/** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
+export function describeRecovery(guest: GuestName & { to: string; dataLoss?: DataLoss }, zone: string): CardText {
+  const { dataLoss, to } = guest;
+  let text = `${vmidAndName(guest)} was started on ${to}`;
+  if (dataLoss?.lastSync !== undefined)
+    text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}`;
+  if (dataLoss?.orNewer) text += ' or newer';
+  return dataLoss ? cardText`${text}: ${lossPart({ guest, dataLoss })}.` : `${text}.`;
+}
+
+export function describeDowntimeAndLoss(move: FailoverNews): CardText {
+  return cardText`${describeDowntime(move)}, ${lossPart(move)}`;
+}
+
+export function summarizeLosses(moves: readonly FailoverNews[]): CardText {
+  return summarizeDataLosses(moves.map(({ guest, dataLoss }) => ({ vmid: guest.vmid, loss: dataLoss })));
+}
+
+/** Cells are plain strings, so their table carries `downtimeAndLossClaims`. */
+export function downtimeAndLossCells(move: FailoverNews): readonly string[] {
+  const downtime = downtimeOfNews(move);
+  const wasDown = downtime === undefined ? '…' : stated.downtime(downtimeClaim(move.guest.vmid, downtime), 'cell').says;
+  return [wasDown, cardTextAsString(lossPart(move))];
+}

@@ -1,0 +1,75 @@
+import { adviceLines } from '../../core/alerts/advice.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import { keepOffText, NO_ORDERS, type NodeOrders, returnSecondLines } from '../../core/alerts/keep-off.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import { isCopyAtRisk } from '../../core/ha/endangered-copy.ts';
+import { judgeRejoin } from '../../core/ha/rejoin.ts';
+import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { copyStateLines } from '../../core/text/copy-states.ts';
+import { stated } from '../../core/text/stated.ts';
+import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../../monitoring/detectors/ha/copy-text.ts';
+import { clockWithZone, linkToAlert } from '../cards/card-text.ts';
+import { nodeOfAlertKey } from '../kinds.ts';
+import { copiesOfAlert } from './alert-copies.ts';
+
+/** A failed node may still hold changes that no replica got. This file prints what monitoring has observed of them. */
+
+/** Whether the node was taken out of the cluster, so that no button can reach it. */
+export const wasNodeRemoved = ({ news }: Pick<Incident, 'news'>): boolean =>
+  news.some(({ kind, facts }) => kind === 'node-back' && facts?.removed === true);
+
+/** Says for a title what is left to do once the node is back. */
+export function workLeftOfAlert(incident: Incident): string | undefined {
+  const workLeft = wasNodeRemoved(incident) ? undefined : describeWorkLeft(copiesOfAlert(incident));
+  return workLeft && cardTextAsString(workLeft);
+}
+
+/** Begins the title of an outage that is over. Its card is still edited while the node is away once more. */
+export function describeEndedOutage(incident: Incident, node: string): string {
+  const isAwayAgain = copiesOfAlert(incident).some(({ nodeIs }) => nodeIs === 'away');
+  return isAwayAgain ? `After an earlier outage of ${node}` : `${node} is back`;
+}
+
+export function observedCopyLines(incident: Incident, zone: string): readonly CardText[] {
+  const copies = copiesOfAlert(incident);
+  return [...copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) }), ...switchedOffLines(copies)];
+}
+
+interface LostChangesText {
+  readonly lines: readonly CardText[];
+  readonly details: readonly CardText[];
+}
+
+/** Says whether the node still has the lost changes, and what to do about them. */
+export function describeLostChanges(incident: Incident, zone: string, orders: NodeOrders = NO_ORDERS): LostChangesText {
+  const copies = copiesOfAlert(incident);
+  const advice = adviceForCopies(copies);
+  const lines = [...observedCopyLines(incident, zone), ...adviceLines(advice)];
+  const node = nodeOfAlertKey(incident.key);
+  if (node === undefined) return { lines, details: [] };
+  if (incident.state === 'open')
+    return { lines: advice ? lines : [...lines, ...rejoinLines(incident, node, orders)], details: [] };
+
+  // The cleanup has a card of its own with the same sentences. Only what cannot wait stands on both.
+  const cleanup = orders.cleanups?.[node];
+  if (cleanup === undefined || !advice || copies.some(isCopyAtRisk)) return { lines, details: [] };
+  return {
+    lines: [cardText`What is left to do is in ${linkToAlert(cleanup)}.`],
+    details: observedCopyLines(incident, zone),
+  };
+}
+
+function rejoinLines(incident: Incident, node: string, orders: NodeOrders): readonly CardText[] {
+  // The node may hold more: from an earlier outage, of a guest that the reader may not see, or of one that HA is about to take.
+  const order = orders.keepOff.find((one) => one.node === node);
+  if (order) return [keepOffText(order)];
+  const rejoin = judgeRejoin(copiesOfAlert(incident));
+  if (rejoin?.is === 'second') return returnSecondLines(node, rejoin.after);
+  if (rejoin?.is !== 'safe') return [];
+  // A node without quorum does not say which others are up.
+  if (orders.hasNoQuorum)
+    return [
+      `The cluster has no quorum. If the node to which the guests moved is down too, bring it back before ${node}.`,
+    ];
+  return adviceLines({ id: 'may-rejoin', says: stated.rejoin({ kind: 'rejoin', node, isSafe: true }), needs: [node] });
+}

@@ -1,0 +1,112 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { NodeOrders } from '../../core/alerts/keep-off.ts';
+import type { GuestName } from '../../core/alerts/news.ts';
+import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
+import { asText } from '../../core/basics/json.ts';
+import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
+import { mayHoldChanges } from '../../core/ha/endangered-copy.ts';
+import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
+import { vmidAndName } from '../../core/text/parts.ts';
+import type { JudgeOffer } from '../../messages/offer-checks.ts';
+import { startGuestOffer } from '../../monitoring/detectors/start-offer.ts';
+import { ENDING_LABELS } from '../grouping/ending.ts';
+import { nodeOfAlertKey } from '../kinds.ts';
+import { lastOutageOfNode } from '../outage.ts';
+import { copiesOfAlert } from './alert-copies.ts';
+import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './card.ts';
+import { describeRecovery } from './figures.ts';
+import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+
+/** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
+
+const MAX_GUEST_LINES = 4;
+const MAX_BUTTONS = 3;
+
+/**
+ * The card after a person, not HA, has started guests elsewhere with `ct recover` or `vm recover`. It says which guest
+ * runs where and from which copy, what only the node itself still has, and how to keep that.
+ */
+export function recoveredGuestsCard(
+  incident: Incident,
+  zone: string,
+  orders?: NodeOrders,
+): Pick<Card, 'title' | 'lines' | 'details'> {
+  const guests = recoveredGuestsOf(incident);
+  const node =
+    incident.news.find((news) => news.node !== undefined)?.node ?? nodeOfAlertKey(incident.key) ?? incident.key;
+  const isOpen = incident.state === 'open';
+  const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
+
+  const lines: CardText[] = isOpen ? [...unmanagedLines(incident, node)] : [];
+  if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations}.`);
+  else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
+  if (!isOpen && !wasNodeRemoved(incident)) {
+    const pronoun = guests.length === 1 ? 'it' : 'them';
+    lines.push(`${node} does not start ${pronoun} again.`);
+  }
+  const { lines: lostChanges, details } = describeLostChanges(incident, zone, orders);
+  lines.push(...lostChanges);
+
+  if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations}`, lines };
+  return { title: resolvedTitle(incident, node), lines, details };
+}
+
+function resolvedTitle(incident: Incident, node: string): string {
+  if (wasNodeRemoved(incident)) return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster`;
+  const workLeft = workLeftOfAlert(incident);
+  if (workLeft) return `${describeEndedOutage(incident, node)}, ${workLeft}`;
+  return `${ENDING_LABELS.resolved}: ${node} is back`;
+}
+
+const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name: name || undefined });
+
+/** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
+export function recoverGuestOffers(
+  { key, news, state }: Incident,
+  judge: JudgeOffer = () => 'stands',
+): readonly CommandOffer[] {
+  const nodeNews = news.findLast(
+    ({ kind }) => hasTrait(kind, 'nodeAway') || isKind(kind, 'node-back', 'node-maintenance'),
+  );
+  if (state === 'resolved' || nodeNews?.kind !== 'node-lost') return [];
+  const nodeState = asText(nodeNews.facts?.state);
+  if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
+
+  const stillDown = unmanagedGuests({ news: [nodeNews] });
+  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startGuestOffer), judge);
+  // A node rejoins some seconds before HA sees that it is up.
+  const copies = copiesOfAlert({ key, news, state }).filter(mayHoldChanges);
+  if (copies.some(({ nodeIs }) => nodeIs === 'joined')) return [];
+  const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
+  const startOffer = (guest: GuestName) => startElsewhereOffer(guest, isFenced);
+  const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
+  return [
+    ...firstThatStand(stillDown.values().map(startOffer), judge),
+    ...firstThatStand(cannotStart.map(restoreOffer), judge),
+  ];
+}
+
+/** Asks about no more offers than fill the buttons. If none stands, it returns a refused one, so that the card says why. */
+function firstThatStand(offers: Iterable<CommandOffer>, judge: JudgeOffer): readonly CommandOffer[] {
+  const standing: CommandOffer[] = [];
+  const refused: CommandOffer[] = [];
+  for (const offer of offers) {
+    const verdict = judge(offer);
+    if (verdict === 'stands') standing.push(offer);
+    else if (verdict !== 'pending') refused.push(offer);
+    if (standing.length === MAX_BUTTONS) break;
+  }
+  return standing.length > 0 ? standing : refused.slice(0, 1);
+}
+
+function restoreOffer({ vmid, type }: GuestName): CommandOffer {
+  const command = type === 'qemu' ? 'vm restore' : 'ct restore';
+  return { label: `Restore ${vmid} from backup`, command, options: { vmid: String(vmid) } };
+}
+
+/** HA's fencing during this outage proves that the node is off. Without it, a person has to say what they saw. */
+function startElsewhereOffer({ vmid, type }: GuestName, isFenced: boolean): CommandOffer {
+  const command = type === 'qemu' ? 'vm recover' : 'ct recover';
+  if (isFenced) return { label: `Start ${vmid} elsewhere`, command, options: { vmid: String(vmid) } };
+  return { label: `Start ${vmid} elsewhere…`, command, options: { vmid: String(vmid), seen: '' } };
+}

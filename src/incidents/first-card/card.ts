@@ -1,0 +1,167 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../../core/alerts/keep-off.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { checkedLines, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
+import { severityRank } from '../../core/alerts/severity.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { MONITORING_STARTED } from '../../core/text/common-words.ts';
+import { countOf, linesAtMost } from '../../core/text/format.ts';
+import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../cards/card-text.ts';
+import { openMembers } from '../grouping/grouping.ts';
+import { isSystemNews } from '../grouping/system-groups.ts';
+import type { IncidentParts } from '../parts.ts';
+
+/** The first card in a channel lists the problems that existed when monitoring started, of one cluster or of several. */
+
+/** What monitoring has found on a cluster so far. */
+export interface FirstLook {
+  readonly cluster: string;
+  /** When its start-up phase began, in epoch milliseconds. It is undefined until monitoring has heard anything. */
+  readonly since: number | undefined;
+  /** These alerts are not posted, because they are older than monitoring. */
+  readonly existing: readonly Incident[];
+  readonly hasNewAlerts: boolean;
+  readonly outcomes: OutcomeSummary;
+  /** The cluster does not answer, or an alert says that something is not monitored. */
+  readonly hasGap: boolean;
+  readonly size: ClusterSize;
+  readonly orders: NodeOrders;
+}
+
+const MAX_ROWS = 30;
+/** A shared card explains the outcomes of this many clusters, each in this many lines. */
+const MAX_DOUBTS = 3;
+const ONLY_CHANGES = 'From now on, only changes are posted here.';
+
+/** The bot's first message, so it suggests three commands that change nothing. */
+function commandsToTry(size: ClusterSize): string {
+  const overview = size?.nodes === 1 ? 'cluster status' : 'quorum';
+  return `Try: {root}${overview}, {root}backup list, {root}help`;
+}
+
+type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
+
+/** News of these kinds name one guest or job each, and the first card is the only message that they get. */
+const isAboutOneOutcome = ({ kind }: News): boolean =>
+  isKind(kind, 'guest-down', 'replication-failed', 'replication-overdue', 'replication-never-run') ||
+  isKind(kind, 'backup-server-job-late', 'backup-sync-failed', 'backup-verify-failed') ||
+  isKind(kind, 'datastore-gc-failed', 'datastore-prune-failed');
+
+/** Systems, guests and jobs are listed one by one even when they share a card, and so is each kind of backup problem. */
+function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
+  const { id } = incident;
+  const open = openMembers(incident);
+  if (open.some(isSystemNews)) return open.map((news) => ({ ...news, id }));
+  // An open member comes first, since the very last news may be good news about another guest or node.
+  const newest = open.at(-1) ?? incident.news.at(-1);
+  if (!newest) throw new Error(`alert ${id} has no news`);
+  const ofBackups = open.filter(
+    (news) => news.kind !== newest.kind && KINDS[news.kind].topic === 'backup' && !isAboutOneOutcome(news),
+  );
+  const oneOfEachKind = new Map(ofBackups.map((news) => [news.kind, news]));
+  const others = [...oneOfEachKind.values(), ...open.filter((news) => news !== newest && isAboutOneOutcome(news))];
+  return [...others.map((news) => ({ ...news, id })), { ...newest, id, severity: incident.severity }];
+}
+
+const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
+  `The bot sees ${countOf(nodes, 'node')} and ${countOf(guests, 'guest')}.`;
+
+export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
+
+function cardBeforeOrders({ cluster, existing, hasGap, outcomes, size, orders }: FirstLook): Card {
+  const problems = existing.flatMap(problemsOf);
+  const intro = [
+    ...outcomes.doubts,
+    ...(size ? [sizeLine(size)] : []),
+    ...checkedLines([outcomes.counts]),
+    ONLY_CHANGES,
+  ];
+  const [first] = problems;
+  if (!first && hasGap)
+    return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
+  if (!first) {
+    const title = `${MONITORING_STARTED}: ${outcomes.headline ?? 'no problems'} on cluster ${cluster}`;
+    return { title, tone: outcomes.tone, lines: [...intro, commandsToTry(size)] };
+  }
+
+  const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
+  const nodes = nodesOfNews(problems);
+  // A single problem is shown whole, with its own next step.
+  if (problems.length === 1) {
+    const whole = applyOrdersToNews(first, orders);
+    const lines = [whole.title, ...bodyOf(whole), ...intro, commandsToTry(size)];
+    return { title, tone: 'warning', nodes, lines, code: shellBlock([whole]) };
+  }
+  const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
+  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
+  return {
+    title,
+    tone: 'warning',
+    nodes,
+    lines: [...intro, `Next: {root}alert show id:${first.id}`, commandsToTry(size)],
+    table: { columns: ['Id', 'Severity', 'Problem'], rows },
+  };
+}
+
+/** A problem that is listed must not lead anybody to start a node that has to stay off. */
+function keepOffLines({ cluster, existing, orders }: FirstLook): CardText[] {
+  const nodes = nodesOfNews(existing.flatMap(problemsOf));
+  const concerned = orders.keepOff.filter(({ node }) => nodes === 'any' || nodes?.includes(node));
+  return concerned.map((order) => cardText`${cluster}: ${keepOffText(order, true)}`);
+}
+
+/** The worst problems come first, and the clusters without any share a line. */
+export function sharedStartCard(looks: readonly FirstLook[]): Card {
+  const problems = looks
+    .flatMap(({ cluster, existing }) => existing.flatMap(problemsOf).map((problem) => ({ ...problem, cluster })))
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
+  const unknown = looks.filter(({ hasGap, size }) => hasGap || !size);
+  const known = looks.filter((look) => !unknown.includes(look));
+  const healthy = known.filter(({ existing, outcomes }) => existing.length === 0 && outcomes.tone === 'good');
+  const names = (some: readonly FirstLook[]) => some.map(({ cluster }) => cluster).join(', ');
+  const total = (what: 'nodes' | 'guests') => looks.reduce((sum, { size }) => sum + (size?.[what] ?? 0), 0);
+  const [first] = problems;
+
+  const lines = looks.flatMap(keepOffLines);
+  const doubtful = known.filter(({ outcomes }) => outcomes.doubts.length > 0);
+  for (const { cluster, outcomes } of doubtful.slice(0, MAX_DOUBTS))
+    lines.push(...linesAtMost(outcomes.doubts, MAX_DOUBTS).map((line) => cardText`${cluster}: ${line}`));
+  if (doubtful.length > MAX_DOUBTS) lines.push(`Also not confirmed OK: ${names(doubtful.slice(MAX_DOUBTS))}`);
+  if (unknown.length > 0) lines.push(`State unknown so far: ${names(unknown)}`);
+  if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
+  if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
+  lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }));
+  lines.push(...checkedLines(looks.map(({ outcomes }) => outcomes.counts)), ONLY_CHANGES);
+  if (first) lines.push(`Next: {root}alert show id:${first.id}, or all of them with {root}alert list`);
+  lines.push(commandsToTry(undefined));
+
+  const clusters = countOf(looks.length, 'cluster');
+  if (healthy.length === looks.length)
+    return { title: `${MONITORING_STARTED}: no problems on ${clusters}`, tone: 'good', lines };
+  if (!first && unknown.length === 0) {
+    const tone = looks.some(({ outcomes }) => outcomes.tone === 'warning') ? 'warning' : 'plain';
+    return {
+      title: `${MONITORING_STARTED}: ${looks.length - healthy.length} of ${clusters} NOT confirmed OK`,
+      tone,
+      lines,
+    };
+  }
+  if (!first)
+    return {
+      title: `${MONITORING_STARTED}: state of ${unknown.length} of ${clusters} UNKNOWN`,
+      tone: 'warning',
+      lines,
+    };
+  const rows = problems
+    .slice(0, MAX_ROWS)
+    .map((problem) => [problem.id, problem.severity, `${problem.cluster}: ${titleOf(problem)}`]);
+  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
+  return {
+    title: `${MONITORING_STARTED} on ${clusters}: ${countOf(problems.length, 'existing problem')}`,
+    tone: 'warning',
+    lines,
+    table: { columns: ['Id', 'Severity', 'Problem'], rows },
+  };
+}

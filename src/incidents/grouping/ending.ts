@@ -1,0 +1,40 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { titleOf } from '../cards/card-text.ts';
+import { newestPerMember } from './grouping.ts';
+
+/** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
+
+/** `unseen` is an end without proof. `lapsed` is the end of a one-off event, such as a mail, whose card closes after a day. */
+export type IncidentEnding = 'resolved' | 'unseen' | 'lapsed';
+
+/** Returns undefined while the incident is open. */
+export function incidentEnding({ state, news }: Pick<Incident, 'state' | 'news'>): IncidentEnding | undefined {
+  if (state === 'open') return undefined;
+  // Details that arrive after a problem has ended do not change how it ended.
+  const isLate = ({ phase, incident }: News, index: number) =>
+    phase === 'goes-on' &&
+    news.findLast((one, n) => n < index && one.incident === incident && ['opens', 'ends'].includes(one.phase))
+      ?.phase === 'ends';
+  const members = newestPerMember(news.filter((one, index) => !isLate(one, index)));
+  if (members.some(({ unseen }) => unseen)) return 'unseen';
+  return members.some(({ phase }) => phase !== 'ends') ? 'lapsed' : 'resolved';
+}
+
+export function hasEndedWithoutProof(incident: Pick<Incident, 'state' | 'news'>): boolean {
+  const ending = incidentEnding(incident);
+  return ending !== undefined && ending !== 'resolved';
+}
+
+/** These words stand before the title of an alert that has ended. */
+export const ENDING_LABELS: Readonly<Record<IncidentEnding, string>> = {
+  resolved: 'Resolved',
+  unseen: 'No longer seen',
+  lapsed: 'Closed after a day',
+};
+
+/** Returns the line that stands for this news in a list of several. */
+export function newsHeadline(news: Pick<News, 'title' | 'unseen'>): string {
+  const title = titleOf(news);
+  return news.unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;
+}

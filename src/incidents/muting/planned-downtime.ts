@@ -1,0 +1,196 @@
+import { worded } from '../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { News, NewsKind } from '../../core/alerts/news.ts';
+import { DAY, MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { hasStages } from '../../core/changes/stages.ts';
+import { changesOfPlan } from '../../core/changes/step-changes.ts';
+import type { PlannedStep } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
+import type { Store } from '../../core/store/store.ts';
+import { formatDuration } from '../../core/text/format.ts';
+import { newestPerMember } from '../grouping/grouping.ts';
+import { guestsWithProblem } from '../kinds.ts';
+import { isAtLeastNow } from '../notifying/points.ts';
+
+/**
+ * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so
+ * it ends with the run, however that ends: what is still wrong then is posted.
+ */
+
+/** Monitoring gives a reboot that nobody has announced the same time. */
+const LONGEST_REBOOT = 15 * MINUTE;
+
+export interface PlannedDowntime {
+  readonly run: string;
+  readonly node: string;
+  /** Otherwise the run only reboots the node. */
+  readonly isUpdate: boolean;
+  /** The cluster has no other node, so nothing answers meanwhile. */
+  readonly isSole: boolean;
+  /** The plan says that the others have no quorum without it. */
+  readonly losesQuorum: boolean;
+  /** The guests that move, or go down with the node. */
+  readonly vmids: readonly number[];
+  /** When the node was told to reboot, and when the run saw it back, in epoch milliseconds. */
+  readonly rebootedAt: number | undefined;
+  readonly backAt: number | undefined;
+  /** It should be back by now, and is not. */
+  readonly isOverdue: boolean;
+}
+
+/** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
+const MONITORING_LAG = 2 * MINUTE;
+/** A guest that has come home has this long to answer again. */
+const GUEST_STARTS_WITHIN = 5 * MINUTE;
+/** The key of the alert that the cluster does not answer. */
+const NO_ANSWER_ALERT = 'blind';
+
+/**
+ * Runs that are done are read only while an open alert is still held for a run.
+ * `mayBeBack` names the nodes about which the journal may be behind.
+ */
+export async function readPlannedDowntimes(
+  store: Pick<Store, 'requests' | 'steps'>,
+  cluster: string,
+  open: readonly Incident[],
+  now: number,
+  mayBeBack: (node: string) => boolean = () => false,
+): Promise<readonly PlannedDowntime[]> {
+  const runs = [...(await store.requests({ states: ['running'], cluster }))];
+  // A run that has just ended may have been asked for a week before its set time.
+  const lastEnded = { since: now - toMs(10 * DAY), endedSince: 0, limit: 20 };
+  if (open.some(({ heldFor }) => heldFor === 'planned'))
+    runs.push(...(await store.requests({ states: ['done'], cluster, ...lastEnded })));
+  const found = runs
+    .filter(({ plan }) => hasStages(plan) || plan.steps.some(isReboot))
+    .map((request) => downtimesOfRun(request, store, now, mayBeBack));
+  return (await Promise.all(found)).flat();
+}
+
+const isReboot = ({ probe }: PlannedStep): boolean => probe.kind === 'node-power' && probe.want === 'rebooted';
+
+async function downtimesOfRun(
+  { id, plan }: RequestRecord,
+  store: Pick<Store, 'steps'>,
+  now: number,
+  mayBeBack: (node: string) => boolean,
+) {
+  const rows = new Map((await store.steps(id)).map((row) => [row.name, row]));
+  const rowOf = (step: PlannedStep | undefined) => step && rows.get(step.name);
+  const downtimes: PlannedDowntime[] = [];
+  for (const [node, steps] of Map.groupBy(plan.steps, ({ stage = plan.target.id }) => stage)) {
+    const { endedAt = now } = rowOf(steps.at(-1)) ?? {};
+    if (!rowOf(steps[0]) || now - endedAt > toMs(MONITORING_LAG)) continue;
+    const begun = steps.filter((step) => (rowOf(step)?.sent ?? 0) > 0);
+    const rebootStep = begun.find(isReboot);
+    const reboot = rowOf(rebootStep);
+    // The last step of a turn only waits for the cluster, for up to an hour. A guest that fails then is no part of it.
+    const { endedAt: homeAt = now } = rowOf(steps.at(-2)) ?? {};
+    const areGuestsHome = hasStages(plan) && now - homeAt > toMs(GUEST_STARTS_WITHIN);
+    const changes = areGuestsHome ? [] : changesOfPlan({ steps: begun });
+    const rebootedAt = reboot?.startedAt;
+    const backAt = reboot?.state === 'done' ? reboot.endedAt : undefined;
+    const isLate = rebootedAt !== undefined && backAt === undefined && now - rebootedAt > toMs(LONGEST_REBOOT);
+    downtimes.push({
+      run: id,
+      node,
+      isUpdate: hasStages(plan),
+      isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
+      losesQuorum: plan.risks.some(({ code, items }) => code === 'quorum' && items?.includes(`on:${node}`)),
+      vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
+      rebootedAt,
+      backAt,
+      isOverdue: isLate && !mayBeBack(node),
+    });
+  }
+  return downtimes;
+}
+
+/** Returns the reason not to post the incident, or undefined unless all of it was planned. */
+export function plannedReason(
+  incident: Incident,
+  downtimes: readonly PlannedDowntime[],
+  now: number,
+): string | undefined {
+  if (downtimes.length === 0) return undefined;
+  // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
+  const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
+  // Monitoring recognises a plain reboot by itself, if another node reports it before the node is missed.
+  const isTakenForLoss = incident.news[0]?.kind === 'node-lost';
+  const inTime = downtimes.filter(
+    ({ isUpdate, isSole, isOverdue }) => (isUpdate || isSole || isTakenForLoss) && !isOverdue,
+  );
+  const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
+  const [first] = covering;
+  if (first === undefined || covering.includes(undefined)) return undefined;
+  return `planned: ${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
+}
+
+const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];
+const GUEST_AWAY: readonly NewsKind[] = ['guest-down', 'guest-restarted', 'site-down'];
+/** The other nodes miss it. */
+const FOLLOWS_REBOOT: readonly NewsKind[] = ['link-down', 'replication-failed', 'replication-overdue'];
+
+function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean {
+  const { node, vmids, rebootedAt, backAt } = downtime;
+  const { kind, severity, facts = {}, startedAt = toSeconds(now) } = news;
+  const hasRebooted = rebootedAt !== undefined;
+  const mayLookAway = hasRebooted && now - (backAt ?? now) <= toMs(MONITORING_LAG);
+  if (NODE_AWAY.includes(kind) && news.node === node) {
+    // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
+    if (severity === 'critical') return mayLookAway && toMs(startedAt) <= (backAt ?? now);
+    // That is how the loss of an emptied node is reported.
+    return severity !== 'error' || mayLookAway;
+  }
+  if (GUEST_AWAY.includes(kind)) {
+    const guests = guestsWithProblem(news);
+    return guests.length > 0 && guests.every(({ vmid }) => vmids.includes(vmid));
+  }
+  if (!hasRebooted) return false;
+  if (news.incident === NO_ANSWER_ALERT) return downtime.isSole && mayLookAway;
+  if (kind === 'quorum-lost') return downtime.losesQuorum && mayLookAway;
+  if (kind === 'ceph-health') return severity !== 'critical';
+  return FOLLOWS_REBOOT.includes(kind) && [news.node, news.from, news.to, facts.target].includes(node);
+}
+
+/**
+ * Monitoring tells a reboot from a shutdown only where HA announces it, and takes a shutdown to be on purpose for any
+ * length of time. The run knows that the node should be back. The news joins its open alert, which monitoring ends.
+ */
+export function overdueRebootNews(
+  cluster: string,
+  open: readonly Incident[],
+  downtimes: readonly PlannedDowntime[],
+  now: number,
+): readonly News[] {
+  const overdue: News[] = [];
+  for (const downtime of downtimes.filter(({ isOverdue }) => isOverdue)) {
+    const { node, isSole, isUpdate, rebootedAt = now } = downtime;
+    const key = isSole ? NO_ANSWER_ALERT : ALERT_KEYS.node.of({ node });
+    const alert = open.find((incident) => incident.key === key);
+    if (!alert) continue;
+    // Silence becomes critical by itself, but only this news names the node and its reboot.
+    if (isSole ? alert.news.some((news) => news.node === node) : isAtLeastNow(alert, 'critical')) continue;
+    // Monitoring alarms by itself about a reboot that it has recognised.
+    if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
+    const title = `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`;
+    const lines: string[] = [];
+    if (isSole) lines.push('The node does not answer, so its guests may still be down.');
+    else if (isUpdate) lines.push('No other node is updated meanwhile.');
+    const says = `look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`;
+    overdue.push({
+      kind: isSole ? 'cluster-blind' : 'node-lost',
+      severity: 'critical',
+      cluster,
+      incident: key,
+      phase: 'goes-on',
+      node,
+      at: toSeconds(now),
+      startedAt: toSeconds(rebootedAt),
+      ...worded(title, lines, { id: 'look-at-screen', says, needs: [node] }),
+      facts: { state: 'lost', cause: 'did not come back from its reboot' },
+    });
+  }
+  return overdue;
+}

@@ -1,0 +1,398 @@
+import { cardIdOf, type Escalation, type Incident } from '../../core/alerts/incident.ts';
+import type { News, Severity } from '../../core/alerts/news.ts';
+import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { ChatPlace } from '../../core/chat/chat.ts';
+import type { StoredOffer } from '../../core/store/store.ts';
+import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
+import { alertCardKey, incidentCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
+import { storedOffer } from '../../messages/notices.ts';
+import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
+import { placeKey } from '../../messages/places.ts';
+import type { SharedAlerts } from '../across-clusters/shared-alerts.ts';
+import { leadOf, withAllAlerts, withClusterLabels } from '../across-clusters/shared-card.ts';
+import { type AlertCardContext, incidentCard, incidentOffers } from '../cards/card.ts';
+import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
+import { reminderCard } from '../cards/reminder-card.ts';
+import { offersFromConfig } from '../cards/site-offers.ts';
+import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
+import type { KeepOffOrders } from '../keep-off-orders.ts';
+import { hasSeverityAtLeast } from '../kinds.ts';
+import type { IncidentMessagesParts } from '../parts.ts';
+import {
+  type AlertRoute,
+  clusterAlertRoutes,
+  joinRoutes,
+  reachesSamePeople,
+  routeQuietUntil,
+  routesForIncident,
+  withRouteMentions,
+} from '../routes.ts';
+import { CardDeliveries } from './card-deliveries.ts';
+import { isEscalationAnswered, tellersOf } from './escalation.ts';
+import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';
+
+/** What the card of an alert shows at one place. Mostly that is the alert alone. */
+interface CardView {
+  readonly alerts: readonly Incident[];
+  /** The one that speaks for them. The scene is its own. */
+  readonly lead: Incident;
+  readonly scene: AlertCardContext;
+  /** It mentions the people of all of them. */
+  readonly route: AlertRoute;
+}
+
+/** The offers say which command each button of the card stands for. */
+interface CardWithOffers {
+  readonly card: Card;
+  readonly offers: readonly StoredOffer[];
+}
+
+/** A message that does not exist yet is posted at `place`, unless there is a reason to hold it. */
+type Post = { readonly incident: Incident; readonly place: ChatPlace; readonly hold?: string };
+
+/** Keeps the messages of incidents up to date: at each place one card that is edited, its thread, escalations and reminders. */
+export class IncidentMessages {
+  readonly #parts: IncidentMessagesParts;
+  readonly #orders: KeepOffOrders;
+  /** Each message's last card as JSON, and its last decision, so that a tick can skip what has not changed. */
+  readonly #shownCards = new Map<string, string>();
+  /** The cards of these incidents still ask somebody to do something. */
+  readonly #resolvedWithWorkLeft = new Set<string>();
+  /** These thread lines came before the card of their incident was posted. The key is the incident's id. */
+  readonly #delayedLines = new Map<string, News[]>();
+  readonly #shared: SharedAlerts;
+  readonly #deliveries: CardDeliveries;
+  /** Several clusters write to a shared card, and an older state of it must not come last. */
+  readonly #cardQueue = new KeyedQueue();
+
+  constructor(parts: IncidentMessagesParts, orders: KeepOffOrders, shared: SharedAlerts) {
+    this.#parts = parts;
+    this.#orders = orders;
+    this.#shared = shared;
+    this.#deliveries = new CardDeliveries(parts);
+  }
+
+  zone(cluster: string): string {
+    return this.#parts.config.clusters[cluster]?.zone ?? 'UTC';
+  }
+
+  /** Gathers what a card has to know besides its incident. */
+  async scene(incident: Incident): Promise<AlertCardContext> {
+    const { clock, nameOf, lastGood } = this.#parts;
+    const { cluster } = incident;
+    return {
+      zone: this.zone(cluster),
+      nameOf,
+      now: clock.now(),
+      nodeOfGuest: (vmid) => this.#parts.marks?.(cluster, vmid)?.node,
+      orders: await this.#orders.of(cluster),
+      lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
+      siteOffers: (open) => offersFromConfig(open, cluster, this.#parts.config),
+    };
+  }
+
+  /** Posts the card where it may be posted by now, and edits it wherever it was posted. */
+  show(incident: Incident): Promise<void> {
+    return this.#cardQueue.run(cardIdOf(incident), () => this.#show(incident));
+  }
+
+  async #show(incident: Incident): Promise<void> {
+    const scene = await this.scene(incident);
+    for (const clusterRoute of this.#clusterRoutes(incident.cluster)) {
+      const { place } = clusterRoute;
+      const view = await this.#viewAt(incident, clusterRoute, scene);
+      const { alerts, lead } = view;
+      const card = this.#withMentions(withAllAlerts(incidentCard(lead, view.scene), lead, alerts), view);
+      const route = this.#routeTo(incident, place);
+      const post = { incident, place, hold: route ? this.reasonToHold(incident, route, scene.now) : 'not-routed' };
+      const key = alertCardKey(incident, place);
+      if (await this.#showIfChanged(key, await this.#withOffers(view, card), post)) await this.#editReminders(view);
+      // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
+      for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
+    }
+    await this.#correctThread(incident, scene);
+    if (incident.state !== 'resolved') return;
+
+    if (incidentOffers(incident, scene, this.#parts.known).length > 0) {
+      this.#resolvedWithWorkLeft.add(incident.id);
+    } else {
+      this.#resolvedWithWorkLeft.delete(incident.id);
+      this.#forgetShownCards(incident);
+    }
+  }
+
+  /** Returns the alerts that the card of this one shows at a place. A channel sees only those that are routed to it. */
+  shownAt(incident: Incident, place: ChatPlace): readonly Incident[] {
+    const routed = this.#shared.onCardOf(incident).filter((alert) => this.#routeTo(alert, place));
+    return routed.length > 0 ? routed : [incident];
+  }
+
+  async #viewAt(incident: Incident, route: AlertRoute, scene: AlertCardContext): Promise<CardView> {
+    const alerts = this.shownAt(incident, route.place);
+    const lead = leadOf(alerts, scene.now);
+    return {
+      alerts,
+      lead,
+      scene: lead.id === incident.id ? scene : await this.scene(lead),
+      route: alerts.map((alert) => this.#routeTo(alert, route.place) ?? route).reduce(joinRoutes),
+    };
+  }
+
+  #routeTo(incident: Incident, place: ChatPlace): AlertRoute | undefined {
+    return this.routes(incident).find((route) => placeKey(route.place) === placeKey(place));
+  }
+
+  /** A card that could not be posted in time arrives when all is over, and must call nobody then. */
+  #withMentions(card: Card, { lead, route }: CardView, severity: Severity = lead.severity): Card {
+    return lead.state === 'resolved' ? card : withRouteMentions(card, route, severity, this.#parts.adminsOn);
+  }
+
+  /** Edits or posts the message of this key, unless it shows that card already. Says whether the outbox got the card. */
+  async #showIfChanged(key: string, { card, offers }: CardWithOffers, post?: Post): Promise<boolean> {
+    const { outbox, store } = this.#parts;
+    const json = JSON.stringify(card);
+    if (this.#shownCards.get(key) === json) return false;
+    const place = (await store.message(key))?.place ?? (post && this.#decide(key, post));
+    if (!place) return false;
+    await store.saveOffers(offers);
+    await outbox.show(key, place, card);
+    this.#shownCards.set(key, json);
+    return true;
+  }
+
+  /** Returns where to post the message now. Each tick decides anew, so only a change is logged. */
+  #decide(message: string, { incident: { id: alert, cluster }, place, hold }: Post): ChatPlace | undefined {
+    const [key, decision, reason] = [`${incidentKeyPrefix(alert)}/${message}`, hold ? 'hold' : 'post', hold ?? 'due'];
+    if (this.#shownCards.get(key) !== reason)
+      this.#parts.log.debug({ alert, cluster, message, decision, reason }, 'message judged');
+    this.#shownCards.set(key, reason);
+    return hold ? undefined : place;
+  }
+
+  /** Returns the places whose platform has the incident's card, so that a change of it is only an edit there. */
+  async postedPlaceKeys(incident: Incident): Promise<readonly string[]> {
+    const keys: string[] = [];
+    for (const { place } of this.#clusterRoutes(incident.cluster)) {
+      const message = await this.#parts.store.message(alertCardKey(incident, place));
+      if (message?.posted || message?.perhaps) keys.push(placeKey(place));
+    }
+    return keys;
+  }
+
+  /** Whether the alert's card waits at every place, so that the chat is most likely out of reach. */
+  isUndelivered(incident: Incident): Promise<boolean> {
+    return this.#deliveries.areAllWaiting(this.routes(incident).map(({ place }) => alertCardKey(incident, place)));
+  }
+
+  /** At each place the newest escalation says it all, and has the buttons. */
+  async #showEscalations(incident: Incident, view: CardView): Promise<void> {
+    const route = incident.escalations && this.#routeTo(incident, view.route.place);
+    if (!route) return;
+    const due = (incident.escalations ?? [])
+      .filter(({ at, places }) => at <= view.scene.now && places.includes(placeKey(route.place)))
+      .filter(({ severity }) => hasSeverityAtLeast(severity, route.severity))
+      .filter((escalation) => !tellersOf(escalation, view.alerts).some((by) => this.#hasTold(by, escalation, route)));
+    for (const escalation of due) {
+      const isOutdated = due.some((other) => supersedes(other, escalation));
+      await this.#showEscalation(incident, escalation, route, view, isOutdated);
+    }
+  }
+
+  /** Another cluster may call other people in the same channel, or have had quiet hours then. */
+  #hasTold(teller: Incident, { severity, at }: Escalation, route: AlertRoute): boolean {
+    const own = this.#routeTo(teller, route.place);
+    if (!own || !reachesSamePeople(own, route)) return false;
+    const isQuiet = (one: AlertRoute) => routeQuietUntil(one, severity, this.zone(teller.cluster), at) !== undefined;
+    return !isQuiet(own) || isQuiet(route);
+  }
+
+  async #showEscalation(
+    incident: Incident,
+    escalation: Escalation,
+    route: AlertRoute,
+    view: CardView,
+    isOutdated: boolean,
+  ): Promise<void> {
+    const { alerts, lead } = view;
+    const key = `${incidentCardKey(incident.id, route.place)}/escalation/${escalation.number}`;
+    const scene = lead.id === incident.id ? view.scene : await this.scene(incident);
+    if (isOutdated || !isEscalationCurrent(incident, escalation)) {
+      // The end of one cluster's part must not read like the end of all.
+      const isOver = !isOutdated && (alerts.length === 1 || lead.state === 'resolved');
+      const card = isOver
+        ? escalationCard(incident, escalation, scene, alerts)
+        : outdatedEscalationCard(incident, escalation);
+      await this.#showIfChanged(key, { card, offers: [] });
+      return;
+    }
+    const card = this.#withMentions(escalationCard(incident, escalation, scene, alerts), view, escalation.severity);
+    const asChanged = { ...incident, severity: escalation.severity, snoozed: undefined };
+    let hold: Post['hold'] = this.reasonToHold(asChanged, route, scene.now);
+    if (isEscalationAnswered(incident, escalation, scene.now)) hold = 'answered';
+    if (!hold && (await this.#deliveries.isLate(alertCardKey(incident, route.place)))) hold = 'card-late';
+    await this.#showIfChanged(key, await this.#withOffers(view, card), { incident, place: route.place, hold });
+  }
+
+  /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
+  get resolvedWithWorkLeft(): readonly string[] {
+    return [...this.#resolvedWithWorkLeft];
+  }
+
+  /** `alerts` are those that the reader gets on one card. */
+  async card(incident: Incident, escalation?: Escalation, alerts: readonly Incident[] = [incident]): Promise<Card> {
+    const scene = await this.scene(incident);
+    const card = escalation
+      ? escalationCard(incident, escalation, scene, alerts)
+      : withAllAlerts(incidentCard(incident, scene), incident, alerts);
+    const offers = incidentOffers(incident, scene, this.#parts.known);
+    const { offers: _, ...fitted } = await this.fit(incident.cluster, { ...card, offers });
+    return fitted;
+  }
+
+  /** Rewrites a card for what the bot can do at that cluster. */
+  async fit<C extends Card>(cluster: string, card: C): Promise<C> {
+    return (await this.#parts.setups?.fit(cluster, card)) ?? card;
+  }
+
+  /** Returns the routes that the incident belongs to, whether they have quiet hours now or not. */
+  routes(incident: Incident): readonly AlertRoute[] {
+    const { config, marks } = this.#parts;
+    return routesForIncident(clusterAlertRoutes(config, incident.cluster), incident, (vmid) =>
+      marks?.(incident.cluster, vmid),
+    );
+  }
+
+  reasonToHold({ state, heldFor, snoozed, severity, cluster }: Incident, route: AlertRoute, now: number) {
+    if (state === 'resolved' || heldFor) return heldFor ?? 'ended';
+    if (snoozed && snoozed.until > now) return 'snoozed';
+    return routeQuietUntil(route, severity, this.zone(cluster), now) === undefined ? undefined : 'quiet-hours';
+  }
+
+  /** The lines that had to wait for their card go first. */
+  async postInThread(incident: Incident, news: readonly News[]): Promise<void> {
+    const { outbox, store } = this.#parts;
+    const lines = [...(this.#delayedLines.get(incident.id) ?? []), ...newsForThread(incident, news)];
+    this.#delayedLines.delete(incident.id);
+    if (lines.length === 0) return;
+
+    let isCardPending = false;
+    const scene = await this.scene(incident);
+    for (const { place } of this.routes(incident)) {
+      // A shared card has a row for each alert instead.
+      if (this.shownAt(incident, place).length > 1) continue;
+      const message = await store.message(alertCardKey(incident, place));
+      if (!message) continue;
+      if (!message.posted) {
+        isCardPending = true;
+        continue;
+      }
+      const thread: ChatPlace = { ...place, thread: message.posted.thread ?? message.posted.message };
+      for (const line of lines) {
+        const card = await this.fit(incident.cluster, threadLineCard(incident, line, scene));
+        await outbox.show(`${incidentCardKey(incident.id, place)}/${threadLineHash(line)}`, thread, card);
+      }
+    }
+    if (isCardPending) this.#delayedLines.set(incident.id, lines);
+  }
+
+  /** Edits the thread lines whose advice is no longer right, or is right again. */
+  async #correctThread(incident: Incident, scene: AlertCardContext): Promise<void> {
+    for (const line of incident.advising ?? []) {
+      const shown = { card: await this.fit(incident.cluster, threadLineCard(incident, line, scene)), offers: [] };
+      for (const { place } of this.#clusterRoutes(incident.cluster)) {
+        await this.#showIfChanged(`${incidentCardKey(incident.id, place)}/${line.print}`, shown);
+      }
+    }
+  }
+
+  /**
+   * A reminder is a message of its own, since an edit notifies nobody. `later` means that every place has quiet hours or
+   * got the card only just now. `undelivered` means that no platform has taken the card yet.
+   */
+  async remind(incident: Incident): Promise<'sent' | 'later' | 'undelivered'> {
+    const now = this.#parts.clock.now();
+    const { reminders, remindedAt } = incident;
+    const keyAt = ({ place }: AlertRoute) => reminderKey(incident, place, reminders);
+    const cards: { route: AlertRoute; ageMs: number; isPosted: boolean }[] = [];
+    for (const route of this.routes(incident)) {
+      const message = await this.#parts.store.message(alertCardKey(incident, route.place));
+      const hold = message ? this.reasonToHold(incident, route, now) : 'no-card';
+      if (hold) this.#decide(keyAt(route), { incident, place: route.place, hold });
+      else if (message) cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
+    }
+    if (!cards.some(({ ageMs }) => ageMs >= FIRST_REMINDER_MS)) return 'later';
+    // A place that got the card a little later, since it was not critical at first, is reminded with the others.
+    const toRemind = cards.filter(({ ageMs, isPosted }) => isPosted && ageMs >= FIRST_REMINDER_MS / 3);
+    if (toRemind.length === 0) return 'undelivered';
+    const scene = await this.scene(incident);
+    for (const { route } of toRemind) {
+      const view = await this.#viewAt(incident, route, scene);
+      // The reminders of a shared card are numbered together, so the first alert that is due posts each.
+      const isTold = remindersLeft(incident, view.alerts) < 0 || (await this.#parts.store.message(keyAt(route)));
+      if (!this.#decide(keyAt(route), { incident, place: route.place, hold: isTold && 'shared-card' })) continue;
+      await this.#showReminder({ ...view, lead: { ...view.lead, reminders, remindedAt } }, reminders);
+    }
+    return 'sent';
+  }
+
+  async #editReminders(view: CardView): Promise<void> {
+    const count = Math.max(...view.alerts.map(({ reminders }) => reminders));
+    for (let number = 1; number <= count; number += 1) {
+      const message = await this.#parts.store.message(reminderKey(view.lead, view.route.place, number));
+      if (message) await this.#showReminder(view, number);
+    }
+  }
+
+  async #showReminder(view: CardView, number: number): Promise<void> {
+    const { outbox, store } = this.#parts;
+    const { alerts, lead, scene, route } = view;
+    const card = this.#withMentions(reminderCard(lead, alerts, scene), view);
+    const isUnanswered = lead.state === 'open' && lead.acknowledged === undefined;
+    const shown = isUnanswered ? await this.#withOffers(view, card) : { card, offers: [] };
+    await store.saveOffers(shown.offers);
+    await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);
+  }
+
+  async #withOffers({ alerts, lead: incident, scene }: CardView, written: Card): Promise<CardWithOffers> {
+    const judge = this.#parts.offerChecks?.judgeFor(incident.cluster, incident.id);
+    const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge) };
+    const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
+    const { offers: possible, ...card } = await this.fit(incident.cluster, checked);
+    const offers: StoredOffer[] = [];
+    const actions: CardButton[] = [];
+    for (const offer of withClusterLabels(possible, incident, alerts)) {
+      const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
+      offers.push(stored);
+      actions.push({ ref: stored.ref, label: offer.label, style: offer.style });
+    }
+    if (actions.length === 0) return { card, offers };
+    return { card: { ...card, actions }, offers };
+  }
+
+  /** Whether a message of the incident still shows this button. */
+  async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
+    const id = notice.slice(incidentKeyPrefix('').length);
+    const incident = (await this.#parts.store.incident(id)) ?? { id };
+    for (const { place } of this.#clusterRoutes(cluster)) {
+      const reminderKeys = [1, 2, 3].map((number) => reminderKey(incident, place, number));
+      for (const key of [alertCardKey(incident, place), ...reminderKeys]) {
+        const message = await this.#parts.store.message(key);
+        if (message?.card.actions?.some((action) => action.ref === ref)) return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns one route for each place that gets alerts of the cluster. */
+  #clusterRoutes(cluster: string): readonly AlertRoute[] {
+    const routes = clusterAlertRoutes(this.#parts.config, cluster);
+    return [...new Map(routes.map((route) => [placeKey(route.place), route])).values()];
+  }
+
+  #forgetShownCards(incident: Incident): void {
+    const prefixes = [incident.id, cardIdOf(incident)].map((id) => `${incidentKeyPrefix(id)}/`);
+    for (const key of this.#shownCards.keys()) {
+      if (prefixes.some((prefix) => key.startsWith(prefix))) this.#shownCards.delete(key);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { silentClusters } from '../across-clusters/shared-card.ts';
+import { isAtLeastNow } from './points.ts';
+
+const FIRST_DELAY = 15 * MINUTE;
+/** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */
+const REMINDER_DELAYS = [FIRST_DELAY, 45 * MINUTE, 180 * MINUTE];
+/** Nobody is reminded of an alert until some place has shown it for this long. */
+export const FIRST_REMINDER_MS = toMs(FIRST_DELAY);
+
+/** People are reminded only of an open, critical alert that is not held back, acknowledged or snoozed. */
+export function isReminderDue(incident: Incident, now: number): boolean {
+  const { state, severity, acknowledged, snoozed, heldFor, remindedAt, openedAt } = incident;
+  if (state !== 'open' || severity !== 'critical' || acknowledged || heldFor !== undefined) return false;
+  if ((snoozed && snoozed.until > now) || !isAtLeastNow(incident, 'critical')) return false;
+  const delay = REMINDER_DELAYS[remindersSent(incident)];
+  if (delay === undefined) return false;
+  const escalatedAt = newestCriticalEscalation(incident)?.at;
+  const waitingSince = Math.max(openedAt, remindedAt ?? 0, snoozed?.until ?? 0, escalatedAt ?? 0);
+  return now - waitingSince >= toMs(delay);
+}
+
+/** The count begins anew with each critical escalation. */
+const remindersSent = (incident: Incident): number =>
+  incident.reminders - (newestCriticalEscalation(incident)?.reminders ?? 0);
+
+/**
+ * `alerts` are those on its card. A card of several silent clusters has called people twice before its first reminder, and
+ * is most likely about the bot's own line, so it gets no second one. The result is negative for a reminder too many.
+ */
+export function remindersLeft(incident: Incident, alerts: readonly Incident[]): number {
+  const allowed = silentClusters(incident, alerts).length > 1 ? 1 : REMINDER_DELAYS.length;
+  return allowed - remindersSent(incident);
+}
+
+const newestCriticalEscalation = ({ escalations = [] }: Incident) =>
+  escalations.findLast(({ severity }) => severity === 'critical');
+
+/** Counts up to the last reminder, from when the alert became critical: a disk may have been a warning for days before. */
+export function secondsUnanswered({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
+  const critical = escalations.findLast(({ severity, at }) => severity === 'critical' && at < remindedAt);
+  return toSeconds(remindedAt - (critical?.at ?? openedAt));
+}

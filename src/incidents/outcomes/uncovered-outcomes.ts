@@ -1,0 +1,117 @@
+import { worded } from '../../core/alerts/advice.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import { endFields, endsAs, type News, type NewsKind } from '../../core/alerts/news.ts';
+import { KINDS } from '../../core/alerts/news-kinds.ts';
+import { isAboutWholeQuestion, outcomeId, type Question, type ShownOutcome } from '../../core/alerts/outcome.ts';
+import { doubtLines, listOutcomes } from '../../core/alerts/outcome-text.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { linesAtMost } from '../../core/text/format.ts';
+import { describeNewsSubject } from '../cards/group-card.ts';
+import { openMembers } from '../grouping/grouping.ts';
+import type { IncidentParts } from '../parts.ts';
+import { alertKeyOf, currentOutcomes } from './current-outcomes.ts';
+
+/** The detector has this long to raise the alert itself, with the cause. */
+const DETECTORS_TURN_MS = toMs(5 * MINUTE);
+const CHECK_EVERY_MS = toMs(MINUTE);
+const MAX_LINES = 10;
+
+const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: string }>> = {
+  'guest-runs': { bad: 'guest-down', ok: 'guest-up', next: 'check the guest’s tasks in Proxmox, then start it.' },
+  backup: { bad: 'backup-too-old', ok: 'backup-recent', next: '{root}backup list' },
+  replica: { bad: 'replication-overdue', ok: 'replication-recovered', next: '{root}replication list' },
+  'backup-server-job': {
+    bad: 'backup-server-job-late',
+    ok: 'backup-sync-finished',
+    next: 'check the job and its last task on the Backup Server.',
+  },
+};
+
+type BadOutcome = Extract<ShownOutcome, { state: 'bad' }>;
+
+/**
+ * A detector remembers that it has reported a problem, but its alert may have been closed or dropped since. So a bad
+ * outcome without an open alert gets one here. It has the detector's key, and the detector's next news take it over.
+ */
+export class UncoveredOutcomes {
+  readonly #parts: IncidentParts;
+  /** For each cluster, when it was last checked, and since when each bad outcome has had no alert. */
+  readonly #checks = new Map<string, { readonly at: number; readonly since: ReadonlyMap<string, number> }>();
+
+  constructor(parts: IncidentParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the news that open, change and end such alerts. */
+  findNews(cluster: string, open: readonly Incident[], at: number): News[] {
+    const last = this.#checks.get(cluster);
+    if (last && Math.abs(at - last.at) < CHECK_EVERY_MS) return [];
+    const outcomes = currentOutcomes(this.#parts, cluster, open);
+    const bad = outcomes.filter((outcome) => outcome.state === 'bad');
+    const uncovered = bad.filter(({ alert }) => alert === undefined);
+    const since = new Map(uncovered.map(outcomeId).map((id) => [id, Math.min(at, last?.since.get(id) ?? at)]));
+    this.#checks.set(cluster, { at, since });
+
+    const due = uncovered.filter((outcome) => at - (since.get(outcomeId(outcome)) ?? at) >= DETECTORS_TURN_MS);
+    const news = [...new Set(due.map(alertKeyOf))].flatMap((key) =>
+      this.#problemNews(
+        cluster,
+        uncovered.filter((outcome) => alertKeyOf(outcome) === key),
+        at,
+      ),
+    );
+    for (const told of open.flatMap(openMembers)) {
+      const ids = told.facts?.outcomes;
+      if (!ids) continue;
+      const stillBad = bad.filter((outcome) => alertKeyOf(outcome) === told.incident);
+      if (stillBad.length === 0) news.push(...endNews(told, outcomes, at));
+      else if (stillBad.map(outcomeId).join() !== ids.join())
+        news.push(...this.#problemNews(cluster, stillBad, at, told));
+    }
+    return news;
+  }
+
+  #problemNews(cluster: string, bad: readonly BadOutcome[], at: number, told?: News): News[] {
+    const [first] = bad;
+    if (!first) return [];
+    const { bad: kind, next } = ALERTS[first.question];
+    const lines = linesAtMost(doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC'), MAX_LINES);
+    const guests = [...new Map(bad.flatMap(({ guest }) => (guest ? [[guest.vmid, guest]] : []))).values()];
+    const seconds = Math.floor(toSeconds(at));
+    return [
+      {
+        kind,
+        severity: 'warning',
+        cluster,
+        incident: alertKeyOf(first),
+        phase: told ? 'goes-on' : 'opens',
+        at: seconds,
+        startedAt: told?.startedAt ?? (first.question === 'guest-runs' ? first.lastSuccessAt : undefined) ?? seconds,
+        node: bad.every(({ node }) => node === first.node) ? first.node : undefined,
+        ...(guests.length === 1 ? { guest: guests[0] } : { guests }),
+        ...worded(cardText`${KINDS[kind].label}: ${listOutcomes(bad, 2)}`, lines, {
+          id: 'check-outcome',
+          says: next,
+          needs: [],
+        }),
+        facts: { outcomes: bad.map(outcomeId), reason: first.why, jobName: first.guest ? undefined : first.subject },
+      },
+    ];
+  }
+}
+
+/** Only a good outcome resolves the alert. It stays open while one is excused or unknown. */
+function endNews(told: News, outcomes: readonly ShownOutcome[], at: number): News[] {
+  const { cluster, incident, guest, guests, node, startedAt, facts } = told;
+  const [question, alert] = Object.entries(ALERTS).find(([, { bad }]) => bad === told.kind) ?? [];
+  const ids = new Set(facts?.outcomes);
+  const own = outcomes.filter(
+    (outcome) => ids.has(outcomeId(outcome)) || (outcome.question === question && isAboutWholeQuestion(outcome)),
+  );
+  if (!alert || own.some(({ state }) => state !== 'good')) return [];
+  const isWell = own.length === ids.size;
+  const title = isWell ? cardText`${listOutcomes(own, 2)} OK again` : describeNewsSubject(told);
+  const end = { ...endFields(alert.ok, incident, Math.floor(toSeconds(at)), startedAt), ...endsAs(isWell) };
+  return [{ ...end, cluster, guest, guests, node, ...worded(title), facts: { jobName: facts?.jobName } }];
+}

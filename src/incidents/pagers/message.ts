@@ -1,0 +1,48 @@
+import { createHash } from 'node:crypto';
+import { adviceOf } from '../../core/alerts/advice.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { Card } from '../../core/chat/card.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
+import { layOutTable } from '../../core/text/table.ts';
+import { visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
+import { withRoot } from '../../messages/command-prefix.ts';
+import type { PagerCall } from './calls-due.ts';
+import type { PagerMessage } from './services/format.ts';
+
+interface MessageSources {
+  /** The name of the pager in the config. */
+  readonly pager: string;
+  readonly incident: Incident;
+  readonly call: PagerCall;
+  readonly card: Card;
+  /** People type this before a command. */
+  readonly root: string;
+}
+
+/** Turns the card of an alert into what a service without cards and buttons is sent. */
+export function buildPagerMessage({ pager, incident, call, card, root }: MessageSources): PagerMessage {
+  const { id, severity, cluster, openedAt } = incident;
+  const { lines = [], code = [], table, footer = `Alert ${id} · cluster ${cluster}` } = card;
+  const splitLines = (text: string) => visibleBlock(text).split('\n');
+  const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
+  const shown = lines.map((line) => splitLines(withRoot(cardTextAsString(line), root)));
+  const step = lines.findIndex(adviceOf);
+  // A phone shows the title alone, so that of a quiet message must not read like the alarm.
+  const title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;
+  const identity = JSON.stringify([pager, id, openedAt, call.state, call.round, call.count]);
+  return {
+    id,
+    callId: createHash('sha256').update(identity).digest('hex').slice(0, 32),
+    state: call.state,
+    round: call.round,
+    title: visibleLine(withRoot(title, root)),
+    tone: call.state === 'acknowledged' ? 'plain' : card.tone,
+    lines: shown.flat(),
+    stepIndex: step < 0 ? undefined : shown.slice(0, step).flat().length,
+    code: blocks.flatMap((block, index) => (index === 0 ? splitLines(block) : ['', ...splitLines(block)])),
+    footer: visibleLine(footer),
+    severity,
+    cluster,
+    at: openedAt,
+  };
+}
