@@ -1,7 +1,7 @@
 // Finds the policies that read a changed tag, pool or name. It goes by their text, so it holds for everybody and any hour.
 import { isDeepStrictEqual } from 'node:util';
 import type { PatternElem, PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
-import { type GuestLabels, isProductionTag, PRODUCTION_RISK } from '../src/core/cluster/guests.ts';
+import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../src/core/cluster/guests.ts';
 import { appliesToAction, attributesRead, mentionsOf, resourceTypeInHead } from './inspect.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
 import { actionAndGroups } from './schema.ts';
@@ -21,7 +21,7 @@ type Attributes = ReturnType<typeof attributesOf>;
 const hasLabels = (type: unknown): boolean => type === 'Guest' || type === 'Request';
 
 /** A rule can know the tag `prod` by its danger alone, which may have a vmid before it. */
-const readsProduction = ({ conditions }: PolicyJson): boolean => JSON.stringify(conditions).includes(PRODUCTION_RISK);
+const readsProduction = ({ conditions }: PolicyJson): boolean => JSON.stringify(conditions).includes(PRODUCTION_DANGER);
 
 /** Lists the policies that read any label of a guest. Nodes and clusters have names too, which do not count. */
 export function policiesReadingLabels({ policies, actions }: LoadedPolicies): readonly Policy[] {

@@ -2,7 +2,7 @@
 // admin. Where the rule asks more than that of the same person, or refuses them, it holds for the change too.
 import { EFFECT_NAMES } from '../src/core/changes/change-effects.ts';
 import { UNLIMITED_SIZE } from '../src/core/changes/planned-sizes.ts';
-import { type GuestLabels, isProductionTag, PRODUCTION_RISK } from '../src/core/cluster/guests.ts';
+import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../src/core/cluster/guests.ts';
 import {
   NOTHING_APPROVED,
   type PolicyCircumstances,
@@ -119,10 +119,10 @@ function laterRequests(
         return () => ask;
       }
       const ask = prepare({ ...question, action, resource, context: { ...question.context, risk } });
-      const ownRisks = isProduction(resource) && risk !== 'read' ? [PRODUCTION_RISK] : [];
+      const ownDangers = isProduction(resource) && risk !== 'read' ? [PRODUCTION_DANGER] : [];
       return (found: Findings): Ask =>
         (circumstances) =>
-          ask({ ...circumstances, ...found, risk, riskCodes: [...found.riskCodes, ...ownRisks] });
+          ask({ ...circumstances, ...found, risk, riskCodes: [...found.riskCodes, ...ownDangers] });
     };
     const [before, after] = [about(question.resource), about(becomes.resource)];
     const findings = isDecision ? [NO_FINDINGS] : findingsToTry(policy);
@@ -167,7 +167,7 @@ const WORST_FINDINGS = {
 /** Nobody knows what a later plan will find, so the rule is asked about the mildest one and about the worst. */
 function findingsToTry({ json }: Policy): readonly Findings[] {
   const { texts } = mentionsOf(json);
-  const codes = texts('riskCodes').filter((code) => code !== PRODUCTION_RISK);
+  const codes = texts('riskCodes').filter((code) => code !== PRODUCTION_DANGER);
   return [
     NO_FINDINGS,
     { ...WORST_FINDINGS, riskCodes: codes },

@@ -1,6 +1,6 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { EFFECT_NAMES } from '../src/core/changes/change-effects.ts';
-import { describeUnknownRiskCode, isRiskCode } from '../src/core/plans/dangers.ts';
+import { describeUnknownDangerCode, isPlanDangerCode } from '../src/core/plans/dangers.ts';
 import { mentionsOf } from './inspect.ts';
 
 const ENTITY_TYPES = ['Cluster', 'Person', 'Automation'] as const;
@@ -30,6 +30,6 @@ export function remarksOnUnknownNames(policy: PolicyJson, configuredNames: Confi
   }
   for (const name of new Set(mentions.texts('effects')).difference(new Set(EFFECT_NAMES)))
     remarks.push(`names the effect ${name}, but there is only ${EFFECT_NAMES.join(', ')}`);
-  const unknownCodes = mentions.texts('riskCodes').filter((code) => !isRiskCode(code));
-  return [...remarks, ...unknownCodes.map(describeUnknownRiskCode)];
+  const unknownCodes = mentions.texts('riskCodes').filter((code) => !isPlanDangerCode(code));
+  return [...remarks, ...unknownCodes.map(describeUnknownDangerCode)];
 }

@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { automations } from '../../handlers/index.ts';
-import { RISK_CODES } from '../../src/core/plans/danger-codes.ts';
+import { PLAN_DANGER_CODES } from '../../src/core/plans/danger-codes.ts';
 import { alertKindTables } from './alert-kinds/index.ts';
 import { fiveJobsTable } from './five-jobs.ts';
 import { commandsPage, goalsTable } from './manual-commands.ts';
@@ -34,7 +34,7 @@ function schedulesTable(): string {
 }
 
 function dangersTable(): string {
-  const rows = Object.entries(RISK_CODES).map(([code, [rank, meaning]]) => [`\`${code}\``, rank, meaning]);
+  const rows = Object.entries(PLAN_DANGER_CODES).map(([code, [rank, meaning]]) => [`\`${code}\``, rank, meaning]);
   return markdownTable(['Code', 'Rank', 'Meaning'], rows);
 }
 

@@ -4,7 +4,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { membersOfPlan } from '../../src/core/plans/members.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
-import { describeRisks } from '../../src/core/text/say-once.ts';
+import { describeDangers } from '../../src/core/text/say-once.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
 import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
 import { describeEffect, splitIntoCardParts } from './plan-text/effects.ts';
@@ -37,7 +37,7 @@ export const approvalShow = defineCommand({
     const asParagraph = (lines: readonly string[]) =>
       lines.flatMap((line) => wrapWords(line.replaceAll('{root}', root))).join('\n');
     // This is what people approve, so it is split into parts that no card has to cut.
-    const risks = describeRisks(plan, plan.risks).map((says) => `Risk: ${says}`);
+    const risks = describeDangers(plan, plan.risks).map((says) => `Risk: ${says}`);
     const findings = [...risks, ...plan.observations.map(factLine)];
     // Longer risks and facts would be cut beside the first part, so they go into the parts.
     const areFindingsLong =

@@ -4,7 +4,7 @@ import type { Backup } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backups.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
@@ -13,7 +13,7 @@ import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
 import { readNeededBackups } from './inventory/guest-backups.ts';
-import { isOfAnotherCluster, otherOwnerRisks, withoutOtherClusters } from './inventory/owners.ts';
+import { isOfAnotherCluster, otherOwnerDangers, withoutOtherClusters } from './inventory/owners.ts';
 
 const options = {
   vmid: guestOption,
@@ -100,7 +100,7 @@ async function plan(
     intent: { guest: label, volume: backup.volid, made },
     guards: [onlineGuard, `backup:${backup.volid}`],
     observations: [{ label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` }],
-    risks: [...(archived.mac === undefined ? otherOwnerRisks(backup) : []), ...lossRisks(backup, backups)],
+    risks: [...(archived.mac === undefined ? otherOwnerDangers(backup) : []), ...lossDangers(backup, backups)],
     steps: [deleteBackupStep(storageNode.name, backup)],
   };
 }
@@ -115,7 +115,7 @@ function suggestVolumes(backups: readonly Backup[]): string {
   return `name one, such as ${newest.map(({ volid }) => `volume:${volid}`).join(', ')}`;
 }
 
-function lossRisks(backup: Backup, backups: readonly Backup[]): readonly PlanRisk[] {
+function lossDangers(backup: Backup, backups: readonly Backup[]): readonly PlanDanger[] {
   const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
   if (others.length === 0) return [{ code: 'last-backup', says: 'No other usable backup of this guest was found.' }];
   if (others.every(({ at }) => at < backup.at))

@@ -12,7 +12,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { BACK_UP, backupStep } from '../../src/core/operations/backups.ts';
 import { guestLock, nodeBackupLock } from '../../src/core/plans/lock-names.ts';
-import type { Plan, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -21,7 +21,7 @@ import { stated } from '../../src/core/text/stated.ts';
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
-import { productionTagRisks, readHaService } from '../guest/ha-and-tags.ts';
+import { productionTagDangers, readHaService } from '../guest/ha-and-tags.ts';
 import { guestName } from '../guest/name.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { backupModeOption } from '../options/backups.ts';
@@ -167,8 +167,8 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     ],
     risks:
       mode === 'snapshot'
-        ? suspensionRisks(detail, canSnapshot, storages)
-        : [{ code: 'suspends', says: describeInterruption(found, mode) }, ...productionTagRisks(found)],
+        ? suspensionDangers(detail, canSnapshot, storages)
+        : [{ code: 'suspends', says: describeInterruption(found, mode) }, ...productionTagDangers(found)],
     steps: [
       backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster, mode),
     ],
@@ -203,11 +203,11 @@ const TYPES_WITH_SNAPSHOTS: ReadonlySet<string> = new Set(['zfspool', 'btrfs', '
  * Without snapshots vzdump copies first and then suspends the container for the rest. A VM needs none. `canSnapshot` is
  * about all disks, but vzdump asks only about those that it takes (PVE 9.2, source).
  */
-function suspensionRisks(
+function suspensionDangers(
   { type, status, volumes }: GuestDetail,
   canSnapshot: boolean,
   storages: readonly Storage[],
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   if (type !== 'lxc' || canSnapshot || status !== 'running') return [];
   const taken = volumes.filter((volume) => !volume.notBackedUp && volume.storage !== undefined);
   const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type ?? '';

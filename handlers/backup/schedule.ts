@@ -9,7 +9,7 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, backupScheduleOption } from '../options/index.ts';
-import { forecastJobRuns, rarerRunsRisks } from './job-changes/run-times.ts';
+import { forecastJobRuns, rarerRunsDangers } from './job-changes/run-times.ts';
 import {
   assertSeesGuestsOfJob,
   findBackupJob,
@@ -55,7 +55,7 @@ async function plan(
     fail('conflict', { what, why: `The job already runs ${describeSchedule(schedule)}`, next: 'nothing to do' });
   const runs = forecastJobRuns(schedule, context, what);
   const step = await scheduleStep(job, schedule, context, what);
-  const risks = [...runs.risks, ...rarerRunsRisks(job.schedule, schedule)];
+  const risks = [...runs.risks, ...rarerRunsDangers(job.schedule, schedule)];
   if (!job.enabled) risks.push({ code: 'job-disabled', says: 'The job stays disabled, so it will not run at all.' });
   return {
     refusal: what,

@@ -22,7 +22,7 @@ import type { CopyIntent } from '../guest/restore/intent.ts';
 import { summarizeRawLineKeys } from '../guest/restore/left-out.ts';
 import {
   copyGuardsAndLocks,
-  doubtfulBackupRisks,
+  doubtfulBackupDangers,
   type ResolvedCopy,
   resolveRestoredCopy,
   restoreCopySteps,
@@ -97,7 +97,7 @@ async function plan(
       ports: [...compared.ports],
     },
     observations: [...restoredCopyFacts(chosen, context), ...facts],
-    risks: [...room.risks, ...doubtfulBackupRisks(backup)],
+    risks: [...room.risks, ...doubtfulBackupDangers(backup)],
     steps: [
       ...restoreCopySteps(guest, chosen, context),
       startStep(copy, { undo: true, seconds: 180 }),

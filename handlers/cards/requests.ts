@@ -70,7 +70,7 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
   const reason = requesterReason(request);
   if (reason !== '') facts.push({ label: 'Reason', value: [quoted(asOneLine(reason))] });
   facts.push(
-    { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
+    { label: 'Risk', value: [request.risk, ...request.plan.risks.map((danger) => danger.code)].join(', ') },
     { label: 'Typed', value: [quoted(commandLineOf(request))] },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);

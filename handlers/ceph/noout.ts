@@ -5,7 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { MAX_NOOUT_SECONDS } from '../../src/core/systems/ceph.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatWholeDuration } from '../../src/core/text/format.ts';
@@ -74,7 +74,7 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
     observations.push({ label: 'Set now', value: end });
   }
   if (reason) observations.push({ label: 'Reason', value: reason });
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (ceph.disksDown)
     risks.push({
       code: 'disks-down',

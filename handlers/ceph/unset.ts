@@ -4,10 +4,10 @@ import { fail } from '../../src/core/failure.ts';
 import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
-import { type PlanRisk, parseStamp } from '../../src/core/plans/plan.ts';
+import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
-import { NO_CEPH, NOOUT, nooutStep, readNooutRecord, riskOfUnsettingNoout } from './flags/noout.ts';
+import { dangerOfUnsettingNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 
@@ -48,9 +48,9 @@ async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
     fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${nooutCommand(false)}` });
   if (!ceph?.noout && !record) fail('conflict', { what, why: 'noout is not set', next: 'nothing to do' });
   const flag = ceph?.noout ? await nooutStep(false, context, what) : undefined;
-  const danger = riskOfUnsettingNoout(ceph);
+  const danger = dangerOfUnsettingNoout(ceph);
   const hasEnded = record !== undefined && parseStamp(record.until) <= clock.now();
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (danger) risks.push(danger);
   // The policies let the schedule ask only for a plan with the risk `ended`.
   else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'The time limit has passed.' });

@@ -3,7 +3,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
 import type { NodePreference } from '../../src/core/ha/ha.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { backupJobStorage } from '../backup/inventory/storages.ts';
@@ -65,7 +65,7 @@ export const backupsEndCheck = defineCheck({
     const gaps = relocations.flatMap((relocation) => backupGaps(relocation, enabled, storages));
     const ofPools = repooled.map(({ guest, pool }) => poolFindings(guest, pool, enabled));
     return {
-      risks: [...gapRisks(gaps, context), ...ofPools.flatMap(({ risks = [] }) => risks)],
+      risks: [...gapDangers(gaps, context), ...ofPools.flatMap(({ risks = [] }) => risks)],
       observations: ofPools.flatMap(({ observations = [] }) => observations),
       actions: ofPools.flatMap(({ actions = [] }) => actions),
     };
@@ -140,7 +140,7 @@ function backupGaps(
 }
 
 /** Each guest has a risk of its own. Those with the same reasons share its words, which a card shows once. */
-function gapRisks(gaps: readonly BackupGap[], context: CheckContext): readonly PlanRisk[] {
+function gapDangers(gaps: readonly BackupGap[], context: CheckContext): readonly PlanDanger[] {
   const byGuest = Map.groupBy(gaps, ({ relocation }) => relocation.guest.vmid);
   const reasonKey = ({ relocation, text }: BackupGap) =>
     `${relocation.isSure} ${context.sees(relocation.guest.vmid)} ${text}`;

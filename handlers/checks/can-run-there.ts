@@ -1,12 +1,12 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import type { PlacementVerdict } from '../guest/placement/verdict.ts';
-import { committedMemoryByNode, overcommitRisk } from '../node/drain/capacity.ts';
+import { committedMemoryByNode, overcommitDanger } from '../node/drain/capacity.ts';
 import { judgeCreatedGuest, judgeMovedGuest, judgeRecoveredGuest } from './changes/arrivals.ts';
-import { attributeRisksToGuest, refusalTitleFor } from './changes/guests.ts';
+import { attributeDangersToGuest, refusalTitleFor } from './changes/guests.ts';
 
 type ArrivalChange = ChangeOf<'move' | 'recover' | 'create' | 'replace'>;
 
@@ -22,17 +22,17 @@ export const canRunThereCheck = defineCheck({
     }));
     const visible = new Set((await context.reader.guests()).map(({ vmid }) => vmid));
     const risks = judged.flatMap(({ change, verdict }) =>
-      risksOrRefusal(change, verdict, visible.has(change.vmid), context),
+      dangersOrRefusal(change, verdict, visible.has(change.vmid), context),
     );
-    return { risks: [...risks, ...(await sharedMemoryRisks(changes, context))] };
+    return { risks: [...risks, ...(await sharedMemoryDangers(changes, context))] };
   },
 });
 
 /** The guests of a node that is emptied may each fit on their target, but not all together. */
-async function sharedMemoryRisks(
+async function sharedMemoryDangers(
   changes: readonly ArrivalChange[],
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const emptied = context.changes.find((change) => change.kind === 'node-emptied');
   if (!emptied) return [];
   const moves = changes.filter((change) => change.kind === 'move');
@@ -45,7 +45,7 @@ async function sharedMemoryRisks(
   return nodes
     .filter(({ name }) => leaving.some(({ target }) => target === name))
     .filter(({ name, memoryTotal }) => memoryTotal !== undefined && (committed.get(name) ?? 0) > memoryTotal)
-    .map(({ name }) => overcommitRisk(name));
+    .map(({ name }) => overcommitDanger(name));
 }
 
 function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<PlacementVerdict> {
@@ -55,17 +55,17 @@ function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<Pla
 }
 
 /** Throws where there is an obstacle. The reasons reveal a guest's disks and networks, so only who sees it reads them. */
-function risksOrRefusal(
+function dangersOrRefusal(
   { vmid }: ArrivalChange,
   verdict: PlacementVerdict,
   isVisible: boolean,
   context: CheckContext,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const { against, risks } = verdict;
   const guest = context.guest(vmid);
   if (against.length === 0) {
     if (!guest) return risks;
-    return attributeRisksToGuest(guest, risks, isVisible, context);
+    return attributeDangersToGuest(guest, risks, isVisible, context);
   }
   const what = guest ? refusalTitleFor(guest, context) : context.what;
   if (guest && !isVisible)

@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { refusalTitleFor } from './changes/guests.ts';
@@ -11,14 +11,14 @@ export const diskLimitCheck = defineCheck({
   name: 'disk-limit',
   kinds: ['resize-disk'],
   async inspect(changes, context) {
-    return { risks: (await Promise.all(changes.map((change) => capRisks(change, context)))).flat() };
+    return { risks: (await Promise.all(changes.map((change) => capDangers(change, context)))).flat() };
   },
 });
 
 /** On other storage types a disk without a limit is a plain folder, which has no quota (pve-storage 9, source). */
 const WITH_QUOTA = ['zfspool', 'btrfs'];
 
-async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function capDangers(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything } = context;
   const { bytes, vmid } = change;
   const guest = context.guest(vmid);

@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
@@ -18,7 +18,7 @@ export const diskSnapshotsCheck = defineCheck({
 async function checkSnapshots(
   change: ChangeOf<'attach-disk' | 'move-disk' | 'remove-disk'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const { kind, vmid } = change;
   const volid = kind === 'attach-disk' ? change.replaces : change.volid;
   const guest = context.configured(vmid);

@@ -5,7 +5,7 @@ import type { GuestDetail, Storage, Volume } from '../../src/core/cluster/cluste
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { diskContentType, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -68,17 +68,18 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
   assertRoom(disk, storage, guest.node);
   const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
   const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
-  const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
+  const risks = [...(await replicationDangers(disk, targets, context)), ...(await haDangers(disk, isCopied, context))];
   const riskCodes = risks.map(({ code }) => code);
   const hasFailover = targets.length > 0 || !usesLocalDisk(guest, storages);
   const actions =
     hasFailover && confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
-  if (change.kind === 'attach-disk') return { actions, risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
+  if (change.kind === 'attach-disk')
+    return { actions, risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
     risks.push({ code: 'room-unknown', says: `Whether the disk fits on ${storage.id} is not known.` });
   const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
   return {
-    risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })),
+    risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })),
     actions,
     observations: [{ label: `Free on ${storage.id}`, value: free }],
     notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
@@ -104,14 +105,14 @@ function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage,
 }
 
 /** One disk that cannot be replicated ends the replication of the whole guest, and a move does not check that. */
-async function replicationRisks(
+async function replicationDangers(
   disk: ArrivingDisk,
   targets: readonly string[],
   context: CheckContext,
-): Promise<PlanRisk[]> {
+): Promise<PlanDanger[]> {
   const { guest, source, storage, what } = disk;
   if (targets.length === 0) return [];
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (source && judgeDiskReplication({ replicate: true }, source) === 'fails-job') {
     const says = `Replication will fail until the old disk is removed: an unused disk on ${source.id} cannot be left out.`;
     risks.push({ code: 'old-disk-stops-replication', says });
@@ -176,7 +177,7 @@ async function readStoragesOf(names: readonly string[], { everything }: CheckCon
 }
 
 /** HA chooses a node without looking at storages. */
-async function haRisks(disk: ArrivingDisk, isCopied: boolean, context: CheckContext): Promise<PlanRisk[]> {
+async function haDangers(disk: ArrivingDisk, isCopied: boolean, context: CheckContext): Promise<PlanDanger[]> {
   const { everything } = context;
   const { guest, storage } = disk;
   const service = haServiceFor(guest, await everything.haServices());

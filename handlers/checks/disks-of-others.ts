@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { readVolumeUse, volumeName } from '../../src/core/pve/volume-use.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesDeletedWithGuest } from '../guest/own-disks.ts';
@@ -24,7 +24,7 @@ export const disksOfOthersCheck = defineCheck({
   },
 });
 
-async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything, label } = context;
   const [guests, templates, storages] = await Promise.all([
     everything.guests(),
@@ -58,7 +58,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
   return [usersUnknown(guest, `the configuration of ${label(firstUnread.guest)} cannot be read`)];
 }
 
-const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanRisk => ({
+const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanDanger => ({
   code: 'disk-users-unknown',
   vmid,
   says: `Whether another guest uses these disks is unknown: ${why}.`,

@@ -2,7 +2,7 @@ import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { type EmptiedNode, readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 import { makesHaStart } from './changes/ha-state.ts';
@@ -23,7 +23,7 @@ export const emptiedNodeCheck = defineCheck({
     const emptied = await readEmptiedNodes(context);
     const broughtBack = new Set(context.changes.flatMap(nodesBroughtBack));
     const recovered = new Set(changes.filter(({ kind }) => kind === 'recover').map(({ vmid }) => vmid));
-    const risks = changes.flatMap((change): readonly PlanRisk[] => {
+    const risks = changes.flatMap((change): readonly PlanDanger[] => {
       const node = arrivalNode(change, context);
       if (node === undefined || broughtBack.has(node)) return [];
       const found = emptied.get(node);

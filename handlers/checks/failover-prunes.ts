@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
@@ -44,7 +44,7 @@ export const failoverPrunesCheck = defineCheck({
       })),
     ];
     const risks = [...Map.groupBy(lines, ({ vmid }) => vmid)].map(
-      ([vmid, ofGuest]): PlanRisk => ({
+      ([vmid, ofGuest]): PlanDanger => ({
         code: 'failover-prunes',
         vmid,
         says: ofGuest.map(({ says }) => says).join(' '),

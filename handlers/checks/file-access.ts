@@ -1,9 +1,9 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { displayPath } from '../guest/file-paths.ts';
-import { privilegedRootRisks } from './changes/privileged.ts';
+import { privilegedRootDangers } from './changes/privileged.ts';
 import { findIndirectAccessFiles, isAboveAccessFiles, isAccessFile } from './files/access-files.ts';
 import { autoloadedFolderOf } from './files/autoloaded-folders.ts';
 import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves.ts';
@@ -24,13 +24,13 @@ export const fileAccessCheck = defineCheck({
     });
     const found = (await Promise.all(pending)).flat();
     const risks = found.map(
-      ({ guest, why }): PlanRisk => ({
+      ({ guest, why }): PlanDanger => ({
         code: 'gives-access',
         vmid: guest.vmid,
         says: `This may give access to people who lost it: ${why}.`,
       }),
     );
-    const asRoot = await Promise.all(found.map(({ guest }) => privilegedRootRisks(guest, context)));
+    const asRoot = await Promise.all(found.map(({ guest }) => privilegedRootDangers(guest, context)));
     return {
       risks: [...risks, ...asRoot.flat()],
       actions: found.map(({ guest }) => ({ guest, action: 'ssh.grant', risk: 'disruptive' })),

@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { whyCopyStaysReadable } from '../file/restore/copy-beside.ts';
 import { displayPath } from '../guest/file-paths.ts';
@@ -17,17 +17,17 @@ export const fileCopiesCheck = defineCheck({
   async inspect(_changes, context) {
     const pending = (await readFileMoves(context)).map(async (move) => {
       if (!move.aside) return [];
-      return [...(await readableCopyRisks(move, move.aside, context.nodes)), ...loadedCopyRisks(move, context)];
+      return [...(await readableCopyDangers(move, move.aside, context.nodes)), ...loadedCopyDangers(move, context)];
     });
     return { risks: (await withRefusalTitle(context.what, () => Promise.all(pending))).flat() };
   },
 });
 
-async function readableCopyRisks(
+async function readableCopyDangers(
   { guest }: FileMove,
   copy: MovedItem,
   nodes: NodeReader,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const why = await whyCopyStaysReadable(copy, guest.node, nodes);
   const readers = describeReaders(copy);
   if (why === undefined || readers === undefined) return [];
@@ -49,7 +49,7 @@ function describeReaders({ type, mode, uid, gid }: MovedItem): string | undefine
   return `${readers.join(' and ')} (mode ${mode})`;
 }
 
-function loadedCopyRisks({ guest, path }: FileMove, { label, plan, sees }: CheckContext): readonly PlanRisk[] {
+function loadedCopyDangers({ guest, path }: FileMove, { label, plan, sees }: CheckContext): readonly PlanDanger[] {
   const folder = autoloadedFolderOf(displayPath(path));
   if (folder === undefined) return [];
   const visibleFolder = sees(guest.vmid) ? folder : 'a folder';

@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
 import type { NetworkedGuest } from '../guest/guest-networks.ts';
@@ -32,12 +32,12 @@ export const gatewayCheck = defineCheck({
     ]);
     const naming = { named, sees: context.sees };
     const ofNodes = nodes.map(async (node) =>
-      gatewayRisks(node, await usersOfNode(node, read, context), false, naming),
+      gatewayDangers(node, await usersOfNode(node, read, context), false, naming),
     );
     const ofGuests = routers.flatMap((router) => {
       const label = capitalize(context.label(router));
-      const risks = gatewayRisks(label, usersOfGuest(router, read), isOnlyMoved(router.vmid, changes), naming);
-      return risks.map((risk) => ({ ...risk, vmid: router.vmid }));
+      const risks = gatewayDangers(label, usersOfGuest(router, read), isOnlyMoved(router.vmid, changes), naming);
+      return risks.map((danger) => ({ ...danger, vmid: router.vmid }));
     });
     const unread = nodes.filter((_, index) => !nodeAddresses[index]?.whole);
     return {
@@ -99,12 +99,12 @@ async function usersOfNode(
   return uses.filter((_, index) => !hasItsOwn[index]);
 }
 
-function gatewayRisks(
+function gatewayDangers(
   label: string,
   uses: readonly GatewayUse[],
   moves: boolean,
   { named, sees }: Pick<CheckContext, 'sees'> & { readonly named: GuestNamer },
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   if (uses.length === 0) return [];
   const guests = [...new Set(uses.map(({ guest }) => guest))].toSorted((a, b) => a.vmid - b.vmid);
   const addresses = [...new Set(uses.map(({ address }) => address))].join(', ');

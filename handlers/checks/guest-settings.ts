@@ -2,7 +2,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { configAtNextStart } from '../../src/core/cluster/guest-settings.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { checkCanBeCreatedOn } from '../guest/placement/new-guest.ts';
@@ -30,19 +30,19 @@ async function inspectGuest({ guest, values }: ResizedGuest, context: CheckConte
   const changes = settingChangesOf(values, config, guest.type);
   const found = dangersOfSettings(changes, { config, otherNodes: nodes.filter(({ name }) => name !== guest.node) });
   const replugged = changes.find(({ name }) => name === 'bridge' || name === 'vlan');
-  if (replugged) found.push(...(await linkRisks(guest, values[replugged.key] ?? '', context)));
+  if (replugged) found.push(...(await linkDangers(guest, values[replugged.key] ?? '', context)));
   const { risks } = mergeVerdicts([{ against: [], risks: found }]);
   const actions = risks.length > 0 ? [disruptive('guest.set')] : [];
   if (changes.some((change) => ['VM.Config.CPU', 'VM.Config.Memory'].includes(rowOfSetting(change).privilege)))
     actions.push(routine(`${GUEST_NOUN[guest.type]}.resize`));
   return {
-    risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })),
+    risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })),
     actions: actions.map((action) => ({ ...action, guest })),
   };
 }
 
 /** A migration or a failover needs the same bridge and VLAN on the other node. */
-async function linkRisks({ node, type }: Guest, net0: string, { everything }: CheckContext): Promise<PlanRisk[]> {
+async function linkDangers({ node, type }: Guest, net0: string, { everything }: CheckContext): Promise<PlanDanger[]> {
   const names = (await everything.nodes()).map(({ name }) => name);
   const verdicts = await checkCanBeCreatedOn(names, { type, given: { net0 }, starts: false }, everything);
   const risks = [...(verdicts.get(node)?.risks ?? [])];

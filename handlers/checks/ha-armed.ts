@@ -3,7 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import { ARM_HA, haServiceFor } from '../../src/core/ha/ha.ts';
 import { UNKNOWN_ARMING } from '../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 
 type Order = ChangeOf<'start' | 'stop' | 'move' | 'ha' | 'maintenance'>;
 
@@ -43,8 +43,8 @@ function bypassesHa({ kind }: Order, { changes }: CheckContext): boolean {
   return kind === 'start' || kind === 'stop';
 }
 
-const MAY_NOT_ACT: PlanRisk = { code: 'ha-arming-unknown', says: `${UNKNOWN_ARMING}, so HA may not carry this out.` };
-const MAY_BE_UNDONE: PlanRisk = {
+const MAY_NOT_ACT: PlanDanger = { code: 'ha-arming-unknown', says: `${UNKNOWN_ARMING}, so HA may not carry this out.` };
+const MAY_BE_UNDONE: PlanDanger = {
   code: 'ha-disarmed',
   says: `HA is disarmed, so this bypasses it. After ${ARM_HA}, HA applies its wanted states and rules again, which may undo this.`,
 };

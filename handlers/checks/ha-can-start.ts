@@ -4,7 +4,7 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import {
@@ -19,7 +19,7 @@ import {
   waitForFirstCopy,
 } from '../failover/ha-forecast.ts';
 import { adviceToEnableJob } from '../replication/status/job-states.ts';
-import { attributeRisksToGuest } from './changes/guests.ts';
+import { attributeDangersToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 import { asHaRemoval } from './failover-ends.ts';
 
@@ -59,14 +59,14 @@ export const haCanStartCheck = defineCheck({
       const [guest, facts] = await readGuestWithFailoverFacts(listed, everything);
       if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
         assertCanRunElsewhere(guest, facts, context);
-      const ofGuest = [...failoverRisks(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
+      const ofGuest = [...failoverDangers(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
       if (losingFailover.includes(listed))
         ofGuest.push({
           code: 'ha-one-node',
           says: 'The guest will no longer fail over: HA may run it on one node only.',
         });
       const isVisible = visible.some(({ vmid }) => vmid === guest.vmid);
-      return attributeRisksToGuest(guest, ofGuest, isVisible, context);
+      return attributeDangersToGuest(guest, ofGuest, isVisible, context);
     });
     return { risks: risks.flat(), actions: losingFailover.map(asHaRemoval) };
   },
@@ -96,7 +96,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   refuse(cardText`replicate it first: ${commandText('replication add', { vmid: guest.vmid, target: nearest.node })}`);
 }
 
-function failoverRisks(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanRisk[] {
+function failoverDangers(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanDanger[] {
   const { wouldNotStart, wouldNotStartLater, risks, unknown } = forecastFailover(guest, home, facts);
   if (unknown)
     return [{ code: 'ha-unknown', says: `It is not known where HA will run the guest, because ${unknown}.` }];

@@ -3,7 +3,7 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { describeUnknownHaState, haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha/ha.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { refusalTitleFor } from './changes/guests.ts';
@@ -15,7 +15,7 @@ export const haStateCheck = defineCheck({
   concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
   async inspect(changes, context) {
     const [services, { arming }] = await Promise.all([context.everything.haServices(), context.everything.haManager()]);
-    const risks = changes.flatMap((change, index): readonly PlanRisk[] => {
+    const risks = changes.flatMap((change, index): readonly PlanDanger[] => {
       const guest = context.guest(change.vmid);
       const service = guest && haServiceFor(guest, services);
       if (!guest || !service) return [];

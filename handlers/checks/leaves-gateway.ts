@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { gatewayOnNode, gatewaysOfRule } from '../../src/core/site/address-rule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -18,26 +18,26 @@ export const leavesGatewayCheck = defineCheck({
   concerns: (change) => change.kind !== 'create' || change.backup !== undefined,
   async inspect(changes, context) {
     const found = changes.map((change) => {
-      if (change.kind === 'move') return leavingRisks(change, context);
-      return change.kind === 'recover' ? recoveryRisks(change, context) : restoredCopyRisks(change, context);
+      if (change.kind === 'move') return leavingDangers(change, context);
+      return change.kind === 'recover' ? recoveryDangers(change, context) : restoredCopyDangers(change, context);
     });
     return { risks: (await Promise.all(found)).flat() };
   },
 });
 
 /** A restored container is given the gateway of its backup, on whichever node it is put. */
-async function restoredCopyRisks(
+async function restoredCopyDangers(
   { given, node, type, vmid }: ChangeOf<'create'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const gateways = parseGuestSetup(given).networks.flatMap(gatewaysOfCard);
-  return otherGatewayRisks({ type, vmid }, gateways, node, context, 'The copy');
+  return otherGatewayDangers({ type, vmid }, gateways, node, context, 'The copy');
 }
 
-async function recoveryRisks(
+async function recoveryDangers(
   { from, target, vmid }: ChangeOf<'recover'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const guest = context.guest(vmid);
   if (!guest) return [];
   const label = capitalize(context.label(guest));
@@ -58,7 +58,7 @@ async function recoveryRisks(
   if ('failed' in lost) return [];
   const gateways = connectedCards(setupOfLostGuest(lost.value)).flatMap(gatewaysOfCard);
   if (gateways.length === 0) return [];
-  const byConfig = otherGatewayRisks(guest, gateways, target, context, label);
+  const byConfig = otherGatewayDangers(guest, gateways, target, context, label);
   if (byConfig.length > 0) return byConfig;
   // Of a node that is off, only its address in the cluster is known.
   const { members } = await context.everything.membership();
@@ -68,10 +68,10 @@ async function recoveryRisks(
   return [{ code: 'leaves-gateway', says, vmid }];
 }
 
-async function leavingRisks(
+async function leavingDangers(
   { running, target, vmid }: ChangeOf<'move'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const guest = context.configured(vmid);
   if (!guest) return [];
   const gateways = connectedCards(guest).flatMap(gatewaysOfCard);
@@ -79,7 +79,7 @@ async function leavingRisks(
   const { node } = guest;
   // The check `gateway` names in one sentence all running guests that depend on a node that is emptied.
   const isEmptied = context.changes.some((change) => change.kind === 'node-emptied' && change.node === node);
-  const byConfig = otherGatewayRisks(guest, gateways, target, context, capitalize(context.label(guest)));
+  const byConfig = otherGatewayDangers(guest, gateways, target, context, capitalize(context.label(guest)));
   if (byConfig.length > 0 || (running && isEmptied)) return byConfig;
   const { addresses } = await readNodeAddresses(node, context);
   const onOldNode = gateways.filter((address) => addresses.includes(address));
@@ -91,13 +91,13 @@ async function leavingRisks(
 }
 
 /** Where the config names a gateway for each node, a guest that moves keeps that of the node that it leaves. */
-function otherGatewayRisks(
+function otherGatewayDangers(
   guest: Pick<Guest, 'type' | 'vmid'>,
   inUse: readonly string[],
   target: string | undefined,
   { defaults: { ct } }: CheckContext,
   subject: string,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const sentences = [ct.gateway, ct.gateway6].flatMap((rule) => {
     const own = gatewaysOfRule(rule).find((gateway) => inUse.includes(gateway));
     if (typeof rule !== 'object' || own === undefined) return [];

@@ -3,7 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FileFacts } from '../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
@@ -25,7 +25,7 @@ const CHOOSE_ANOTHER = 'choose a new folder as path:, and move the data there af
 async function checkPath(
   { path, vmid }: ChangeOf<'add-disk' | 'attach-disk'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const guest = context.configured(vmid);
   if (!guest || path === undefined) return [];
   const refuse = (why: string) =>

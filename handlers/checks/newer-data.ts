@@ -4,8 +4,8 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haMoveTo, readHaView } from '../../src/core/ha/ha-moves.ts';
-import type { RiskCode } from '../../src/core/plans/danger-codes.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { findNewerData, type NewerData } from '../replication/safeguards/newer-data.ts';
 import { possibleDestinations } from './changes/destinations.ts';
@@ -25,7 +25,7 @@ export const newerDataCheck = defineCheck({
     const found = await allInSlices(guestsNotRecovered(changes, context), async (guest) => {
       const newer = await findNewerData(guest, context.everything);
       const ofGuest = byGuest.get(guest.vmid) ?? [];
-      const risks = await Promise.all(ofGuest.map((change) => lossRisks(change, guest, newer, context)));
+      const risks = await Promise.all(ofGuest.map((change) => lossDangers(change, guest, newer, context)));
       return { guest, risks: risks.flat() };
     });
     const endangered = found.filter(({ risks }) => risks.length > 0);
@@ -46,14 +46,14 @@ async function withoutPlainStarts(changes: readonly OverwritingChange[], context
   });
 }
 
-async function lossRisks(
+async function lossDangers(
   change: OverwritingChange,
   guest: Guest,
   newer: readonly NewerData[],
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   if (newer.length === 0) return [];
-  const risksFor = (endangered: readonly NewerData[], code: RiskCode, fate: string) =>
+  const dangersFor = (endangered: readonly NewerData[], code: PlanDangerCode, fate: string) =>
     endangered.map((data) => ({
       code,
       vmid: guest.vmid,
@@ -62,7 +62,7 @@ async function lossRisks(
   if (change.kind === 'replication') {
     const ofJob = newer.filter(({ job }) => job.id === change.job);
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
-    return risksFor(ofJob, code, 'This deletes them');
+    return dangersFor(ofJob, code, 'This deletes them');
   }
   if (change.kind === 'start') {
     // While the node is away, a start deletes nothing, and the alert says what must come before it rejoins.
@@ -70,7 +70,7 @@ async function lossRisks(
     const reached = newer.filter(
       ({ node }) => ha.available.includes(node) && haMoveTo(ha, guest.vmid, node).moves !== 'no',
     );
-    return risksFor(
+    return dangersFor(
       reached,
       'overwrites-target',
       'Once the guest is started, HA may move it there, which deletes them',
@@ -80,12 +80,12 @@ async function lossRisks(
     const nodes = await possibleDestinations(guest, change, context);
     const onTargets = newer.filter(({ node }) => nodes.includes(node));
     if (onTargets[0] && nodes.length === 1) refuseMove(onTargets[0], guest, context);
-    return risksFor(onTargets, 'overwrites-target', 'If HA moves the guest there, that deletes them');
+    return dangersFor(onTargets, 'overwrites-target', 'If HA moves the guest there, that deletes them');
   }
   // A restore or rollback replaces the guest's disks, and the next run of the job brings that to its target.
   // A job that was paused to keep a lost disk stays so, and a restore must be able to go on from there.
   const afterFailover = newer.filter(({ sign }) => sign === 'not-run' || sign === 'untold');
-  return risksFor(afterFailover, 'deletes-lost-changes', 'The next replication deletes them');
+  return dangersFor(afterFailover, 'deletes-lost-changes', 'The next replication deletes them');
 }
 
 function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
@@ -109,12 +109,12 @@ function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): neve
 }
 
 /** A plan has each code once for a guest, and a guest may have several jobs. */
-function mergeByCode(risks: readonly PlanRisk[]): readonly PlanRisk[] {
-  const byCode = new Map<string, PlanRisk>();
-  for (const risk of risks) {
-    const earlier = byCode.get(risk.code);
-    if (earlier) byCode.set(risk.code, { ...earlier, says: `${earlier.says} ${risk.says}` });
-    else byCode.set(risk.code, risk);
+function mergeByCode(risks: readonly PlanDanger[]): readonly PlanDanger[] {
+  const byCode = new Map<string, PlanDanger>();
+  for (const danger of risks) {
+    const earlier = byCode.get(danger.code);
+    if (earlier) byCode.set(danger.code, { ...earlier, says: `${earlier.says} ${danger.says}` });
+    else byCode.set(danger.code, danger);
   }
   return [...byCode.values()];
 }

@@ -1,7 +1,7 @@
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { NextBoot } from '../../src/core/node-program/node-updates.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 
 const SUBJECT = 'DKMS modules and boot loader';
@@ -29,7 +29,7 @@ async function inspectNode(node: string, isToUpgrade: boolean, { nodes }: CheckC
   try {
     const boot = await nodes.nextBoot(node, isToUpgrade);
     if (!boot) return { notes: [`${notChecked} That needs program 1.10.0: bascule node update ${node}`] };
-    return { risks: [...moduleRisks(node, boot), ...loaderRisks(node, boot)] };
+    return { risks: [...moduleDangers(node, boot), ...loaderDangers(node, boot)] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     // This is no refusal, since a reboot may be what a sick node needs.
@@ -37,7 +37,7 @@ async function inspectNode(node: string, isToUpgrade: boolean, { nodes }: CheckC
   }
 }
 
-function moduleRisks(node: string, { kernel, missingModules }: NextBoot): readonly PlanRisk[] {
+function moduleDangers(node: string, { kernel, missingModules }: NextBoot): readonly PlanDanger[] {
   if (kernel === null || missingModules.length === 0) return [];
   const names = missingModules.map(({ name }) => name);
   let cause = `To build it there: dkms autoinstall -k ${kernel}`;
@@ -49,7 +49,7 @@ function moduleRisks(node: string, { kernel, missingModules }: NextBoot): readon
   return [{ code: 'missing-modules', says, items: names.map((name) => `${node}:${name}`) }];
 }
 
-function loaderRisks(node: string, { warnings }: NextBoot): readonly PlanRisk[] {
+function loaderDangers(node: string, { warnings }: NextBoot): readonly PlanDanger[] {
   if (warnings.length === 0) return [];
   const texts = listAtMost(
     warnings.map(({ says }) => `"${says}"`),

@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { hasStages } from '../../src/core/changes/stages.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { describeCephError } from '../../src/core/systems/ceph.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
@@ -14,15 +14,15 @@ export const nodeMissedCheck = defineCheck({
   kinds: ['node-off'],
   async inspect(changes, context) {
     const risks = await Promise.all([
-      ...changes.map((change) => absenceRisks(change, context)),
-      cephErrorRisks(context),
+      ...changes.map((change) => absenceDangers(change, context)),
+      cephErrorDangers(context),
     ]);
     return { risks: risks.flat() };
   },
 });
 
 /** Not a refusal, since the reboot of one node may be the remedy. */
-async function cephErrorRisks({ everything }: CheckContext): Promise<readonly PlanRisk[]> {
+async function cephErrorDangers({ everything }: CheckContext): Promise<readonly PlanDanger[]> {
   const ceph = await everything.ceph();
   if (ceph?.health !== 'HEALTH_ERR') return [];
   return [
@@ -30,10 +30,10 @@ async function cephErrorRisks({ everything }: CheckContext): Promise<readonly Pl
   ];
 }
 
-async function absenceRisks(
+async function absenceDangers(
   { node, reboot }: ChangeOf<'node-off'>,
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const { everything, what } = context;
   const [ceph, membership, services] = await Promise.all([
     everything.ceph(),

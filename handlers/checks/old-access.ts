@@ -1,14 +1,14 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { oldestReplicationTime } from '../failover/replicas.ts';
 import { vmidOfBackup } from '../guest/used-vmids.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
-import { privilegedRootRisks } from './changes/privileged.ts';
+import { privilegedRootDangers } from './changes/privileged.ts';
 
 type DiskChange = ChangeOf<'rollback' | 'create' | 'replace' | 'recover'>;
 
@@ -23,18 +23,18 @@ export const oldAccessCheck = defineCheck({
     const valid = history.filter(({ grant }) => isGrantActive(grant, context.clock.now()));
     const stays = ({ vmid }: DiskChange) =>
       !context.changes.some((other) => other.kind === 'destroy' && other.vmid === vmid);
-    const risks = await Promise.all(changes.filter(stays).map((change) => findRisks(change, valid, context)));
+    const risks = await Promise.all(changes.filter(stays).map((change) => findDangers(change, valid, context)));
     if (risks.flat().length === 0) return {};
     const note = 'Once the guest runs, the bot checks who can log in, and reports what differs where alerts go.';
     return { risks: risks.flat(), notes: [note] };
   },
 });
 
-async function findRisks(
+async function findDangers(
   change: DiskChange,
   history: readonly GrantPeriod[],
   context: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const { vmid } = change;
   const sourceVmid = 'backup' in change ? vmidOfBackup(change.backup ?? '') : vmid;
   const related = history.filter(({ grant }) => grant.vmid === vmid || grant.vmid === sourceVmid);
@@ -70,11 +70,11 @@ async function findRisks(
     : 'SSH access that was removed can come back';
   // After a restore the backup decides whether the guest is privileged, which the check `privileged-root` reads.
   const guest = 'backup' in change ? undefined : context.guest(vmid);
-  const asRoot = guest && returning.some(({ sudo }) => sudo) ? await privilegedRootRisks(guest, context) : [];
+  const asRoot = guest && returning.some(({ sudo }) => sudo) ? await privilegedRootDangers(guest, context) : [];
   return [
-    ...(await riskFor(returning, { code: 'access-returns', vmid, says: comesBack }, context)),
+    ...(await dangerFor(returning, { code: 'access-returns', vmid, says: comesBack }, context)),
     ...asRoot,
-    ...(await riskFor(
+    ...(await dangerFor(
       lost,
       { code: 'access-lost', vmid, says: 'SSH access that was granted later can be lost' },
       context,
@@ -89,18 +89,18 @@ function covers(grant: Grant, other: Grant): boolean {
   return lastsAsLong && other.fingerprints.every((fingerprint) => grant.fingerprints.includes(fingerprint));
 }
 
-async function riskFor(
+async function dangerFor(
   grants: readonly Grant[],
-  risk: PlanRisk,
+  danger: PlanDanger,
   { findPerson }: CheckContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   if (grants.length === 0) return [];
   const people = [...new Set(grants.map(({ person }) => person))].sort();
   const names = people.map(async (id) => {
     const name = (await findPerson(id))?.name ?? id;
     return grants.some(({ person, sudo }) => person === id && sudo) ? `${name} (sudo)` : name;
   });
-  return [{ ...risk, says: `${risk.says}: ${(await Promise.all(names)).join(', ')}.`, items: people }];
+  return [{ ...danger, says: `${danger.says}: ${(await Promise.all(names)).join(', ')}.`, items: people }];
 }
 
 /** The guest that the disks come from, and their time in epoch seconds, as far as each is known. */

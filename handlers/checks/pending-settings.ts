@@ -3,7 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { GuestSetting, GuestSettings } from '../../src/core/cluster/guest-settings.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
@@ -45,7 +45,7 @@ export const pendingSettingsCheck = defineCheck({
     const unread = read.filter(({ pending }) => !pending).map(({ guest }) => guest);
     const earlier = ((await context.setEarlier?.()) ?? []).flatMap(({ plan }) => changesOfPlan(plan));
     return {
-      risks: read.flatMap(({ guest, pending }) => pendingRisks(guest, pending ?? new Map(), earlier, context)),
+      risks: read.flatMap(({ guest, pending }) => pendingDangers(guest, pending ?? new Map(), earlier, context)),
       // This is no risk, since a node that answers only now and then would void approvals.
       notes: unread.length > 0 ? [describeUnread(unread, context)] : [],
     };
@@ -77,7 +77,7 @@ async function tryReadPending(guest: Guest, context: CheckContext): Promise<Gues
 }
 
 /** Each setting is an item, so one that becomes pending after the approval needs a new one, unless it was set for earlier. */
-function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly PlanChange[], context: CheckContext) {
+function pendingDangers(guest: Guest, pending: GuestSettings, earlier: readonly PlanChange[], context: CheckContext) {
   const { label, previous, sees } = context;
   const set = guest.status === 'stopped' ? [] : waitingValuesOf(earlier, guest);
   const coming = previous
@@ -89,11 +89,11 @@ function pendingRisks(guest: Guest, pending: GuestSettings, earlier: readonly Pl
     : [];
   const describe = (keys: string[]) => keys.map((key) => describeSetting(key, pending.get(key)!)).sort(naturalOrder);
   const items = describe([...pending.keys()].filter((key) => !foreseen.includes(key)));
-  let risk: Omit<PlanRisk, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
-  if (previous && items.length === 0) risk = { ...risk, isForeseen: true };
+  let danger: Omit<PlanDanger, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
+  if (previous && items.length === 0) danger = { ...danger, isForeseen: true };
   const says = `This also applies the pending settings of ${label(guest)}`;
-  if (!sees(guest.vmid)) return [{ ...risk, says: `${says}.` }];
-  return [{ ...risk, says: `${says}: ${[...describe([...pending.keys()]), ...coming].join(', ')}.`, items }];
+  if (!sees(guest.vmid)) return [{ ...danger, says: `${says}.` }];
+  return [{ ...danger, says: `${says}: ${[...describe([...pending.keys()]), ...coming].join(', ')}.`, items }];
 }
 
 const waitingValuesOf = (

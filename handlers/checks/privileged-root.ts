@@ -5,7 +5,7 @@ import { isRecordWrite } from '../../src/core/plans/effects.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { guestsOfChanges } from './changes/guests.ts';
-import { privilegedRootRisks, ROOT_ON_NODE } from './changes/privileged.ts';
+import { privilegedRootDangers, ROOT_ON_NODE } from './changes/privileged.ts';
 
 /**
  * Whoever approves a privileged container, or root in one, approves a way to root on its node. Access that returns with
@@ -26,7 +26,7 @@ export const privilegedRootCheck = defineCheck({
         const says = `The container will be privileged: ${ROOT_ON_NODE}.`;
         return [{ code: 'privileged-root' as const, vmid: change.vmid, says }];
       }),
-      ...guestsOfChanges(asRoot, context).map((guest) => privilegedRootRisks(guest, context)),
+      ...guestsOfChanges(asRoot, context).map((guest) => privilegedRootDangers(guest, context)),
     ]);
     return { risks: risks.flat() };
   },

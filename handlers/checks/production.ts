@@ -1,7 +1,7 @@
 import { type ChangeKind, isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/defaults.ts';
-import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 
 /** A person who approves an interruption or a loss should know that the guest is tagged as production. */
@@ -16,13 +16,13 @@ export const productionCheck = defineCheck<ChangeKind>({
     !(change.kind === 'snapshot' && SCHEDULED_SNAPSHOT_NAME.test(change.snapshot)),
   async inspect(changes, context) {
     const tagged = guestsOfChanges(changes.filter(isGuestChange), context).filter(
-      (guest) => productionTagRisks(guest).length > 0,
+      (guest) => productionTagDangers(guest).length > 0,
     );
     const isOnlyTarget = tagged.every(({ vmid }) => vmid === context.plan.target.vmid);
     const names = [...new Set(tagged.map(context.label))];
     const aboutAll = `This affects guests that are tagged as production: ${names.join(', ')}.`;
     const risks = tagged.flatMap((guest) =>
-      productionTagRisks(guest).map(({ code, says }) => ({
+      productionTagDangers(guest).map(({ code, says }) => ({
         code,
         says: isOnlyTarget ? says : aboutAll,
         vmid: guest.vmid,

@@ -5,7 +5,7 @@ import { labelsAfter } from '../../src/core/changes/guest-actions.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -180,8 +180,8 @@ function pruningFindings(
       ...named.flatMap(({ risks }) => risks),
       ...unknown
         .filter(({ guest }) => !wasReadForApproval(guest, context))
-        .map((pruning) => unknownRisk(pruning, context)),
-      ...otherJobRisks(known.filter(({ guest }) => context.sees(guest.vmid))),
+        .map((pruning) => unknownDanger(pruning, context)),
+      ...otherJobDangers(known.filter(({ guest }) => context.sees(guest.vmid))),
     ],
     observations: [
       ...named.flatMap(({ facts }) => facts),
@@ -195,11 +195,11 @@ function pruningFindings(
 function describeDeletions(losses: readonly Pruning[], context: CheckContext) {
   const visible = losses.filter(({ guest }) => context.sees(guest.vmid));
   const { says, facts } = describePrunedBackups(visible, context);
-  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, ofVmid]): PlanRisk => {
-    const items = ofVmid.flatMap((loss) => backupsToApprove(loss, context).map(riskItemOf));
-    const risk: Omit<PlanRisk, 'says'> = { code: 'deletes-backups', vmid, items };
-    if (!context.sees(vmid)) return { ...risk, says: HIDDEN_GUEST_LINE };
-    return { ...risk, says, brief: ofVmid.map((loss) => summarizePruning(loss, context)).join(' ') };
+  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, ofVmid]): PlanDanger => {
+    const items = ofVmid.flatMap((loss) => backupsToApprove(loss, context).map(dangerItemOf));
+    const danger: Omit<PlanDanger, 'says'> = { code: 'deletes-backups', vmid, items };
+    if (!context.sees(vmid)) return { ...danger, says: HIDDEN_GUEST_LINE };
+    return { ...danger, says, brief: ofVmid.map((loss) => summarizePruning(loss, context)).join(' ') };
   });
   return { risks, facts };
 }
@@ -219,9 +219,9 @@ const wasReadForApproval = ({ vmid }: Guest, { changes, previous }: CheckContext
   [changes, changesOfPlan(previous)].every((all) =>
     all.some((change) => change.kind === 'create' && change.vmid === vmid),
   ) &&
-  !previous.risks.some((risk) => risk.code === 'may-delete-backups' && risk.vmid === vmid);
+  !previous.risks.some((danger) => danger.code === 'may-delete-backups' && danger.vmid === vmid);
 
-const riskItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
+const dangerItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
 
 /** A job goes on while its new rule waits for approval. What it has added since then only expires by that rule. */
 function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): readonly Backup[] {
@@ -232,14 +232,14 @@ function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): r
   return [...loss.first, ...loss.later.filter(({ at }) => at <= newest)];
 }
 
-const unknownRisk = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): PlanRisk => ({
+const unknownDanger = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): PlanDanger => ({
   code: 'may-delete-backups',
   vmid: guest.vmid,
   says: `A backup job may delete backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
 });
 
 /** Each job prunes the backups of the other too, so the one that keeps less decides. */
-function otherJobRisks(known: readonly Pruning[]): readonly PlanRisk[] {
+function otherJobDangers(known: readonly Pruning[]): readonly PlanDanger[] {
   const byJob = new Map<string, { readonly rule: PruneRule; readonly storage: string; guests: number }>();
   for (const { others, storage } of known) {
     for (const rule of others) {

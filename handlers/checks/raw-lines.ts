@@ -1,7 +1,7 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { RawLxcLine } from '../../src/core/cluster/guests.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { isBindOption, parseLxcMountEntry } from '../../src/core/pve/raw-lxc-lines.ts';
 import {
   displayRawLines,
@@ -22,7 +22,7 @@ export const rawLinesCheck = defineCheck({
     for (const restore of restores) if (!restore.isCopy) assertCanDoWithoutRawLines(restore, context.what);
     const isStarted = (vmid: number) =>
       context.changes.some((change) => change.kind === 'start' && change.vmid === vmid);
-    return { risks: restores.flatMap((restore) => rawLineRisks(restore, isStarted(restore.change.vmid))) };
+    return { risks: restores.flatMap((restore) => rawLineDangers(restore, isStarted(restore.change.vmid))) };
   },
 });
 
@@ -63,13 +63,13 @@ function harmOfDropping(lines: readonly RawLxcLine[]): string | undefined {
   return `mounts in lxc.mount.entry (${folders.join(', ')}), which Proxmox restores only for root. Without them, it would run without that data`;
 }
 
-function rawLineRisks(
+function rawLineDangers(
   { archived, change: { vmid }, isCopy, present }: PlannedRestore,
   isStarted: boolean,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const dropped = displayRawLines(rawLinesNotRestored(archived.setup));
   const newer = displayRawLines(rawLinesAddedSince(present, archived.setup));
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (dropped.length > 0) {
     let says = `These settings are not restored, since Proxmox lets only root do that: ${summarizeRawLineKeys(dropped)}.`;
     if (isStarted) says += ' The guest is started without them, and what needs them may fail.';

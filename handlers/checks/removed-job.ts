@@ -2,8 +2,8 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
-import type { RiskCode } from '../../src/core/plans/danger-codes.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { readGuestsOfBackupJob } from '../backup/losses/lost-backups.ts';
 import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
@@ -42,8 +42,8 @@ async function findGuestsLeftWithoutJob(
   const unsure = covered.filter(({ node }) => !storages.has(node));
   return {
     risks: [
-      ...riskForEach(jobless, 'backups-end', `No backup job is left for ${nameGuests(jobless, MOST_NAMED)}.`),
-      ...riskForEach(
+      ...dangerForEach(jobless, 'backups-end', `No backup job is left for ${nameGuests(jobless, MOST_NAMED)}.`),
+      ...dangerForEach(
         unsure,
         'backups-unknown',
         `Whether another job can back up ${nameGuests(unsure, MOST_NAMED)} is unknown: the storages there cannot be read.`,
@@ -55,7 +55,7 @@ async function findGuestsLeftWithoutJob(
 }
 
 /** Each guest has a risk of its own, so that one more needs a new approval. A card shows their common words once. */
-const riskForEach = (guests: readonly Guest[], code: RiskCode, says: string): readonly PlanRisk[] =>
+const dangerForEach = (guests: readonly Guest[], code: PlanDangerCode, says: string): readonly PlanDanger[] =>
   guests.map(({ vmid }) => ({ code, vmid, says }));
 
 function otherJobFacts(

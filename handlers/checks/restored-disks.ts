@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import {
   diskLabel,
@@ -20,7 +20,7 @@ export const restoredDisksCheck = defineCheck({
     const restores = await readPlannedRestores(changes, context);
     for (const restore of restores) if (!restore.isCopy) assertNoNodePaths(restore, context.what);
     await Promise.all(restores.map((restore) => assertDiskSizesKnown(restore, context)));
-    return { risks: restores.flatMap(missingDataRisks) };
+    return { risks: restores.flatMap(missingDataDangers) };
   },
 });
 
@@ -56,7 +56,7 @@ async function assertDiskSizesKnown(
   }
 }
 
-function missingDataRisks({ archived, change: { type, vmid } }: PlannedRestore): readonly PlanRisk[] {
+function missingDataDangers({ archived, change: { type, vmid } }: PlannedRestore): readonly PlanDanger[] {
   return [
     ...emptyDisksLines(type, emptyDisks(archived)).map((says) => ({ code: 'not-in-backup' as const, says, vmid })),
     ...nodePathsNotRestoredLines(type, nodePathsNotRestored(type, archived)).map((says) => ({

@@ -2,7 +2,7 @@ import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { freeMemoryOf } from '../guest/placement/hardware.ts';
 import { DEMANDING_KINDS, type Demand, type DemandingChange, readDemands } from './changes/demands.ts';
@@ -20,7 +20,7 @@ export const roomForAllCheck = defineCheck({
       return change.vmid === vmid ? read() : ((await unlessFailed(read)) ?? []);
     });
     const all = (await Promise.all(lists)).flat();
-    const risks: PlanRisk[] = [];
+    const risks: PlanDanger[] = [];
     for (const claims of Map.groupBy(all, ({ place, risk = '' }) => `${place} ${risk}`).values()) {
       const index = claims.findLastIndex((claim) => claim.vmid === vmid);
       const claim = claims[index];

@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestSetup, GuestType, PassthroughDevice } from '../../src/core/cluster/guests.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
@@ -15,11 +15,11 @@ export const rootOnlyCheck = defineCheck({
   concerns: isRestore,
   async inspect(changes, context) {
     const restores = await readPlannedRestores(changes, context);
-    return { risks: (await Promise.all(restores.map((restore) => rootOnlyRisks(restore, context)))).flat() };
+    return { risks: (await Promise.all(restores.map((restore) => rootOnlyDangers(restore, context)))).flat() };
   },
 });
 
-async function rootOnlyRisks(restore: PlannedRestore, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function rootOnlyDangers(restore: PlannedRestore, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { archived, asRoot, change, present } = restore;
   const { type, vmid } = change;
   // A container that is privileged already may stay so.

@@ -3,7 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { GuestDetail, Node } from '../../src/core/cluster/cluster.ts';
 import type { GuestSettings } from '../../src/core/cluster/guest-settings.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
@@ -24,7 +24,7 @@ export const sizesFitCheck = defineCheck({
   },
 });
 
-async function checkSizes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function checkSizes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything } = context;
   const what = refusalTitleFor(guest, context);
   const [detail, settings, nodes] = await Promise.all([
@@ -38,7 +38,7 @@ async function checkSizes({ guest, values }: ResizedGuest, context: CheckContext
   if (!values['memory']) return [];
   const mib = Number(values['memory']);
   assertMemoryFits(detail, mib, node, what);
-  return memoryRisks(detail, mib, node);
+  return memoryDangers(detail, mib, node);
 }
 
 /**
@@ -90,10 +90,10 @@ function assertMemoryFits(
 }
 
 /** Warns where there is little room above what is in use now, or where more is promised than the node has free. */
-function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly PlanRisk[] {
+function memoryDangers({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly PlanDanger[] {
   const bytes = mib * MIB;
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (status !== 'stopped' && bytes < memoryUsed * 1.25) {
     const says = `The guest uses ${formatBytes(memoryUsed)} now: if it needs more, its processes are killed.`;
     risks.push({ code: 'memory-tight', says, vmid });

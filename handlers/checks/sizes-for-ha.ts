@@ -3,7 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { Guest, Node } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
@@ -22,7 +22,7 @@ export const sizesForHaCheck = defineCheck({
   },
 });
 
-async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything } = context;
   const { vmid } = guest;
   if (!(await readHaService(context, guest))) return [];
@@ -42,7 +42,7 @@ async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckConte
       why: `HA may put the guest on a node where it would not start any more: ${shortage}`,
       next: cardText`choose less, or first give HA only larger nodes: ${commandText('ha set', { vmid, nodes: largeEnough.join(',') })}`,
     });
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   const lastResortShortages = newShortages(lastResort);
   if (lastResortShortages.length > 0) {
     const says = `If all nodes of its HA rule fail, HA may put the guest where it does not start: ${lastResortShortages.join('; ')}.`;

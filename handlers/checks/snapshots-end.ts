@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestType, Storage } from '../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { lacksOwnSnapshots, newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 
@@ -12,11 +12,11 @@ export const snapshotsEndCheck = defineCheck({
   name: 'snapshots-end',
   kinds: ['add-disk', 'attach-disk', 'move-disk'],
   async inspect(changes, context) {
-    return { risks: (await Promise.all(changes.map((change) => findRisks(change, context)))).flat() };
+    return { risks: (await Promise.all(changes.map((change) => findDangers(change, context)))).flat() };
   },
 });
 
-async function findRisks(change: DiskChange, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function findDangers(change: DiskChange, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything } = context;
   const guest = context.configured(change.vmid);
   if (!guest) return [];

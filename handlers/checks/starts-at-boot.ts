@@ -1,5 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { readNodeGuests, readOnbootGuests } from '../node/maintenance/guests.ts';
 
 /** A node starts each guest that has Start at boot, also one that somebody has stopped on purpose. */
@@ -8,11 +8,11 @@ export const startsAtBootCheck = defineCheck({
   kinds: ['node-off'],
   concerns: ({ reboot }) => reboot,
   async inspect(changes, context) {
-    return { risks: (await Promise.all(changes.map(({ node }) => startRisks(node, context)))).flat() };
+    return { risks: (await Promise.all(changes.map(({ node }) => startDangers(node, context)))).flat() };
   },
 });
 
-async function startRisks(node: string, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function startDangers(node: string, context: CheckContext): Promise<readonly PlanDanger[]> {
   const guests = await readNodeGuests(node, context);
   const started = await readOnbootGuests({ ...guests, running: [] }, context);
   if (started.length === 0) return [];

@@ -3,7 +3,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import type { ClusterReader, Guest } from '../../src/core/cluster/cluster.ts';
 import { UNREAD_LINES } from '../../src/core/cluster/tasks.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
@@ -36,7 +36,7 @@ async function inspectRun(
     ? `It is unknown which guests lose their backup, because ${doubt}. It may be ${names}.`
     : `This run will make no backup of ${names}.`;
   return {
-    risks: losing.map(({ vmid }): PlanRisk => ({ code: 'misses-backup', vmid, says })),
+    risks: losing.map(({ vmid }): PlanDanger => ({ code: 'misses-backup', vmid, says })),
     actions: others.map((guest) => ({ guest, action: 'task.stop', risk: 'disruptive', needsPermit: true })),
   };
 }

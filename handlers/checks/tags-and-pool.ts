@@ -1,15 +1,15 @@
 import type { ChangeOf, GuestAction } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { disruptive, labelsAfter, routine } from '../../src/core/changes/guest-actions.ts';
-import { type GuestLabels, isProductionTag, PRODUCTION_RISK } from '../../src/core/cluster/guests.ts';
-import type { RiskCode } from '../../src/core/plans/danger-codes.ts';
+import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
+import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { Defaults } from '../../src/core/site/defaults.ts';
 import { GUEST_CHECKS } from '../../src/core/systems/systems.ts';
 import { SNAPSHOT_CLASSES, snapshotRetentionOf } from '../snapshot/schedule/retention.ts';
 
 /** What a guest loses, and the action whose policies hold for that. */
 interface Loss {
-  readonly code: RiskCode;
+  readonly code: PlanDangerCode;
   readonly says: string;
   readonly countsAs: readonly GuestAction[];
 }
@@ -50,7 +50,7 @@ const NO_ROUTINE = disruptive('guest.set');
 function productionLosses(before: GuestLabels, after: GuestLabels): readonly Loss[] {
   if (!before.tags.some(isProductionTag) || after.tags.some(isProductionTag)) return [];
   const says = 'The guest no longer counts as production, so plans stop warning about it.';
-  return [{ code: PRODUCTION_RISK, says, countsAs: [NO_ROUTINE] }];
+  return [{ code: PRODUCTION_DANGER, says, countsAs: [NO_ROUTINE] }];
 }
 
 function snapshotLosses(vmid: number, before: GuestLabels, after: GuestLabels, { snapshots }: Defaults): Loss[] {

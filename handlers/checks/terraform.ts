@@ -2,7 +2,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { setsNoHaState } from '../../src/core/changes/common-changes.ts';
 import { hasStages } from '../../src/core/changes/stages.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { readOriginalOfCopy } from '../guest/restore/copy-notes.ts';
 import { findTerraformInNotes, findTerraformInTags, type TerraformTool } from '../guest/terraform-marks.ts';
@@ -40,7 +40,7 @@ export const terraformCheck = defineCheck({
     const harm = changes.some(({ kind }) => kind === 'destroy')
       ? 'create the guest again, empty'
       : 'undo this change, or replace the guest and delete its data';
-    const risks: PlanRisk[] = [];
+    const risks: PlanDanger[] = [];
     for (const [tool, guests] of byTool) {
       if (tool === undefined) continue;
       const names = (await visibleGuestNamer(context.reader))(guests, MOST_NAMED);

@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { hostsBot, isSameHost } from '../guest/hosts-bot.ts';
 import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
@@ -14,29 +14,29 @@ export const wayInCheck = defineCheck({
   effects: ['interrupts'],
   async inspect(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
-    const ofNodes = await Promise.all(nodes.map((node) => risksOfNode(node, context)));
+    const ofNodes = await Promise.all(nodes.map((node) => dangersOfNode(node, context)));
     return {
       risks: [
         ...ofNodes.flat(),
-        ...guests.flatMap((guest) => risksOfInterruptedGuest(guest, isOnlyMoved(guest.vmid, changes), context)),
+        ...guests.flatMap((guest) => dangersOfInterruptedGuest(guest, isOnlyMoved(guest.vmid, changes), context)),
       ],
     };
   },
 });
 
-async function risksOfNode(node: string, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function dangersOfNode(node: string, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { bot, defaults } = context;
   const { addresses } = await readNodeAddresses(node, context);
   const isJumpHost = defaults.ssh.jump?.node.toLowerCase() === node.toLowerCase();
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (isJumpHost) {
     const says = `${node} is the jump host. While it is off, there is no SSH access from outside.`;
     risks.push({ code: 'jump-host', says });
   }
-  return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
+  return [...risks, ...dangersForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
 }
 
-function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly PlanRisk[] {
+function dangersOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly PlanDanger[] {
   const { name, vmid } = guest;
   const cards = context.configured(vmid)?.networks ?? [];
   const label = capitalize(context.label(guest));
@@ -46,14 +46,14 @@ function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckCon
     addresses: cards.flatMap(addressesOfCard),
     runsBot: hostsBot(context.bot, name, cards),
   };
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (context.defaults.proxy?.vmid === vmid) {
     const when = moves ? 'while it moves' : 'without it';
     const says = `${label} is the reverse proxy: ${when}, its sites are down.`;
     risks.push({ code: 'reverse-proxy', says });
   }
-  risks.push(...risksForBot(machine, context));
-  return risks.map((risk) => ({ ...risk, vmid }));
+  risks.push(...dangersForBot(machine, context));
+  return risks.map((danger) => ({ ...danger, vmid }));
 }
 
 /** A node or a guest. */
@@ -66,7 +66,7 @@ interface Machine {
 
 const WITHOUT_BOT = 'Without it no command is answered and no alert is posted, and Bascule cannot start it again.';
 
-function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonly PlanRisk[] {
+function dangersForBot(machine: Machine, { bot, defaults }: CheckContext): readonly PlanDanger[] {
   const { label } = machine;
   const database = bot.database === undefined ? undefined : URL.parse(`postgres://${bot.database}`)?.hostname;
   if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run Bascule itself. ${WITHOUT_BOT}` }];

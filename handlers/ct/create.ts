@@ -8,7 +8,7 @@ import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { githubLinkLock, guestLock } from '../../src/core/plans/lock-names.ts';
-import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plans/plan.ts';
+import { type ApiCall, type Plan, type PlanDanger, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import { isFixedAddressRule } from '../../src/core/site/address-rule.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { askAhead } from '../../src/core/waiting/bystanders.ts';
@@ -46,7 +46,7 @@ import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from
 import { planInitialBackupJob } from './create/backup-job.ts';
 import { ctCreatePreview, ctCreateResult } from './create/cards.ts';
 import type { CtCreateIntent } from './create/intent.ts';
-import { assertMountHoldsNoHome, assertMountIsPossible, mountRisks, mountStep } from './create/mount.ts';
+import { assertMountHoldsNoHome, assertMountIsPossible, mountDangers, mountStep } from './create/mount.ts';
 import {
   chooseContainerNetwork,
   fixedAddressesOf,
@@ -57,7 +57,7 @@ import {
   withAddressWait,
 } from './create/network.ts';
 import { resolveNetworkRequest } from './create/network-request.ts';
-import { findNetworkRisks } from './create/network-risks.ts';
+import { findNetworkDangers } from './create/network-risks.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {
@@ -220,7 +220,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
   const steps = await creationSteps(container, context, what);
   const backup = await planInitialBackupJob(wanted.backup, { vmid, node, ...pool }, context, what);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
-  const ofNetwork = await findNetworkRisks(network, node, taken, context);
+  const ofNetwork = await findNetworkDangers(network, node, taken, context);
   const reserves = [
     `vmid/${reader.name}/${vmid}`,
     ...ips.map((ip) => addressReservation(reader.name, ip)),
@@ -251,7 +251,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
       ...ips.map((ip) => `address-free:${ip}`),
     ],
     observations: [...creationFacts(container), ...missingReplicaFacts(place, context), ...ofNetwork.observations],
-    risks: [...ofNetwork.risks, ...memoryRisks(container), ...mountRisks(intent), ...(access?.risks ?? [])],
+    risks: [...ofNetwork.risks, ...memoryDangers(container), ...mountDangers(intent), ...(access?.risks ?? [])],
     steps: withBackupSteps(steps, backup.steps),
     reserves,
     locks: [guestLock(reader.name, vmid), ...personLocks],
@@ -324,7 +324,7 @@ function createParameters(container: ResolvedContainer, { defaults, asker }: Pla
 type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
 
 /** Proxmox creates a container with more memory than its node has. What it then takes, the other guests lose. */
-function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly PlanRisk[] {
+function memoryDangers({ memoryMiB, place }: ResolvedContainer): readonly PlanDanger[] {
   const { name, memoryTotal } = place.node;
   if (memoryTotal === undefined || memoryMiB * MIB <= memoryTotal) return [];
   const says = `The new guest may use ${formatMiB(memoryMiB)} of memory, but ${name} has only ${formatBytes(memoryTotal)}.`;

@@ -15,7 +15,12 @@ import { commandText } from '../../src/core/text/card-text.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { diskBackupOption, diskReplicateOption, mountPointOption, newDiskSizeOption } from '../options/disks.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
-import { findGuestWithDisks, LIFTS_PROTECTION_LINE, NOT_BACKED_UP_RISK, requireDiskStorage } from './changes/guest.ts';
+import {
+  findGuestWithDisks,
+  LIFTS_PROTECTION_LINE,
+  NOT_BACKED_UP_DANGER,
+  requireDiskStorage,
+} from './changes/guest.ts';
 import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } from './changes/new-place.ts';
 
 const options = {
@@ -80,7 +85,7 @@ async function plan(
     title: `Add a disk to ${guestLabel(guest)}: ${disk.key}, ${gib} GiB on ${storage}`,
     intent: { type: guest.type, ...disk },
     observations: [{ label: 'State', value: guest.status }],
-    risks: backup ? [] : [NOT_BACKED_UP_RISK],
+    risks: backup ? [] : [NOT_BACKED_UP_DANGER],
     // The protection of a VM forbids only to remove disks (qemu-server 8.4 and 9.2, source).
     steps: guest.type === 'lxc' ? withProtectionLifted(guest, step) : [step],
   };

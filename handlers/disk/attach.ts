@@ -13,7 +13,7 @@ import { ATTACH_DISK, type AttachedDisk, attachDiskStep } from '../../src/core/o
 import { CONFIGURE_GUEST, withProtectionLifted } from '../../src/core/operations/guest/config.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
-import type { GuestType, Plan, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { GuestType, Plan, PlanDanger } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -31,7 +31,7 @@ import {
   disksInUse,
   findGuestWithDisks,
   LIFTS_PROTECTION_LINE,
-  NOT_BACKED_UP_RISK,
+  NOT_BACKED_UP_DANGER,
 } from './changes/guest.ts';
 import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } from './changes/new-place.ts';
 import { whileShutDown } from './changes/shut-down.ts';
@@ -117,7 +117,7 @@ async function plan(wanted: Wanted, context: PlanContext<DiskAttachIntent>): Pro
 interface Place {
   readonly disk: AttachedDisk;
   readonly facts: readonly Fact[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, what: string): Place {
@@ -129,7 +129,7 @@ function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, 
     fail('bad-input', { what, why: 'A container needs a mount point for it, or a disk whose place it takes', next });
   }
   assertPathFitsGuest(guest.type, path, command, what);
-  const risks = backup ? [] : [NOT_BACKED_UP_RISK];
+  const risks = backup ? [] : [NOT_BACKED_UP_DANGER];
   if (guest.type === 'qemu') {
     const example = `instead:${findFirstDisk(guest)?.key ?? 'scsi0'}`;
     const says = `If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. To go back to it, name the disk that it replaces, as in ${example}.`;
@@ -160,7 +160,7 @@ async function chooseTakenPlace(
   ]);
   assertFitsPlace(unused, size, replaced, what);
   const settings = await readSettingsToTakeOver(guest, replaced, size, reader, what);
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     {
       code: 'older-data',
       says: `The present data of ${key} stays on ${volid}, which becomes an unused disk. Backups leave those out.`,

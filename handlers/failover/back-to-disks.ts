@@ -9,7 +9,7 @@ import { haStep, setHaResourceCall } from '../../src/core/operations/ha.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
-import type { PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget } from '../cards/change-cards.ts';
@@ -23,7 +23,7 @@ import { neededHaHolds, pauseStep, planHaHolds } from './keep-steps.ts';
 import {
   assertNoJobBeingRemoved,
   describeCopyAge,
-  lostChangesRisks,
+  lostChangesDangers,
   type RecoverIntent,
   type RecoveryRequest,
 } from './plan.ts';
@@ -105,7 +105,7 @@ export async function planBackToDisks(
     },
     guards,
     observations: [{ label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' }],
-    risks: [...lostChangesRisks({ ...chosen, taken: copy }, from, zone), ...newerDataRisks(mayBeNewer)],
+    risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, zone), ...newerDataDangers(mayBeNewer)],
     steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
     locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
   };
@@ -165,7 +165,7 @@ function describeAge(holder: DiskHolder, mayBeNewer: readonly string[], context:
   return describeCopyAge(holder, context);
 }
 
-function newerDataRisks(nodes: readonly string[]): readonly PlanRisk[] {
+function newerDataDangers(nodes: readonly string[]): readonly PlanDanger[] {
   if (nodes.length === 0) return [];
   const says = `${nodes.join(' or ')} may have newer data. A later move of the guest there overwrites it.`;
   return [{ code: 'newer-copy', says }];

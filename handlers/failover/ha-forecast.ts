@@ -10,7 +10,7 @@ import {
   nodesAvailableToHa,
   readHaView,
 } from '../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -78,7 +78,7 @@ export interface FailoverCandidate {
   /** Why the guest would not start there. It is undefined when nothing that the guest needs is known to be missing. */
   readonly lacks?: Lack;
   /** What may keep it from starting there. */
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 interface Lack extends PlacementObstacle {
@@ -171,7 +171,7 @@ export interface FailoverForecast {
   /** The guest may get to these nodes when those of `to` fail as well, and would lack something there. */
   readonly wouldNotStartLater: readonly FailoverCandidate[];
   /** What may keep the guest from starting on a node of `to` that lacks nothing; the first such node counts. */
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 /** HA takes the best nodes that are up, whatever they have. */

@@ -5,7 +5,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
-import type { NodeCall, PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { NodeCall, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { copiedDisks, diskCopyStatusOf } from '../../src/core/systems/zfs-copies.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
@@ -88,7 +88,7 @@ export async function planRecovery(
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
     ],
-    risks: [...lostChangesRisks(copy, from, zone), ...newer],
+    risks: [...lostChangesDangers(copy, from, zone), ...newer],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
   };
 }
@@ -115,7 +115,7 @@ async function chooseCopy(
   nodes: readonly Node[],
   what: string,
   context: PlanContext<RecoverIntent>,
-): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanRisk[] }> {
+): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanDanger[] }> {
   const { node: from } = guest;
   const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
   const others = nodes.filter(({ name }) => name !== from);
@@ -131,7 +131,7 @@ async function chooseCopy(
   const possible = copies.filter(({ node }) => candidates.includes(node));
   const complete = possible.filter(({ missing }) => missing.length === 0);
   const best = await chooseBestReplica(guest, complete, copies, what, context);
-  if (best) return { copy: best, newer: newerCopyRisks(best, copies, jobs, from) };
+  if (best) return { copy: best, newer: newerCopyDangers(best, copies, jobs, from) };
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
   if (zfsCopy)
@@ -180,12 +180,12 @@ async function readCopies(
 }
 
 /** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
-function newerCopyRisks(
+function newerCopyDangers(
   { node, taken }: GuestReplica,
   copies: readonly GuestReplica[],
   jobs: readonly ReplicationJob[],
   from: string,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   if (taken === undefined) return [];
   const others = [...new Set(jobs.map(({ target }) => target))].filter((name) => name !== node && name !== from).sort();
   const says = others.flatMap((name) => {
@@ -257,14 +257,14 @@ export function describeCopyAge({ taken }: Pick<GuestReplica, 'taken'>, { clock:
   return `replicated at ${formatClockTime(taken, zone, now())}, ${formatAge(Math.max(0, toSeconds(now()) - taken))} ago`;
 }
 
-export function lostChangesRisks(
+export function lostChangesDangers(
   { taken, node, uneven }: Pick<GuestReplica, 'taken' | 'node' | 'uneven'>,
   from: string,
   zone: string,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   if (taken === undefined) return [];
   const says = `Data written after ${formatClockTime(taken, zone)} is missing on ${node}. Only ${from} may still have it.`;
-  const risks: PlanRisk[] = [{ code: 'older-copy', says }];
+  const risks: PlanDanger[] = [{ code: 'older-copy', says }];
   if (uneven) {
     risks.push({
       code: 'uneven-copy',

@@ -13,18 +13,18 @@ import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/node-program/nodes.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
-import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { NodeCall, Plan, PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
-import { damagedBackupRisks } from '../backup/inventory/owners.ts';
+import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { askAheadForAccessFiles } from '../checks/files/access-files.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
-import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
@@ -213,13 +213,13 @@ async function plan(
     guards: [sourceGuard(found), targetGuard(inPlace, live !== undefined)],
     observations: [...(await restoreObservations(found, guest, context)), ...uncheckedFacts(unchecked)],
     risks: [
-      ...(found.ownerRisks ?? []),
-      ...(found.backup ? damagedBackupRisks(found.backup) : []),
-      ...restoreRisks(
+      ...(found.ownerDangers ?? []),
+      ...(found.backup ? damagedBackupDangers(found.backup) : []),
+      ...restoreDangers(
         mayHoldSecrets(wanted.path, found),
         replaces ? live.type : undefined,
         shown,
-        productionTagRisks(guest),
+        productionTagDangers(guest),
       ),
     ],
     steps: [
@@ -282,13 +282,13 @@ function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): stri
   return `The current version is kept as ${path}.before-restore-<time of approval>`;
 }
 
-function restoreRisks(
+function restoreDangers(
   isSecret: boolean,
   replacedType: string | undefined,
   shown: string,
-  prod: readonly PlanRisk[],
-): readonly PlanRisk[] {
-  const risks: PlanRisk[] = [];
+  prod: readonly PlanDanger[],
+): readonly PlanDanger[] {
+  const risks: PlanDanger[] = [];
   const says =
     replacedType === 'directory'
       ? `This replaces the current ${shown} as a whole folder. Newer files and changes are moved aside with it.`

@@ -10,7 +10,7 @@ import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
-import { damagedBackupRisks } from '../backup/inventory/owners.ts';
+import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
 import { takeTimeWords } from '../options/files.ts';
@@ -78,8 +78,8 @@ async function answer(
   if (showsContents)
     sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
 
-  const { backup, ownerRisks = [] } = picked;
-  const doubts = [...ownerRisks, ...(backup ? damagedBackupRisks(backup) : [])].map(({ says }) => says);
+  const { backup, ownerDangers = [] } = picked;
+  const doubts = [...ownerDangers, ...(backup ? damagedBackupDangers(backup) : [])].map(({ says }) => says);
   const notes = [...doubts, ...unchecked.map((source) => `Not checked for a newer version: ${source}`)];
   if (isSecret) notes.push('The contents are never shown, because this path may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see the contents of files (file.contents).');

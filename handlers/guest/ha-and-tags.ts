@@ -1,8 +1,8 @@
 import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
-import { isProductionTag, PRODUCTION_RISK } from '../../src/core/cluster/guests.ts';
+import { isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 
 /** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
 
@@ -20,8 +20,8 @@ export async function readHaService(
 /** Finds the HA service of a guest among services that have been read already. */
 export const findHaService = haServiceFor;
 
-export function productionTagRisks(guest: Pick<Guest, 'tags'>): readonly PlanRisk[] {
+export function productionTagDangers(guest: Pick<Guest, 'tags'>): readonly PlanDanger[] {
   const tag = guest.tags.find(isProductionTag);
   if (tag === undefined) return [];
-  return [{ code: PRODUCTION_RISK, says: `This guest is tagged ${tag}, so people depend on it.` }];
+  return [{ code: PRODUCTION_DANGER, says: `This guest is tagged ${tag}, so people depend on it.` }];
 }

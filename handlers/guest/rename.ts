@@ -8,7 +8,7 @@ import {
   renameStep,
 } from '../../src/core/operations/guest/config.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
-import type { GuestType, Plan, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { GuestType, Plan, PlanDanger } from '../../src/core/plans/plan.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { ctOption, hostnameOption, vmOption } from '../options/index.ts';
@@ -59,7 +59,7 @@ export const renameVm = defineCommand({
 const renamedTitle = ({ target, intent }: Plan<RenameIntent>) => `Renamed: ${target.id} is now ${intent.hostname}`;
 
 /** The name is part of the data from which Proxmox derives cloud-init's instance id (qemu-server 8 and 9, source). */
-async function cloudInitRisks(guest: Guest, { reader }: PlanContext): Promise<readonly PlanRisk[]> {
+async function cloudInitDangers(guest: Guest, { reader }: PlanContext): Promise<readonly PlanDanger[]> {
   if (guest.type === 'lxc') return [];
   const settings = [...(await reader.settings(guest)).values()];
   if (!settings.some(({ now, next }) => /^[^,]*[:-]cloudinit\b/.test(next ?? now ?? ''))) return [];
@@ -89,7 +89,7 @@ async function planRename(
     title: `Rename ${vmid} ${name} to ${hostname}`,
     intent: { node, vmid, from: name, hostname },
     observations: [{ label: 'State', value: guest.status }, ...(await publishedSitesFacts(guest, context, 'rename'))],
-    risks: await cloudInitRisks(guest, context),
+    risks: await cloudInitDangers(guest, context),
     steps: [renameStep(guest, hostname)],
     reserves: [`hostname/${reader.name}/${hostname}`],
   };

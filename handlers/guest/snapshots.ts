@@ -9,7 +9,7 @@ import type {
 } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext, ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlanGuard, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { findClosestMatch } from '../../src/core/text/closest-match.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
@@ -143,7 +143,7 @@ export function describeRunningJobs(jobs: readonly JobWithState[]): string | und
 }
 
 /** ZFS keeps what is deleted as long as a snapshot holds it. */
-export function lowSpaceRisks({ tight }: SnapshotStorages): readonly PlanRisk[] {
+export function lowSpaceDangers({ tight }: SnapshotStorages): readonly PlanDanger[] {
   if (tight.length === 0) return [];
   const says = `Less than a tenth of ${tight.join(', ')} is free, and a snapshot keeps deleted files on the disk.`;
   return [{ code: 'little-room', says }];

@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
 import { addToHaByHand, addToHaCall, type HaSettings, haStep, removeFromHaCall } from '../../src/core/operations/ha.ts';
 import { guestLock, haLock } from '../../src/core/plans/lock-names.ts';
-import type { PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -107,7 +107,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   const move = predictHaMove(detail, after);
   const risks = [...move.risks];
   const nodeHasHaGuest = services.some(({ node, requested }) => node === found.node && requested !== 'ignored');
-  if (!nodeHasHaGuest) risks.push(firstOnNodeRisk(found.node));
+  if (!nodeHasHaGuest) risks.push(firstOnNodeDanger(found.node));
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
@@ -145,7 +145,7 @@ function describeStart(guest: GuestDetail, targets: readonly string[], facts: Fa
 }
 
 /** HA arms the watchdog of a node with its first guest there. */
-const firstOnNodeRisk = (node: string): PlanRisk => ({
+const firstOnNodeDanger = (node: string): PlanDanger => ({
   code: 'ha-first-on-node',
   says: `This is the first guest under HA on ${node}. From now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
 });

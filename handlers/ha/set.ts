@@ -14,7 +14,7 @@ import {
 } from '../../src/core/operations/ha.ts';
 import { checksOldCopies, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { guestLock, haLock } from '../../src/core/plans/lock-names.ts';
-import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -195,7 +195,7 @@ async function plan(
     },
     guards: ['in-ha'],
     observations,
-    risks: [...move.risks, ...stateRisks(states.after, states.before, detail.status), ...togetherRisks(current)],
+    risks: [...move.risks, ...stateDangers(states.after, states.before, detail.status), ...togetherDangers(current)],
     steps: thenCheckOldCopies(withCausesOnLastStep(steps, causes), oldNodes, [found.vmid]),
     locks: [guestLock(reader.name, found.vmid), haLock(reader.name)],
   };
@@ -273,7 +273,7 @@ function resolveState(
   return { before, after: state ?? before };
 }
 
-function stateRisks(after: string, before: string, status: string): readonly PlanRisk[] {
+function stateDangers(after: string, before: string, status: string): readonly PlanDanger[] {
   if (after === before) return [];
   if ((after === 'stopped' || after === 'disabled') && status !== 'stopped')
     return [{ code: 'ha-stops', says: 'HA shuts the guest down now.' }];
@@ -282,7 +282,7 @@ function stateRisks(after: string, before: string, status: string): readonly Pla
   return [];
 }
 
-function togetherRisks({ together }: HaPlacement): readonly PlanRisk[] {
+function togetherDangers({ together }: HaPlacement): readonly PlanDanger[] {
   if (together.length === 0) return [];
   return [{ code: 'ha-together', says: 'HA also moves the guests that a rule keeps together with this one.' }];
 }

@@ -14,7 +14,7 @@ import { chooseDrainTargets } from './drain/choose-targets.ts';
 import {
   assertStuckMayGoDown,
   describeDrainMove,
-  drainRisks,
+  drainDangers,
   interruptedFirst,
   interruptionFacts,
 } from './drain/consequences.ts';
@@ -107,7 +107,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),
     ],
-    risks: drainRisks(moves, stuck, guests),
+    risks: drainDangers(moves, stuck, guests),
     steps,
     locks: [
       nodeMaintenanceLock(reader.name),

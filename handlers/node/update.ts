@@ -15,7 +15,7 @@ import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
 import { orderNodesForUpdate } from './update/order.ts';
 import { updatePreview } from './update/preview.ts';
 import { updateProgress } from './update/progress.ts';
-import { risksOfStages } from './update/risks.ts';
+import { dangersOfStages } from './update/risks.ts';
 import { readSettledProbe } from './update/settled.ts';
 import { planUpdateStage, type UpdateStage } from './update/stage.ts';
 
@@ -91,7 +91,7 @@ async function plan(
     expectedSeconds: estimateUpdateSeconds(stages),
     guards,
     observations: updatePlanFacts(stages, await context.everything.ceph()),
-    risks: [...risksOfStages(stages), ...gaps],
+    risks: [...dangersOfStages(stages), ...gaps],
     steps: stages.flatMap(({ steps }) => steps),
     locks: [
       nodeMaintenanceLock(cluster),

@@ -1,7 +1,7 @@
 import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
 import type { CardTime } from '../../src/core/chat/card.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type PlanRisk, parseStamp } from '../../src/core/plans/plan.ts';
+import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import type { Defaults } from '../../src/core/site/defaults.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { formatIsoDateTimeWithZone, formatWeekday, formatWholeDuration } from '../../src/core/text/format.ts';
@@ -30,7 +30,7 @@ export function requireTimeLimit(expires: number | undefined, { ssh }: Pick<Defa
 export const describeAccessLength = (seconds: number): string =>
   Number.isFinite(seconds) ? `for ${formatWholeDuration(seconds)}` : 'with no end';
 
-export function noExpiryRisks(seconds: number): readonly PlanRisk[] {
+export function noExpiryDangers(seconds: number): readonly PlanDanger[] {
   if (Number.isFinite(seconds)) return [];
   return [{ code: 'no-expiry', says: 'This access has no end: it lasts until somebody removes it.' }];
 }

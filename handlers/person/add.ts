@@ -4,7 +4,7 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, meOrPersonOption, optional } from '../options/index.ts';
 import { whyNotAccountName } from '../ssh/grants/steps.ts';
-import { type GithubLinkIntent, githubLoginOption, planGithubLink, RELINK_RISK } from './link/plan.ts';
+import { type GithubLinkIntent, githubLoginOption, planGithubLink, RELINK_DANGER } from './link/plan.ts';
 import { proofSignCommand } from './link/proof.ts';
 import { wrongPersonDanger } from './link/wrong-person.ts';
 
@@ -37,7 +37,7 @@ export const personAdd = defineCommand({
 });
 
 function preview(plan: Plan<GithubLinkIntent>) {
-  const isRelink = plan.risks.some(({ code }) => code === RELINK_RISK);
+  const isRelink = plan.risks.some(({ code }) => code === RELINK_DANGER);
   const mayProve = plan.intent.own && !isRelink;
   const lines: string[] = [];
   if (mayProve) {

@@ -33,7 +33,7 @@ import {
   unreadKeyFacts,
 } from '../ssh/grants/revoke-cards.ts';
 import {
-  deferredRevocationRisk,
+  deferredRevocationDanger,
   grantStepSuffix,
   NOT_REMOVED,
   notRemovedLines,
@@ -137,7 +137,7 @@ async function plan(
     intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }) },
     observations: [...facts, ...unchecked, ...uncheckedSudoOfRevoked(revocations)],
     risks: [
-      ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
+      ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger),
       ...revocations.flatMap(({ risks }) => risks),
       ...strayRemoval.risks,
     ],

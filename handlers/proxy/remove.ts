@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/node-program/nodes.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
@@ -62,7 +62,7 @@ async function plan(
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac };
   const call = removeSiteCall(place, domain, site.marker);
   await withRefusalTitle(what, () => nodes.dryRun(call));
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (site.edited)
     risks.push({ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' });
   let intent: RemoveIntent = { domain, vmid: site.guest ?? null, port, proxy: proxy.label, node: proxy.guest.node };

@@ -9,7 +9,7 @@ import {
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
-import { assertReplicaSourceOnline, replicaDeletionRisks } from './safeguards/delete-replica.ts';
+import { assertReplicaSourceOnline, replicaDeletionDangers } from './safeguards/delete-replica.ts';
 
 export const replicationRemove = defineCommand({
   name: 'replication remove',
@@ -29,7 +29,7 @@ export const replicationRemove = defineCommand({
     const state = await readStateOfJob(found.job, found.guest, context);
     return replicationJobPlan('Remove', found, context, {
       step: removeReplicationStep(found.job.id),
-      risks: await replicaDeletionRisks(found, context),
+      risks: await replicaDeletionDangers(found, context),
       observations: [{ label: 'Last copy', value: describeLastSync(state, context) }],
     });
   },

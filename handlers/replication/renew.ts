@@ -13,7 +13,7 @@ import {
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
-import { assertReplicaSourceOnline, replicaDeletionRisks } from './safeguards/delete-replica.ts';
+import { assertReplicaSourceOnline, replicaDeletionDangers } from './safeguards/delete-replica.ts';
 
 export const replicationRenew = defineCommand({
   name: 'replication renew',
@@ -43,7 +43,7 @@ export const replicationRenew = defineCommand({
     }
     const deletion = replicationJobPlan('Renew', found, context, {
       step: deleteReplicaStep(found.job, wait),
-      risks: await replicaDeletionRisks(found, context),
+      risks: await replicaDeletionDangers(found, context),
       observations,
     });
     const addAgain = addReplicationStep(id, target, schedule, `Adding replication job ${id} to ${target} again`, rate);

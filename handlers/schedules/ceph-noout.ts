@@ -7,7 +7,7 @@ import { defineSchedule, type Notice, type ScheduleContext } from '../../src/cor
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { parseStamp } from '../../src/core/plans/plan.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
-import { NOOUT, type NooutRecord, readNooutRecord, riskOfUnsettingNoout } from '../ceph/flags/noout.ts';
+import { dangerOfUnsettingNoout, NOOUT, type NooutRecord, readNooutRecord } from '../ceph/flags/noout.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
 
 export const cephNooutEnd = defineSchedule({
@@ -38,7 +38,7 @@ async function run(context: ScheduleContext): Promise<void> {
   if (openRequests.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
   const { until } = noout;
   const triedAt = memory?.until === until ? memory.triedAt : 0;
-  const danger = riskOfUnsettingNoout(await reader.ceph());
+  const danger = dangerOfUnsettingNoout(await reader.ceph());
   if (danger) {
     await context.remember({ until, triedAt });
     const says = 'bring the disks back, and Bascule unsets it. Or decide here.';

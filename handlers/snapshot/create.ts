@@ -10,7 +10,7 @@ import { volumesNotBackedUp } from '../guest/backups.ts';
 import {
   describeEnabledJobs,
   describeSnapshotAge,
-  lowSpaceRisks,
+  lowSpaceDangers,
   readJobsWithState,
   readSnapshotStorages,
   summarizeSnapshots,
@@ -115,7 +115,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
     },
     guards: [`snapshot-free:${name}`, 'snapshot-possible'],
     observations,
-    risks: lowSpaceRisks(storage),
+    risks: lowSpaceDangers(storage),
     steps: [createSnapshotStep(found, name, wanted.description ?? '')],
     reserves: [reserve],
   };

@@ -1,10 +1,10 @@
 import type { Snapshot } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { DELETE_SNAPSHOT, deleteSnapshotStep } from '../../src/core/operations/snapshots.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import {
   describeRunningJobs,
   describeSnapshotAge,
@@ -74,12 +74,12 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
     intent: { guest: label, node: found.node, snapshot: name, at: chosen.snapshot.at },
     guards: [chosen.guard],
     observations,
-    risks: [...madeByOthersRisks(chosen.snapshot), ...replicationRisks(copies), ...productionTagRisks(found)],
+    risks: [...madeByOthersDangers(chosen.snapshot), ...replicationDangers(copies), ...productionTagDangers(found)],
     steps: [deleteSnapshotStep(found, name, chosen.snapshot.at)],
   };
 }
 
-function madeByOthersRisks(snapshot: Snapshot): readonly PlanRisk[] {
+function madeByOthersDangers(snapshot: Snapshot): readonly PlanDanger[] {
   const maker = snapshotMadeBy(snapshot);
   if (maker === 'bascule') return [];
   const code = 'not-made-here';
@@ -88,11 +88,11 @@ function madeByOthersRisks(snapshot: Snapshot): readonly PlanRisk[] {
 }
 
 /** A job without a snapshot of its own needs the others as its base, and Proxmox then refuses to delete them (VE 9.1). */
-function replicationRisks(copies: readonly JobWithState[]): readonly PlanRisk[] {
+function replicationDangers(copies: readonly JobWithState[]): readonly PlanDanger[] {
   if (copies.length === 0) return [];
   const targets = [...new Set(copies.map(({ job }) => job.target))].join(', ');
   const neverRun = copies.filter(({ state }) => state?.lastSync === 0).map(({ job }) => job.id);
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     { code: 'replicated', says: `The next replication deletes the snapshot on ${targets} too.` },
   ];
   if (neverRun.length > 0)

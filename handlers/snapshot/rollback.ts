@@ -5,7 +5,7 @@ import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from
 import { fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { deleteSnapshotStep, ROLL_BACK, rollbackStep } from '../../src/core/operations/snapshots.ts';
-import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger, PlanGuard, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
@@ -131,10 +131,10 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     guards: [chosen.guard, ...newer.guards],
     observations,
     risks: [
-      ...lossRisks(chosen.snapshot, detail, context),
-      ...scheduledLossRisks(newer.scheduled),
-      ...runningRisks(found, service),
-      ...replicationBaseRisks(copies, chosen.snapshot, ground, node, context),
+      ...lossDangers(chosen.snapshot, detail, context),
+      ...scheduledLossDangers(newer.scheduled),
+      ...runningDangers(found, service),
+      ...replicationBaseDangers(copies, chosen.snapshot, ground, node, context),
     ],
     steps: rollbackSteps(found, wanted.snapshot, newer, afterwards),
   };
@@ -186,7 +186,7 @@ function checkNewerSnapshots(
   return { guards: [`newest-snapshot:${wanted.name}`], scheduled };
 }
 
-function scheduledLossRisks(scheduled: readonly Snapshot[]): readonly PlanRisk[] {
+function scheduledLossDangers(scheduled: readonly Snapshot[]): readonly PlanDanger[] {
   if (scheduled.length === 0) return [];
   const verb = scheduled.length === 1 ? 'is' : 'are';
   const names = nameNewest(scheduled.map(({ name }) => name));
@@ -250,10 +250,10 @@ function stateAfterRollback(found: Guest, to: Snapshot, start: boolean | undefin
   return shouldStart ? 'started' : 'stopped';
 }
 
-function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly PlanRisk[] {
+function lossDangers(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly PlanDanger[] {
   let since = 'since then';
   if (to.at > 0) since = `in the last ${formatAge(toSeconds(context.clock.now()) - to.at)}`;
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     { code: 'loses-changes', says: `Everything written ${since} will be lost. This cannot be undone.` },
     {
       code: 'configuration-back',
@@ -265,9 +265,9 @@ function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): rea
   return risks;
 }
 
-function runningRisks(found: Guest, service: HaService | undefined): readonly PlanRisk[] {
+function runningDangers(found: Guest, service: HaService | undefined): readonly PlanDanger[] {
   if (found.status === 'stopped') return [];
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     { code: 'running', says: `${found.name} is running, and will be stopped by force first.` },
   ];
   if (service)
@@ -282,13 +282,13 @@ function runningRisks(found: Guest, service: HaService | undefined): readonly Pl
  * Proxmox silently deletes the newer snapshots of replication, on which the next increment would have been based. That is
  * then based on the snapshot of the rollback, and the replica is rolled back as well (pve-guest-common 6.0, source).
  */
-function replicationBaseRisks(
+function replicationBaseDangers(
   copies: readonly JobWithState[],
   to: Snapshot,
   { zfs }: SnapshotStorages,
   node: SnapshotsOnNode,
   context: PlanContext,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const now = toSeconds(context.clock.now());
   const lost = copies.filter(({ job, state }) => {
     if (node.kind === 'seen') return isLost(node, to, job.id);
@@ -323,7 +323,7 @@ function preview(plan: Plan<RollbackIntent>): PlanPreview {
 
 function result(plan: Plan<RollbackIntent>, run: RunRecord): Card {
   const name = plan.intent.snapshot;
-  const replicated = plan.risks.some((risk) => risk.code === 'replication-restarts');
+  const replicated = plan.risks.some((danger) => danger.code === 'replication-restarts');
   const lines = [`${plan.target.name} is ${plan.intent.afterwards === 'stopped' ? 'stopped' : 'running'}.`];
   if (replicated) lines.push(`Do not delete ${name} yet, because the next replication may need it.`);
   return resultCard(`${plan.intent.guest} is back at snapshot ${name}`, run, lines);

@@ -1,7 +1,7 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type PlanRisk, parseStamp } from '../../src/core/plans/plan.ts';
+import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -15,7 +15,7 @@ import {
   describeAccessLength,
   describeTimeLimit,
   fullDateText,
-  noExpiryRisks,
+  noExpiryDangers,
   requireTimeLimit,
 } from '../options/time-limits.ts';
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
@@ -23,7 +23,7 @@ import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
 import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
-import { findMisledGrants, leasedJumpAddressRisk } from './grants/jump-address.ts';
+import { findMisledGrants, leasedJumpAddressDanger } from './grants/jump-address.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { accessEndAfter, extendGrantSteps, grantReservation } from './grants/steps.ts';
@@ -123,12 +123,12 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   });
   await dryRunAccessSteps(steps, true, nodes, what);
   const observations = grants.map((grant) => ({ label: 'Now', value: describeTimeLimit(grant, clock.now(), zone) }));
-  const risks = [...noExpiryRisks(timeLimit)];
+  const risks = [...noExpiryDangers(timeLimit)];
   const fixed = detail.networks.flatMap(addressesOfCard);
   const leased = grants.flatMap(({ jump }) => jump?.address ?? []).find((address) => !fixed.includes(address));
-  if (leased !== undefined) risks.push(leasedJumpAddressRisk(leased, guest));
+  if (leased !== undefined) risks.push(leasedJumpAddressDanger(leased, guest));
   if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: `${name} keeps sudo, and may become root.` });
-  risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
+  risks.push(...(await changedKeyDangers(grants, who?.github, context, what)));
   return {
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Extend SSH access: ${name} to ${label} ${describeAccessLength(timeLimit)}`,
@@ -177,12 +177,12 @@ function refuseAndSuggestGrant(what: string, why: string, wanted: ExtendOptions)
 }
 
 /** The keys stay what they were, so people should know when GitHub has others by now. */
-async function changedKeyRisks(
+async function changedKeyDangers(
   grants: readonly Grant[],
   login: string | undefined,
   { github, root }: PlanContext,
   what: string,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const lookup = await lookUpGrantedKeys(grants, login, github);
   if (lookup.state === 'stranger') return fail('conflict', { what, why: lookup.why, next: lookup.next });
   if (lookup.state === 'unsure')

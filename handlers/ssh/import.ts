@@ -3,14 +3,14 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { Failed, fail } from '../../src/core/failure.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
-import { type Json, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plans/plan.ts';
+import { type Json, type Plan, type PlanDanger, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { defineOption, guestOption, optional, personOption } from '../options/index.ts';
 import { whyPersonIsUnknown } from '../options/unknown-person.ts';
@@ -133,7 +133,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
     },
     guards: [nodeGuard, 'running'],
     observations: found.matches.flatMap(({ account }) => (account.sudo ? [] : uncheckedSudoFacts(account))),
-    risks: importRisks(found, guest),
+    risks: importDangers(found, guest),
     steps,
   };
 }
@@ -194,16 +194,16 @@ const describeOwner = ({ account, who }: AccountMatch): string =>
 const describeOwnerWithKeys = (match: AccountMatch): string =>
   `${describeOwner(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortKeyType(type)}`).join(', ')}`;
 
-function importRisks({ matches, stays }: AccountMatches, guest: Guest): readonly PlanRisk[] {
+function importDangers({ matches, stays }: AccountMatches, guest: Guest): readonly PlanDanger[] {
   const sudo = matches.filter(({ account }) => account.sudo).map(({ account }) => account.name);
-  const risks: PlanRisk[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
+  const risks: PlanDanger[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
   if (sudo.length > 0) risks.push({ code: 'sudo', says: `${sudo.join(', ')} may become root in the guest.` });
   if (stays.length > 0) {
     const [open, them] = stays.length === 1 ? ['opens', 'it'] : ['open', 'them'];
     const says = `${countOf(stays.length, 'other key')} still ${open} the guest, and the bot does not manage ${them}.`;
     risks.push({ code: 'foreign-lines', says });
   }
-  return [...risks, ...productionTagRisks(guest)];
+  return [...risks, ...productionTagDangers(guest)];
 }
 
 /** The account itself stays as somebody made it. Only its key lines get the bot's marker, in their place. */

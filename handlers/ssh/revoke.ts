@@ -2,7 +2,7 @@ import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
-import type { PlanRisk, PlanTarget } from '../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanTarget } from '../../src/core/plans/plan.ts';
 import { timeOfRun } from '../../src/core/plans/set-time.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -39,7 +39,7 @@ import {
   unreadKeyFacts,
 } from './grants/revoke-cards.ts';
 import {
-  deferredRevocationRisk,
+  deferredRevocationDanger,
   grantStepSuffix,
   NOT_REMOVED,
   notRemovedLines,
@@ -137,8 +137,8 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     revocations.some(({ grant }) => isGrantActive(grant, runsAt)) ||
     dequeueSteps.length + strays.length + facts.length > 0;
   assertScheduleMayRevoke(revocations, held, takesAccess, asker.automation, what);
-  const risks = askerRisks(asker, { id, name }, takesAccess);
-  risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk));
+  const risks = askerDangers(asker, { id, name }, takesAccess);
+  risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger));
   risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
   const unseen = unmanaged.unseen.filter(({ hadAccess }) => hadAccess).map(describeUnseenGuest);
   const guests = [...allGrants(held), ...strays.map(({ guest }) => guest)];
@@ -233,11 +233,11 @@ function refuseWithoutAccess(
 }
 
 /** These risks say who asks, where that is not the person who loses the access. */
-function askerRisks(
+function askerDangers(
   asker: PlanContext['asker'],
   holder: { readonly id: string; readonly name: string },
   takesAccess: boolean,
-): PlanRisk[] {
+): PlanDanger[] {
   if (asker.automation === GRANT_QUEUE_SCHEDULE)
     return [{ code: 'queued', says: 'Approved while the guest did not run.' }];
   if (asker.automation === RECONCILE_SCHEDULE)

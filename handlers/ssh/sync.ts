@@ -9,15 +9,15 @@ import {
   isRecordWrite,
   type Json,
   type Plan,
+  type PlanDanger,
   type PlanGuard,
   type PlannedStep,
-  type PlanRisk,
 } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { whyVmIsClosed } from './accounts/guest-accounts.ts';
 import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './github/grant-holder.ts';
@@ -113,7 +113,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
     },
     guards: [`github:${seen.id}`, ...syncs.map(reachabilityGuard)],
     observations: [{ label: 'Keys on GitHub', value: String(seen.keys.length) }],
-    risks: syncRisks(applied, syncs),
+    risks: syncDangers(applied, syncs),
     steps,
     locks: [...new Set(syncs.map(({ guest }) => guestLock(reader.name, guest.vmid)))],
   };
@@ -260,15 +260,15 @@ function reachabilityGuard({ guest, reachable }: GrantSync): PlanGuard {
   return `not-asked:${guest.vmid}`;
 }
 
-function syncRisks(changes: readonly GrantKeyChange[], syncs: readonly GrantSync[]): readonly PlanRisk[] {
+function syncDangers(changes: readonly GrantKeyChange[], syncs: readonly GrantSync[]): readonly PlanDanger[] {
   const adding = changes.filter(({ added }) => added.length > 0).map(({ grant }) => grant);
   const listVmids = (grants: readonly Grant[]): string => grants.map(({ vmid }) => vmid).join(', ');
   const sudo = adding.filter((grant) => grant.sudo);
   const endless = adding.filter(({ until }) => until === undefined);
   const stopped = syncs.filter(({ reachable }) => !reachable).map(({ change }) => change.grant);
-  const prod = syncs.flatMap(({ guest }) => productionTagRisks(guest).map(() => guest.vmid));
+  const prod = syncs.flatMap(({ guest }) => productionTagDangers(guest).map(() => guest.vmid));
 
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (adding.length === 0) risks.push({ code: 'only-removals', says: 'Keys are only removed, none is added.' });
   if (sudo.length > 0) risks.push({ code: 'sudo', says: `The new keys give sudo in ${listVmids(sudo)}.` });
   if (endless.length > 0) risks.push({ code: 'no-expiry', says: `The new keys have no end in ${listVmids(endless)}.` });

@@ -6,7 +6,7 @@ import { fail } from '../../src/core/failure.ts';
 import { STOP_TASK, stopTaskStep, taskRewritesDisks } from '../../src/core/operations/guest/stop-task.ts';
 import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { taskLock } from '../../src/core/plans/lock-names.ts';
-import type { PlanRisk } from '../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
@@ -76,7 +76,7 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<StopInte
       { label: 'Started by', value: task.who },
       { label: 'Running for', value: formatDuration(Math.max(0, toSeconds(clock.now()) - task.start)) },
     ],
-    risks: risksOf(task, guest),
+    risks: dangersFor(task, guest),
     steps: [step],
     // The lock of the guest may be held by the very run that waits for this task.
     locks: [taskLock(reader.name, upid)],
@@ -87,8 +87,8 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<StopInte
 const worksOn = (task: ProxmoxTask, guest: Guest): boolean =>
   task.id === '' ? taskExplainsLock(task, guest) : vmidOfTask(task) === guest.vmid;
 
-function risksOf({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly PlanRisk[] {
-  const risks: PlanRisk[] = [];
+function dangersFor({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly PlanDanger[] {
+  const risks: PlanDanger[] = [];
   if (taskRewritesDisks(type))
     risks.push({ code: 'half-written', says: 'The guest’s disks may be unusable afterwards, or be deleted.' });
   if (describeTaskType(type) === type)

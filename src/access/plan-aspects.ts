@@ -3,7 +3,7 @@ import { largestSizes } from '../core/changes/planned-sizes.ts';
 import { highestRisk, isRiskAbove, riskOfPlan } from '../core/changes/risk.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { PolicyAspect, PolicyResource } from '../core/people/policy.ts';
-import { type Plan, type PlanRisk, riskKey } from '../core/plans/plan.ts';
+import { dangerKey, type Plan, type PlanDanger } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { accessMinutesOf } from './access-length.ts';
 import { effectsOfPlan } from './plan-effects.ts';
@@ -32,7 +32,7 @@ export function planAspects(
   isSchedule: boolean,
 ): readonly [PlanAspect, ...PlanAspect[]] {
   const planRisk = riskOfPlan(own.risk, plan);
-  const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, riskKey(danger)]))];
+  const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, dangerKey(danger)]))];
   const codesOf = codesByGuest(plan.risks);
   // A case of `policy test` has no steps, and names its effects in the circumstances that all aspects share.
   const effects = plan.steps && effectsOfPlan({ ...plan, steps: plan.steps }, codesOf);
@@ -219,8 +219,8 @@ export const isPlanTarget = ({ cluster, target }: JudgedPlan, guest: ChangedGues
   target.kind !== 'person' && guest.vmid === target.vmid && guest.cluster === cluster;
 
 /** Gives for each guest the dangers of the whole plan and its own, as its single command names them: `104:devices` is `devices`. */
-function codesByGuest(risks: readonly PlanRisk[]): (vmid: number) => readonly string[] {
-  const parsed = risks.map(riskKey).map((key) => {
+function codesByGuest(risks: readonly PlanDanger[]): (vmid: number) => readonly string[] {
+  const parsed = risks.map(dangerKey).map((key) => {
     const [, vmid, code = key] = /^(\d+):(.+)$/.exec(key) ?? [];
     return { vmid: vmid === undefined ? undefined : Number(vmid), code };
   });

@@ -13,10 +13,10 @@ export interface PlanEffects {
 
 const HARMFUL = EFFECT_NAMES.filter((name) => name !== 'keeps-data');
 
-/** `riskCodesOf` gives the dangers that hold for one guest. */
+/** `dangerCodesOf` gives the dangers that hold for one guest. */
 export function effectsOfPlan(
   { cluster, guests = [], risks, steps }: Pick<Plan, 'cluster' | 'guests' | 'risks' | 'steps'>,
-  riskCodesOf: (vmid: number) => readonly string[],
+  dangerCodesOf: (vmid: number) => readonly string[],
 ): PlanEffects {
   let changes: readonly PlanChange[];
   try {
@@ -33,7 +33,7 @@ export function effectsOfPlan(
   const ofCluster = changes.filter((change) => !isGuestChange(change) && !('node' in change));
   const byGuest = new Map<ChangedGuest, readonly EffectName[]>();
   for (const guest of guests) {
-    const riskCodes = riskCodesOf(guest.vmid);
+    const riskCodes = dangerCodesOf(guest.vmid);
     const reaching = [...(changesByGuest.get(keyOf(guest)) ?? []), ...ofCluster];
     byGuest.set(guest, eachOnce(reaching.flatMap((change) => effectsOnGuest(change, guest, riskCodes))));
   }

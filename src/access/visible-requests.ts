@@ -130,11 +130,11 @@ function redactRequest(request: RequestRecord, sight: GuestVisibility): RequestR
 function redactTexts<P extends Plan | PlanMember>(plan: P, sight: GuestVisibility): P {
   const { title, intent, observations, notes } = plan;
   // A danger stays on the card even if it is about a hidden guest.
-  const risks = plan.risks.map((risk) => ({
-    ...risk,
-    code: redactHiddenGuestsInJson(risk.code, sight),
-    says: redactHiddenGuests(risk.says, sight),
-    brief: risk.brief === undefined ? undefined : redactHiddenGuests(risk.brief, sight),
+  const risks = plan.risks.map((danger) => ({
+    ...danger,
+    code: redactHiddenGuestsInJson(danger.code, sight),
+    says: redactHiddenGuests(danger.says, sight),
+    brief: danger.brief === undefined ? undefined : redactHiddenGuests(danger.brief, sight),
   }));
   return { ...plan, risks, ...redactHiddenGuestsInJson({ title, intent, observations, notes }, sight) };
 }

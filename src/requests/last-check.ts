@@ -16,9 +16,9 @@ import { type Plan, planFingerprint } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
-import { describeRisks } from '../core/text/say-once.ts';
+import { describeDangers } from '../core/text/say-once.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
-import { isAsApproved, outgrownTargets, REVOKING_ACTIONS, risksNotApproved } from './changed-plans/as-approved.ts';
+import { dangersNotApproved, isAsApproved, outgrownTargets, REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
 import { hasAnotherGuest } from './changed-plans/guest-changes.ts';
 import { describePlanChanges } from './changed-plans/plan-changes.ts';
 import { needsSecondFactorFor } from './plan-verdict.ts';
@@ -201,14 +201,14 @@ export class LastCheck {
     if (verdict && verdict.answer !== 'allowed')
       return refuseRun('forbidden', request, verdict.why || describeMissingVotes(verdict.needs));
     if (isAsApproved(plan, request.plan)) return undefined;
-    const newRisks = describeRisks(plan, risksNotApproved(plan, request.plan));
+    const newDangers = describeDangers(plan, dangersNotApproved(plan, request.plan));
     // Only a command that has just made a plan is asked for a preview.
     const preview = (own: Plan) => (registry.commands.get(own.command) as ChangeCommand).preview(own);
     const changes = describePlanChanges({ preview }, request.plan, plan, (guest) =>
       planning.labelGuest(guest, person, request.place),
     );
     if (request.plan.at) {
-      const lines = ['the plan has changed since it was approved', ...newRisks, ...changes];
+      const lines = ['the plan has changed since it was approved', ...newDangers, ...changes];
       return refuseRun('changed', request, lines.join('\n'));
     }
     await this.#assertNotReplanningForever(request);
@@ -217,7 +217,7 @@ export class LastCheck {
       actor: request.actor,
       place: request.place,
       replaces: request,
-      note: [whyAskedAgain(request.plan, newRisks), ...changes].join('\n'),
+      note: [whyAskedAgain(request.plan, newDangers), ...changes].join('\n'),
     });
     if (refused)
       return fail('forbidden', { what: `Not run: ${titleInSentence(plan)}`, why: refused.why, next: 'ask an admin' });
@@ -338,9 +338,9 @@ const describeMissingVotes = (needs: readonly PolicyNeed[]): string =>
 const describeNewOwner = ({ requester }: RequestRecord, { id }: Person): string =>
   `the account that asked belonged to ${requester}, and now belongs to ${id}`;
 
-function whyAskedAgain(before: Plan, newRisks: readonly string[]): string {
+function whyAskedAgain(before: Plan, newDangers: readonly string[]): string {
   // On one line, the guests that one danger names would seem to be those of the next too.
-  if (newRisks.length > 0) return `new since the last plan: ${newRisks.join(before.members ? '\n' : '; ')}`;
+  if (newDangers.length > 0) return `new since the last plan: ${newDangers.join(before.members ? '\n' : '; ')}`;
   if (!before.guests) return 'the plan changed with an update of Bascule, so it must be approved again';
   return 'the plan changed, so it must be approved again';
 }

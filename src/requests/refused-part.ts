@@ -45,9 +45,9 @@ export function describeRefusedPart({
   const hasSameEffect = (other: ChangedGuest) =>
     other.vmid === guest.vmid || other.actions.some((effect) => effect.action === refused.action);
   const affected = guests.filter(hasSameEffect);
-  const theirRisks = risks.filter(({ vmid }) => affected.some((other) => other.vmid === vmid));
+  const theirDangers = risks.filter(({ vmid }) => affected.some((other) => other.vmid === vmid));
   // A danger that has a short form is the one that raises the risk, or says what to do about it.
-  const briefFirst = theirRisks.toSorted((a, b) => Number(a.brief === undefined) - Number(b.brief === undefined));
+  const briefFirst = theirDangers.toSorted((a, b) => Number(a.brief === undefined) - Number(b.brief === undefined));
   const dangers = [...new Set(briefFirst.map(({ brief, says }) => brief ?? says))];
 
   const visible = affected.filter(({ isHidden }) => !isHidden);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { BackupJob } from '../../src/core/cluster/cluster.ts';
-import { type Plan, riskKeys } from '../../src/core/plans/plan.ts';
+import { dangerKeys, type Plan } from '../../src/core/plans/plan.ts';
 import { planOf } from '../support/views/call-command.ts';
 import { backupJob, fourNodes, job, NOW, prunable } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
@@ -123,7 +123,7 @@ describe('a new rule', () => {
   test('needs no new approval because its job has run meanwhile', async () => {
     const previous = await shorter(withBackups([4, 3, 2, 1], own));
     const again = await shorter(withBackups([4, 3, 2, 1, -0.6], own), { previous, now: NOW + 86_400_000 });
-    expect(again.risks.flatMap(riskKeys)).toEqual(previous.risks.flatMap(riskKeys));
+    expect(again.risks.flatMap(dangerKeys)).toEqual(previous.risks.flatMap(dangerKeys));
     expect(again.intent).toEqual(previous.intent);
   });
 });

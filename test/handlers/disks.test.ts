@@ -109,11 +109,11 @@ describe('disk attach', () => {
   test('gives a VM as long to shut down as vm shutdown does, and says that HA then forces it off', async () => {
     const options = { vmid: '200', instead: 'scsi0' };
     const world = worldWithVm('running');
-    const lateRisk = async () =>
+    const lateDanger = async () =>
       (await planOf('disk attach', options, world)).risks.find(({ code }) => code === 'ha-shutdown-late')?.says;
-    expect(await lateRisk()).toBeUndefined();
+    expect(await lateDanger()).toBeUndefined();
     world.services = [{ sid: 'vm:200', node: 'ovh3', state: 'started' }];
-    expect(await lateRisk()).toMatch(/^HA waits 3 min .* stopped by force and loses unsaved data/);
+    expect(await lateDanger()).toMatch(/^HA waits 3 min .* stopped by force and loses unsaved data/);
   });
 
   test('refuses to exchange a disk of a paused VM, which cannot shut down', async () => {

@@ -4,7 +4,7 @@ import type { PlanPreview } from '../../src/core/commands/command.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import type { PolicyNeed } from '../../src/core/people/policy.ts';
-import type { RiskCode } from '../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import { LEFT_ALONE } from '../../src/core/plans/own-work.ts';
 import type { Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RequestRecord, StepRecord } from '../../src/core/plans/request.ts';
@@ -58,7 +58,7 @@ const row = (name: string, state: StepRecord['state'], more: Partial<StepRecord>
 const planOf = (...steps: PlannedStep[]) => ({ plan: { steps } });
 /** A stored plan may have any code. */
 const risks = (...codes: string[]) => ({
-  plan: { risks: codes.map((code) => ({ code: code as RiskCode, says: code })) },
+  plan: { risks: codes.map((code) => ({ code: code as PlanDangerCode, says: code })) },
 });
 const previews = (card: Partial<PlanPreview>) => ({
   command: { preview: () => ({ title: 'Plan', tone: 'plain', ...card }) },

@@ -1,7 +1,7 @@
 import type { OtherOwner } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -54,7 +54,7 @@ export async function clusterForNotes(vmid: number, reader: ClusterReader): Prom
 export const describeUnknownOwner = ({ storage }: Backup): string =>
   `the newest on ${storage} may be of another cluster's guest`;
 
-export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
+export function damagedBackupDangers(backup: Backup): readonly PlanDanger[] {
   if (isIntactBackup(backup)) return [];
   if (backup.isUnproven)
     return [{ code: 'damaged-backup', says: `This backup may be damaged. ${describeLostChunks(backup.storage)}` }];
@@ -65,10 +65,10 @@ export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
 export const hasLostChunks = async (storage: string, reader: ClusterReader): Promise<boolean> =>
   (await reader.storagesWithLostChunks?.())?.includes(storage) ?? false;
 
-export const incompleteBackupRisks = ({ skipped }: Backup): readonly PlanRisk[] =>
+export const incompleteBackupDangers = ({ skipped }: Backup): readonly PlanDanger[] =>
   skipped ? [{ code: 'damaged-backup', says: describeSkippedFiles(skipped) }] : [];
 
-export function otherOwnerRisks({ owner, vmid }: Backup): readonly PlanRisk[] {
+export function otherOwnerDangers({ owner, vmid }: Backup): readonly PlanDanger[] {
   if (!owner) return [];
   const says =
     owner === 'another-cluster'

@@ -4,7 +4,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { findSelectedGuests } from '../../../src/core/commands/guest-selection.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { backupJobLock } from '../../../src/core/plans/lock-names.ts';
-import { isNodeCall, type PlannedStep, type PlanRisk, type PlanTarget } from '../../../src/core/plans/plan.ts';
+import { isNodeCall, type PlanDanger, type PlannedStep, type PlanTarget } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -71,7 +71,7 @@ export async function planBackupCover(
     },
     guards: [`backup-job:${job.id}`],
     observations: describeChoice(job, jobs, joining),
-    risks: joiningRisks(job, joining),
+    risks: joiningDangers(job, joining),
     forSome,
     steps: [step],
     locks: [backupJobLock(reader.name, job.id)],
@@ -150,7 +150,7 @@ function addToJobStep(
   return joinBackupJobStep(job, vmids, context, what);
 }
 
-function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly PlanRisk[] {
+function joiningDangers(job: BackupJob, joining: readonly Guest[]): readonly PlanDanger[] {
   if (job.pool !== undefined)
     return [
       {

@@ -2,7 +2,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
@@ -13,7 +13,7 @@ interface JobStorage {
   readonly storage: string;
   readonly keep: BackupRetention;
   readonly facts: readonly Fact[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 const DEFAULT_RETENTION: BackupRetention = { daily: 7, weekly: 4 };
@@ -42,7 +42,7 @@ export async function chooseJobStorage(
   for (const [node, storages] of byNode)
     assertRoomForBackup(pickBackupStorage(chosen.id, [], storages, node, what), undefined, node, what);
 
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   const unread = nodes.filter((node) => !byNode.has(node));
   if (unread.length > 0)
     risks.push({ code: 'storage-unknown', says: `Whether ${unread.join(', ')} can write to ${chosen.id} is unknown.` });

@@ -2,7 +2,7 @@ import { DAY, HOUR, toMs, toSeconds } from '../../../src/core/basics/time-units.
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { CommandContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { longestGapBetweenRuns, scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
 import { formatDateAndTime, formatWholeDuration } from '../../../src/core/text/format.ts';
 
@@ -14,7 +14,7 @@ export function forecastJobRuns(
   schedule: string,
   { clock, zone }: Pick<CommandContext, 'clock' | 'zone'>,
   what: string,
-): { readonly fact: Fact; readonly risks: readonly PlanRisk[] } {
+): { readonly fact: Fact; readonly risks: readonly PlanDanger[] } {
   const next = 'give one that repeats, such as schedule:02:30 or schedule:"sat 02:30"';
   if (/\b\d{4}\b/.test(schedule))
     fail('bad-input', { what, why: `${schedule} names a year, and after it no backup would be made`, next });
@@ -30,7 +30,7 @@ export function forecastJobRuns(
   return { fact, risks: [{ code: 'runs-often', says }] };
 }
 
-export function rarerRunsRisks(before: string, after: string): readonly PlanRisk[] {
+export function rarerRunsDangers(before: string, after: string): readonly PlanDanger[] {
   const [oldGap, newGap] = [longestGapBetweenRuns(before), longestGapBetweenRuns(after)];
   if (newGap <= oldGap) return [];
   const says = `Up to ${formatWholeDuration(newGap)} can pass without a backup, instead of ${formatWholeDuration(oldGap)}.`;

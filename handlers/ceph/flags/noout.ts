@@ -3,7 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { nooutCommand, setNooutStep } from '../../../src/core/operations/ceph-noout.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
-import type { NodeCall, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { NodeCall, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/store/kept-records.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
@@ -53,7 +53,7 @@ async function callThroughNode(on: boolean, context: PlanContext, what: string) 
 }
 
 /** Returns the reason why a person must decide whether noout is unset, if there is one. */
-export function riskOfUnsettingNoout(ceph: CephSummary | undefined): PlanRisk | undefined {
+export function dangerOfUnsettingNoout(ceph: CephSummary | undefined): PlanDanger | undefined {
   if (ceph?.noout === undefined)
     return { code: 'ceph-unknown', says: `${NO_CEPH}. If other nodes have, run there: ${nooutCommand(false)}` };
   if (!ceph.noout || ceph.disksDown === 0) return undefined;

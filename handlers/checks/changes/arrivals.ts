@@ -13,12 +13,12 @@ import {
 import { judgeMigrationTarget } from '../../guest/migration/targets.ts';
 import { checkCanBeCreatedOn, type GuestToCreate, withoutHookScript } from '../../guest/placement/new-guest.ts';
 import {
+  dangerVerdict,
   mergeVerdicts,
   NO_OBJECTION,
   obstacleKind,
-  obstaclesAsRisk,
+  obstaclesAsDanger,
   type PlacementVerdict,
-  riskVerdict,
 } from '../../guest/placement/verdict.ts';
 
 /** These functions answer "Can it run there?" for each way in which a plan puts a guest on a node. */
@@ -54,7 +54,7 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
   return mergeVerdicts([
     { against: remaining.filter((obstacle) => BLOCKS_HA_MOVE.has(obstacleKind(obstacle))), risks },
     ...failingMove.map(({ why }) =>
-      riskVerdict('move-may-fail', `HA may fail to move the guest to ${node.name}: ${why}.`),
+      dangerVerdict('move-may-fail', `HA may fail to move the guest to ${node.name}: ${why}.`),
     ),
   ]);
 }
@@ -105,17 +105,20 @@ export async function judgeRecoveredGuest(
     return (await checkCanBeRecoveredOn([target], guest, lost, context.everything)).get(target) ?? NO_OBJECTION;
   });
   if ('failed' in verdict)
-    return riskVerdict('may-not-start', `Whether the guest can run on ${target} cannot be checked: ${verdict.failed}.`);
+    return dangerVerdict(
+      'may-not-start',
+      `Whether the guest can run on ${target} cannot be checked: ${verdict.failed}.`,
+    );
   const { against, risks } = verdict.value;
   const nodeBound = against.filter(
     (obstacle) => obstacleKind(obstacle) === 'mount' || obstacleKind(obstacle) === 'device',
   );
   return mergeVerdicts([
     ...nodeBound.map(({ why }) =>
-      riskVerdict('tied-to-node', `${why}: without the same on ${target}, the guest does not start.`),
+      dangerVerdict('tied-to-node', `${why}: without the same on ${target}, the guest does not start.`),
     ),
-    ...risks.map(({ code, says }) => riskVerdict(code === 'devices' ? 'tied-to-node' : code, says)),
-    obstaclesAsRisk(
+    ...risks.map(({ code, says }) => dangerVerdict(code === 'devices' ? 'tied-to-node' : code, says)),
+    obstaclesAsDanger(
       against.filter((obstacle) => !nodeBound.includes(obstacle)),
       target,
     ),
@@ -136,7 +139,7 @@ async function checkNodeProgramVersion(
   const reportsSettings = await attempt(() => nodes.reportsNodeTies(node));
   if ('failed' in reportsSettings || reportsSettings.value) return NO_OBJECTION;
   const says = `The guest’s ${UNREPORTED_SETTINGS[type]} could not be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
-  return riskVerdict('ties-unread', says);
+  return dangerVerdict('ties-unread', says);
 }
 
 export async function judgeCreatedGuest(
@@ -159,7 +162,7 @@ export async function judgeCreatedGuest(
   const allNodes = (await everything.nodes()).map(({ name }) => name);
   const elsewhere = [...(await checkCanBeCreatedOn(allNodes, toCreate, everything)).values()];
   if (elsewhere.some((other) => other.against.length === 0)) return verdict;
-  return mergeVerdicts([{ against: [], risks }, obstaclesAsRisk(against, node)]);
+  return mergeVerdicts([{ against: [], risks }, obstaclesAsDanger(against, node)]);
 }
 
 async function archivedSetup(

@@ -3,7 +3,7 @@ import { MIB } from '../../../src/core/basics/byte-units.ts';
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { bytesForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
 import { planDiskMove } from '../../guest/migration/disks.ts';
@@ -22,7 +22,7 @@ export interface Demand {
   /** It counts against all the memory of the node, and not against what is free. */
   readonly ofTotal?: true;
   /** The danger if it does not fit. Without one, that is refused. */
-  readonly risk?: RiskCode;
+  readonly risk?: PlanDangerCode;
 }
 
 export const DEMANDING_KINDS = ['start', 'move', 'configure', 'resize-disk', 'back-up', 'replication'] as const;

@@ -1,7 +1,7 @@
 import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 
 /** Returns the guests of these changes, each once. Those that the run makes do not exist yet, and are left out. */
 export function guestsOfChanges(changes: readonly GuestChange[], context: CheckContext): readonly Guest[] {
@@ -22,12 +22,12 @@ export function refusalTitleFor(guest: Guest, { label, plan, what }: CheckContex
 }
 
 /** Ties risks to a guest. Where the plan is not about it alone they name it, and of a hidden one they show no details. */
-export function attributeRisksToGuest(
+export function attributeDangersToGuest(
   guest: Guest,
-  risks: readonly PlanRisk[],
+  risks: readonly PlanDanger[],
   isVisible: boolean,
   { label, plan }: CheckContext,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const { vmid } = guest;
   return risks.map(({ code, says }) => {
     if (!isVisible) return { code, vmid, says: 'A guest that you may not see may not run as before on its new node.' };

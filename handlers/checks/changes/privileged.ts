@@ -2,12 +2,12 @@ import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster/guests.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { countsAsPrivileged } from '../../../src/core/node-program/privileged-containers.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 
 export const ROOT_ON_NODE = 'root in it can become root on its node, and reach every guest there';
 
 /** Gives the danger of root in this guest, unless it is a VM or known to be unprivileged. */
-export async function privilegedRootRisks(guest: Guest, context: CheckContext): Promise<readonly PlanRisk[]> {
+export async function privilegedRootDangers(guest: Guest, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { type, vmid } = guest;
   if (type !== 'lxc') return [];
   // A guest that only shares a restored file has not been read yet.

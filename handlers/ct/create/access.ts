@@ -1,15 +1,15 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type PlannedStep, type PlanRisk } from '../../../src/core/plans/plan.ts';
+import { isNodeCall, type PlanDanger, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { durationAsTyped, noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
+import { durationAsTyped, noExpiryDangers, requireTimeLimit } from '../../options/time-limits.ts';
 import {
   describeGithubKey,
   fetchLinkedKeys,
-  githubKeyRisks,
+  githubKeyDangers,
   requireLinkedPerson,
 } from '../../ssh/github/linked-people.ts';
 import {
@@ -53,7 +53,7 @@ export interface InitialAccess {
   readonly jump?: { readonly node: string; readonly account: string; readonly host: string; readonly port: number };
   /** The recorded grants of this cluster. One with the new container's vmid is of a destroyed guest, and is replaced. */
   readonly oldGrants: readonly Grant[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 /** The code of the danger that people get access, but not yet via the jump host. */
@@ -81,9 +81,9 @@ export async function resolveInitialAccess(
       next: `an admin gives it access: bascule init --ssh`,
     });
   const people: InitialUser[] = [];
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   for (const typed of request.person) {
-    const { newcomer, risks: risksOfKeys } = await resolveInitialUser(typed, context, what);
+    const { newcomer, risks: dangersOfKeys } = await resolveInitialUser(typed, context, what);
     const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
     if (duplicate?.id === newcomer.id) continue;
     if (duplicate) {
@@ -94,11 +94,11 @@ export async function resolveInitialAccess(
       });
     }
     people.push(newcomer);
-    risks.push(...risksOfKeys);
+    risks.push(...dangersOfKeys);
   }
   const grants = await readRecords(context.kept, GRANT_RECORDS, grantSchema);
   const oldGrants = grants.filter(({ cluster }) => cluster === context.reader.name);
-  risks.push(...sudoRisks(people, sudo), ...noExpiryRisks(timeLimit));
+  risks.push(...sudoDangers(people, sudo), ...noExpiryDangers(timeLimit));
   if (defaults.ssh.jump && !jump) {
     const says = `The jump host needs the container’s address, which is not known yet. Once it has one, give access via the jump host with ${context.root}ssh grant.`;
     risks.push({ code: JUMP_LATER, says });
@@ -110,7 +110,7 @@ export async function resolveInitialUser(
   typed: string,
   context: PlanContext,
   what: string,
-): Promise<{ readonly newcomer: InitialUser; readonly risks: readonly PlanRisk[] }> {
+): Promise<{ readonly newcomer: InitialUser; readonly risks: readonly PlanDanger[] }> {
   const person = await requireLinkedPerson(typed, context, what);
   const github = await fetchLinkedKeys(person, context.github, what);
   const { refused } = github;
@@ -124,7 +124,7 @@ export async function resolveInitialUser(
     fingerprints: github.keys.map(({ fingerprint }) => fingerprint),
     keys: github.keys.map(describeGithubKey),
   };
-  const risks = [...githubKeyRisks(github)];
+  const risks = [...githubKeyDangers(github)];
   if (refused.length > 0) {
     const reasons = [...new Set(refused.map(({ why }) => why))].join('; ');
     const says = `${countOf(refused.length, 'key')} of ${github.login} will not work: ${reasons}.`;
@@ -133,7 +133,7 @@ export async function resolveInitialUser(
   return { newcomer, risks };
 }
 
-function sudoRisks(people: readonly InitialUser[], sudo: boolean): readonly PlanRisk[] {
+function sudoDangers(people: readonly InitialUser[], sudo: boolean): readonly PlanDanger[] {
   if (!sudo) return [];
   return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may become root in the container.` }];
 }

@@ -1,5 +1,5 @@
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { gatewayOnNode } from '../../../src/core/site/address-rule.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -13,7 +13,7 @@ export interface CheckedLink {
   /** The bridge, as the node spells it. */
   readonly bridge: string;
   /** The dangers of its VLAN tag. A plan gets them from the check `can-run-there`. */
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 export async function requireBridgeOn(

@@ -2,7 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type AllowedMount, isFaultOfMounts } from '../../../src/core/node-program/node-allowances.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
-import { type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { type PlanDanger, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ContainerDisks } from '../../options/disks.ts';
@@ -78,10 +78,10 @@ export function mountStep(
   );
 }
 
-export function mountRisks({ bindMount, node, needsNoReplica, replicateTo }: CtCreateIntent): readonly PlanRisk[] {
+export function mountDangers({ bindMount, node, needsNoReplica, replicateTo }: CtCreateIntent): readonly PlanDanger[] {
   if (!bindMount) return [];
   const { path, readOnly, shared, source } = bindMount;
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     {
       code: 'node-folder',
       says: `The container gets ${source} of ${node} at ${path}, ${readOnly ? 'read-only' : 'with write access'}. This data is in no snapshot, replica or backup of the container.`,

@@ -10,7 +10,7 @@ import {
   parseIpAddress,
   parseIpInNetwork,
 } from '../../../src/core/network/ip-addresses.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
@@ -32,11 +32,11 @@ import {
 const DEFAULT_RULE = '10.1.0.{vmid}/24';
 
 interface Findings {
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly observations: readonly Fact[];
 }
 
-export async function findNetworkRisks(
+export async function findNetworkDangers(
   network: ContainerNetwork,
   node: string,
   taken: TakenAddresses,
@@ -45,7 +45,7 @@ export async function findNetworkRisks(
   const families = [network.ipv4, network.ipv6];
   const link = { node, bridge: network.bridge, vlan: network.vlan };
   const fits = await Promise.all(families.map((chosen) => checkAddressFits(chosen, link, taken, context)));
-  const risks = [...fits.flatMap((fit) => fit.risks), ...families.flatMap(gatewayRisks)];
+  const risks = [...fits.flatMap((fit) => fit.risks), ...families.flatMap(gatewayDangers)];
   if (network.isElsewhere) {
     const says = `This guest will be on ${describeLink(network)}. New guests are usually on ${describeLink(context.defaults.ct)}.`;
     risks.push({ code: 'other-network', says });
@@ -61,7 +61,7 @@ export async function findNetworkRisks(
     const says = `The interfaces of ${name} cannot be read: it may already use ${ips.join(' or ')}.`;
     risks.push({ code: `addresses-unread:${name}`, says });
   }
-  risks.push(...oldRouteRisks(ips, taken));
+  risks.push(...oldRouteDangers(ips, taken));
   const usesRange = families.some(({ rule }) => rule.kind === 'range');
   if (usesRange && !(await tokenHasPrivilege(context, 'VM.Audit', '/vms'))) {
     const says = `The bot's token does not see all guests: one of the others may already use ${ips.join(' or ')}.`;
@@ -70,7 +70,7 @@ export async function findNetworkRisks(
   return { risks, observations: fits.flatMap((fit) => fit.observations) };
 }
 
-function oldRouteRisks(ips: readonly string[], { routed }: TakenAddresses): readonly PlanRisk[] {
+function oldRouteDangers(ips: readonly string[], { routed }: TakenAddresses): readonly PlanDanger[] {
   if (!routed) return [];
   const sentences = ips.flatMap((ip) => {
     const found: string[] = [];
@@ -83,7 +83,7 @@ function oldRouteRisks(ips: readonly string[], { routed }: TakenAddresses): read
   return sentences.length > 0 ? [{ code: 'address-still-routed', says: sentences.join(' ') }] : [];
 }
 
-function gatewayRisks({ fixed, gateway }: ChosenAddress): readonly PlanRisk[] {
+function gatewayDangers({ fixed, gateway }: ChosenAddress): readonly PlanDanger[] {
   const router = parseIpAddress(gateway ?? '');
   if (!fixed || !gateway || isInSameNetwork(fixed, gateway)) return [];
   if (router?.family === 6 && isLinkLocalIp(router)) return [];

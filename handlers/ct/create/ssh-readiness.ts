@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { SSH_NEEDS, type SshNeed } from '../../../src/core/node-program/guest-logins.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { SSH_PORT } from '../../ssh/grants/key-lines.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from '../../ssh/grants/prepare-step.ts';
@@ -24,7 +24,7 @@ export interface TemplateReadiness {
   readonly install: readonly SshNeed[];
   /** Whether the template is known to lack something that this access needs. */
   readonly isLacking: boolean;
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 /** Throws conflict if the template lacks something, and neither the node nor a script can install it. */

@@ -1,7 +1,7 @@
 import type { GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { diskContentType, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
@@ -100,7 +100,7 @@ export function requireDiskStorage(
 export const LIFTS_PROTECTION_LINE =
   'The guest’s protection is switched off for this change, as Proxmox requires, and then on again.';
 
-export const NOT_BACKED_UP_RISK: PlanRisk = {
+export const NOT_BACKED_UP_DANGER: PlanDanger = {
   code: 'not-backed-up',
   says: 'No backup will hold what is on this disk.',
 };

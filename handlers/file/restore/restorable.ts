@@ -30,7 +30,7 @@ import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContai
 
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
-export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerRisks' | 'backup'> {
+export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerDangers' | 'backup'> {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: ArchivedVersion['archive'];
@@ -94,9 +94,9 @@ export async function findRestorableVersion(
       why: 'That is the current version',
       next: 'choose an older one: {root}file versions lists them',
     });
-  const { ownerRisks, backup } = picked;
+  const { ownerDangers, backup } = picked;
   if (picked.source === 'backup' && picked.inVm)
-    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerRisks, backup };
+    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerDangers, backup };
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   // The node would refuse a locked container too, but only after a whole vzdump file was read.
   const lock = await findLockObstacle(guest, context);
@@ -124,7 +124,7 @@ export async function findRestorableVersion(
       : await resolveVersion(picked, ownVersions, guest, path, what, context);
   // A snapshot that has to be opened serves one call at a time, and the dry run would give up waiting for it.
   if (isOpened) await found.weight;
-  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks, backup };
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerDangers, backup };
 }
 
 /** The dry run needs these answers too, and they do not depend on the versions that the container's node lists. */

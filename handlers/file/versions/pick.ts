@@ -1,12 +1,12 @@
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
-import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
+import { otherOwnerDangers } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
 import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
 import { meansServerBackup, refuseOtherSource } from '../vm/alternatives.ts';
@@ -29,7 +29,7 @@ import { listVzdumpFiles, unlistedStorageLines } from './vzdump-files.ts';
 /** Which version somebody means with `from:`. The source `backup` is a Backup Server. */
 export type PickedVersion = VersionPlace & {
   /** They are there where a backup was named that may be of another cluster's guest. */
-  readonly ownerRisks?: readonly PlanRisk[];
+  readonly ownerDangers?: readonly PlanDanger[];
   readonly backup?: Backup | undefined;
 };
 
@@ -95,9 +95,9 @@ async function pickVmVersion(
   }
   if (!meansServerBackup(from)) return refuseOtherSource(guest, path, from, what, context);
   const backup = await requireBackup(guest, splitFileSystem(from).backup, what, context);
-  const ownerRisks = await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
+  const ownerDangers = await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
   const inVm = await openFileInVmBackup({ guest, backup, path, from, what }, context);
-  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm, ownerRisks, backup };
+  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm, ownerDangers, backup };
 }
 
 async function requireBackup(guest: Guest, wanted: string, what: string, context: FileReadContext): Promise<Backup> {
@@ -135,10 +135,10 @@ async function pickBackup(
   const backup = await requireBackup(guest, wanted, what, context);
   // Both are asked side by side, but whose backup it is counts first.
   const search = isVzdumpFile(backup.volid) ? undefined : awaitLater(findVersionInBackup(guest, backup, path, context));
-  const ownerRisks = await assertBackupOfGuest(guest, backup, wanted, what, context);
-  if (!search) return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks, backup };
+  const ownerDangers = await assertBackupOfGuest(guest, backup, wanted, what, context);
+  if (!search) return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerDangers, backup };
   const version = await search;
-  if (version) return { source: 'backup', version, ownerRisks, backup };
+  if (version) return { source: 'backup', version, ownerDangers, backup };
   return fail('not-found', {
     what,
     why: `${backupVersionName(backup)} does not hold ${displayPath(path)}`,
@@ -153,7 +153,7 @@ async function assertBackupOfGuest(
   wanted: string,
   what: string,
   { reader }: FileReadContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
   const isSame = owner.pveIdentity && hasSameUid(owner, await reader.guestDetail(guest));
   if (isSame) return [];
@@ -162,7 +162,7 @@ async function assertBackupOfGuest(
   const { mac } = await reader.guestDetail(guest);
   if (isSame === undefined && mac !== undefined && mac === owner.mac) return [];
   // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
-  if (hasItsName && wanted === backup.volid) return otherOwnerRisks(backup);
+  if (hasItsName && wanted === backup.volid) return otherOwnerDangers(backup);
   if (backup.owner)
     fail('changed', {
       what,

@@ -8,7 +8,7 @@ import { CONFIGURE_GUEST } from '../../../src/core/operations/guest/config.ts';
 import { DESTROY_GUEST, destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
 import { deleteReplicaStep } from '../../../src/core/operations/replication.ts';
-import type { GuestType, Plan, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { GuestType, Plan, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
@@ -156,12 +156,12 @@ async function planDestroy(
   let backupsStay = 'failed' in backups || !hasNone(backups.value);
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (service) risks.push({ code: 'ha-managed', says: 'The guest is removed from HA as well.' });
   risks.push(
-    ...replicaRisks(ownJobs, leavesReplicas),
-    ...notInBackupRisks(detail),
-    ...backupAgeRisks(answerOf(backups), now),
+    ...replicaDangers(ownJobs, leavesReplicas),
+    ...notInBackupDangers(detail),
+    ...backupAgeDangers(answerOf(backups), now),
   );
   const steps: PlannedStep[] = [];
   if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, cardTextAsString(leaveHint))));
@@ -274,14 +274,14 @@ function assertReplicasReachable(
   });
 }
 
-function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly PlanRisk[] {
+function replicaDangers(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly PlanDanger[] {
   if (jobs.length === 0) return [];
   const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
   if (leavesReplicas) return [{ code: 'replica-stays', says: `The replica on ${targets} stays: delete it by hand.` }];
   return [{ code: 'replicated', says: `The replica on ${targets} is deleted first, which takes a few minutes.` }];
 }
 
-function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
+function notInBackupDangers(detail: GuestDetail): readonly PlanDanger[] {
   const disks = volumesNotBackedUp(volumesDeletedWithGuest(detail));
   if (disks.length === 0) return [];
   return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
@@ -291,7 +291,7 @@ function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
 const RECENT_SECONDS = 26 * HOUR;
 
 /** `backups` is undefined where they could not be read. */
-function backupAgeRisks(read: GuestBackups | undefined, now: number): readonly PlanRisk[] {
+function backupAgeDangers(read: GuestBackups | undefined, now: number): readonly PlanDanger[] {
   const code = 'no-recent-backup';
   if (!read) return [{ code, says: 'Whether there is a backup is unknown.' }];
   const { backups, unread } = read;

@@ -12,7 +12,7 @@ import {
   haStartsGuestsOn,
   nodesAvailableToHa,
 } from '../../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { whyNodesAreFixed } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
@@ -123,7 +123,7 @@ function keepApartObstacles({ apart }: HaPlacement, node: string, facts: HaFacts
 }
 
 /** Names what HA does of its own accord after such a move. */
-export function haSideEffectRisks(guest: GuestDetail, node: Node, facts: HaFacts): readonly PlanRisk[] {
+export function haSideEffectDangers(guest: GuestDetail, node: Node, facts: HaFacts): readonly PlanDanger[] {
   const home = haRulesOf(guest, facts);
   if (!home) return [];
   if (home.unknown) return [{ code: 'ha-unknown', says: `HA may refuse this move or undo it: ${home.unknown}.` }];
@@ -135,7 +135,7 @@ export function haSideEffectRisks(guest: GuestDetail, node: Node, facts: HaFacts
     haMovesBecause(haMoveTo(view, guest.vmid, other, node.name), ...reasons);
   const away = facts.nodes.filter((other) => !haStartsGuestsOn(other)).map(({ name }) => name);
   const returning = away.filter((other) => isDrawnTo(other, 'failback', 'maintenance')).join(' or ');
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (others.length > 0) {
     risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with this guest.` });
   }

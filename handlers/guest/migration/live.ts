@@ -2,7 +2,7 @@ import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { isMemoryEncryption, localDeviceObstacle } from '../placement/hardware.ts';
-import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from '../placement/verdict.ts';
+import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';
 
 /** These checks find what keeps a VM from moving, above all while it runs (qemu-server 9.2, source). */
@@ -38,7 +38,7 @@ export function checkProcessor(guest: GuestDetail, node: string, { processors }:
   const [here, there] = [processors.get(guest.node), processors.get(node)];
   const type = `The VM’s CPU type is "${guest.cpuType ?? 'host'}"`;
   if (here === undefined || there === undefined)
-    return riskVerdict(
+    return dangerVerdict(
       'processor-unknown',
       `${type}. If ${node} has another processor than ${guest.node}, the VM may crash.`,
     );

@@ -1,20 +1,20 @@
 import type { GuestDetail, Node } from '../../../src/core/cluster/cluster.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { naturalOrder } from '../../../src/core/text/order.ts';
 import { arrivingRestarted, arrivingUnchanged, mappedDeviceLookup } from '../placement/arrival.ts';
 import { checkCanRunOn } from '../placement/can-run.ts';
 import { freeMemoryOf } from '../placement/hardware.ts';
 import { TOO_OLD_REASON, tooOldObstacle } from '../placement/identity.ts';
 import {
+  dangerVerdict,
   mergeVerdicts,
   NO_OBJECTION,
   obstacleVerdict,
   type PlacementVerdict,
-  riskVerdict,
 } from '../placement/verdict.ts';
 import { NO_DISKS_TO_MOVE, planDiskMove } from './disks.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
-import { haObstacles, haPreferenceFor, haSideEffectRisks } from './ha.ts';
+import { haObstacles, haPreferenceFor, haSideEffectDangers } from './ha.ts';
 import { checkProcessor, checkVmDevices, migratesLive } from './live.ts';
 
 /**
@@ -48,7 +48,7 @@ export function migrationTargets(guest: GuestDetail, facts: MigrationFacts): rea
 export const isBetterForBackups = ({ backupHarm }: MigrationTarget, targets: readonly MigrationTarget[]): boolean =>
   targets.some((other) => other.against.length === 0 && other.backupHarm > backupHarm);
 
-const UNSURE_START_CODES = new Set<RiskCode>(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
+const UNSURE_START_CODES = new Set<PlanDangerCode>(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
 
 /** The first rank that differs decides. */
 function compareRanks(ranks: readonly number[], others: readonly number[]): number {
@@ -69,7 +69,7 @@ export function judgeMigrationTarget(node: Node, guest: GuestDetail, facts: Migr
       ...obstacleVerdict('offline', `${name} is offline`, 'wait until it is back'),
     };
   const disks = planDiskMove(guest, name, facts);
-  const ha = { against: haObstacles(guest, node, facts), risks: haSideEffectRisks(guest, node, facts) };
+  const ha = { against: haObstacles(guest, node, facts), risks: haSideEffectDangers(guest, node, facts) };
   const verdict = mergeVerdicts([
     ha,
     ha.against.length > 0 ? NO_OBJECTION : checkNotEmptied(name, facts),
@@ -96,10 +96,10 @@ function checkStartThere(guest: GuestDetail, node: Node, facts: MigrationFacts):
   const now = checkCanRunOn({ ...arrivingUnchanged(guest, true), mappedOn }, node, facts);
   if (!guest.next) return now;
   const later = checkCanRunOn({ ...arrivingRestarted(guest, false), mappedOn }, node, facts);
-  const nextStartRisks = later.against.map(({ why }) =>
-    riskVerdict('next-start', `With its pending settings, the guest will fail to start there: ${why}.`),
+  const nextStartDangers = later.against.map(({ why }) =>
+    dangerVerdict('next-start', `With its pending settings, the guest will fail to start there: ${why}.`),
   );
-  return mergeVerdicts([now, { against: [], risks: later.risks }, ...nextStartRisks]);
+  return mergeVerdicts([now, { against: [], risks: later.risks }, ...nextStartDangers]);
 }
 
 /** Proxmox also knows the storages that only a snapshot or a saved state of the VM lies on. */

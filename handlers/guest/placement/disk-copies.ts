@@ -4,7 +4,7 @@ import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { mergeVerdicts, NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, mergeVerdicts, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
 /** Whether disks can be copied to another node. Proxmox checks this before neither a migration nor a replication. */
 
@@ -55,7 +55,7 @@ function judgeLinkedClone(disk: Volume, { node, hasBaseOf }: CopyTarget): Placem
   if (hasBase) return NO_OBJECTION;
   if (hasBase === undefined) {
     const says = `${volid} is a linked clone, and the template's disk ${base} was not seen on ${node}. Every run fails unless the template is replicated there first.`;
-    return riskVerdict('linked-clone', says);
+    return dangerVerdict('linked-clone', says);
   }
   const [, template = ''] = base.split('-');
   return obstacleVerdict(
@@ -71,7 +71,7 @@ function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storag
   // A storage that is missing or not active is an obstacle of its own.
   if (!there || needs === 0) return NO_OBJECTION;
   if (there.free === undefined) {
-    return riskVerdict('room-unknown', `Whether the disks fit on ${storage} of ${node} is not known.`);
+    return dangerVerdict('room-unknown', `Whether the disks fit on ${storage} of ${node} is not known.`);
   }
   if (needs <= there.free) return NO_OBJECTION;
   const room = `${storage} of ${node} has ${formatBytes(there.free)} free`;
@@ -84,13 +84,13 @@ function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storag
     );
   }
   const says = `The copy may not fit: the disks can hold ${formatBytes(needs)}, and ${room}. If that storage fills up, the guests on it stop working.`;
-  return riskVerdict('copy-may-not-fit', says);
+  return dangerVerdict('copy-may-not-fit', says);
 }
 
 function judgeUnknownSizes(keys: readonly string[], node: string): PlacementVerdict {
   if (keys.length === 0) return NO_OBJECTION;
   const says = `The size of ${keys.join(' and ')} is unknown: the copy may take hours, or fill the storage of ${node}.`;
-  return riskVerdict('size-unknown', says);
+  return dangerVerdict('size-unknown', says);
 }
 
 /** Proxmox reports how much a disk holds only for the root disk of a running container. */

@@ -4,7 +4,7 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import type { ArrivingGuest } from './arrival.ts';
 import type { NodeEquipment } from './equipment.ts';
-import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
 /** A node reads snippets and ISO images when it starts a guest, and nothing takes them along to another node. */
 
@@ -61,7 +61,7 @@ function checkFile(file: StartFile, node: string, equipment: NodeEquipment): Pla
   const lacksStorage = storages !== undefined && holder === undefined;
   const lacksFile = listed !== undefined && wouldBeListed(file, equipment);
   if (!lacksStorage && !lacksFile)
-    return riskVerdict(
+    return dangerVerdict(
       kind,
       `Without ${volid} on ${node} it does not start, and the bot cannot see whether it is there.`,
     );

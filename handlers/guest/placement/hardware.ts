@@ -1,7 +1,7 @@
 import type { Node, PassthroughDevice } from '../../../src/core/cluster/cluster.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import type { ArrivingGuest } from './arrival.ts';
-import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
 /** These checks cover devices, cores and memory (qemu-server 9.2 and pve-container 6.1, source). */
 
@@ -22,14 +22,14 @@ export function checkDevices(
     const { key, mapping } = device;
     if (mapping === undefined && type === 'qemu' && key.startsWith('hostpci')) return localDeviceObstacle(device, from);
     if (mapping === undefined)
-      return riskVerdict(
+      return dangerVerdict(
         'devices',
         `The guest uses ${key} of ${from}. If ${node} has no such device, it does not start there.`,
       );
     const isMapped = mappedOn?.(key, node);
     if (isMapped) return NO_OBJECTION;
     if (isMapped === undefined)
-      return riskVerdict(
+      return dangerVerdict(
         'devices',
         `The guest uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`,
       );
@@ -67,7 +67,7 @@ export function checkMemory({ type, memoryTotal = 0, memoryNow }: ArrivingGuest,
     return obstacleVerdict('memory', why, `free memory on ${name}`);
   }
   if (memoryTotal <= free) return NO_OBJECTION;
-  return riskVerdict(
+  return dangerVerdict(
     'memory-tight',
     `${name} has ${formatBytes(free)} of memory free, and it may use up to ${formatBytes(memoryTotal)}.`,
   );

@@ -3,7 +3,7 @@ import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { aclGranteeOptions, hasPrivilegeOnPath, type TokenPrivileges } from '../../../src/core/pve/token-privileges.ts';
 import type { ArrivingGuest } from './arrival.ts';
 import type { NodeEquipment } from './equipment.ts';
-import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
 /**
  * These checks cover bridges and the vnets of SDN. A guest does not start without its own, even if the link is down.
@@ -28,7 +28,7 @@ export function checkBridges(
       );
     }
     const reason = nodeBridges ? 'the bot cannot see it on any node' : `${node} does not tell`;
-    return riskVerdict('bridge-unknown', `Without the bridge ${bridge} on ${node} it does not start, and ${reason}.`);
+    return dangerVerdict('bridge-unknown', `Without the bridge ${bridge} on ${node} it does not start, and ${reason}.`);
   });
 }
 

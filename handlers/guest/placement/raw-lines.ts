@@ -1,6 +1,6 @@
 import type { RawLxcLine } from '../../../src/core/cluster/cluster.ts';
 import type { ArrivingGuest } from './arrival.ts';
-import { type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, type PlacementVerdict } from './verdict.ts';
 
 /**
  * The raw `lxc.*` lines of a container may use things of its node. No call of Proxmox says whether another has them.
@@ -27,7 +27,7 @@ export function checkRawLines({ setup, from }: ArrivingGuest, node: string): rea
   if (lines.some(mapsOwnIds)) {
     warnings.push(`The container has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`);
   }
-  return warnings.map((says) => riskVerdict('tied-to-node', says));
+  return warnings.map((says) => dangerVerdict('tied-to-node', says));
 }
 
 interface NodeDependency {

@@ -1,13 +1,13 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 
 /** What speaks against a guest on a node. */
 export interface PlacementVerdict {
   /** The guest can go there if this is empty. */
   readonly against: readonly PlacementObstacle[];
   /** What may go wrong there, and what cannot be checked. */
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 export interface PlacementObstacle {
@@ -26,7 +26,7 @@ export const obstacleVerdict = (code: string, why: string, next?: CardText): Pla
   risks: [],
 });
 
-export const riskVerdict = (code: RiskCode, says: string): PlacementVerdict => ({
+export const dangerVerdict = (code: PlanDangerCode, says: string): PlacementVerdict => ({
   against: [],
   risks: [{ code, says }],
 });
@@ -50,8 +50,8 @@ export function mergeVerdicts(verdicts: readonly PlacementVerdict[]): PlacementV
 }
 
 /** Obstacles become one risk where a guest is put on a node in spite of them. */
-export function obstaclesAsRisk(against: readonly PlacementObstacle[], node: string): PlacementVerdict {
+export function obstaclesAsDanger(against: readonly PlacementObstacle[], node: string): PlacementVerdict {
   if (against.length === 0) return NO_OBJECTION;
   const reasons = against.map(({ why }) => `${why}.`).join(' ');
-  return riskVerdict('may-not-start', `The guest may fail to start on ${node}. ${reasons}`);
+  return dangerVerdict('may-not-start', `The guest may fail to start on ${node}. ${reasons}`);
 }

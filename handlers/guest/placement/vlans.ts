@@ -3,7 +3,7 @@ import type { NodeInterface } from '../../../src/core/cluster/networks.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import type { ArrivingGuest } from './arrival.ts';
 import type { NodeEquipment } from './equipment.ts';
-import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
+import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
 /**
  * Proxmox accepts every VLAN tag when it creates or moves a guest, and fails at the start. A bridge that is not VLAN aware
@@ -32,14 +32,14 @@ export function checkVlanTags(
     if (bridge === undefined || tag === undefined || !bridges.get(node)?.includes(bridge)) return NO_OBJECTION;
     const linkOn = (name: string) => interfaces.get(name)?.find((candidate) => candidate.name === bridge);
     const link = linkOn(node);
-    if (!link) return riskVerdict('vlan-unknown', `It is not known whether ${bridge} of ${node} takes VLAN tags.`);
+    if (!link) return dangerVerdict('vlan-unknown', `It is not known whether ${bridge} of ${node} takes VLAN tags.`);
     const cause = whyNoTags(link, node);
     if (cause === undefined) return linkDown ? NO_OBJECTION : checkVlanIsCarried(link, tag, node);
     const why = `${cause}, so no guest starts with the tag ${tag}`;
     // Where the node that it leaves looks the same, somebody may have set the bridge up by hand on both.
     const linkNow = from === undefined ? undefined : linkOn(from);
     if (linkNow && whyNoTags(linkNow, node) !== undefined)
-      return riskVerdict('vlan-unknown', `${why}, unless that was set up by hand.`);
+      return dangerVerdict('vlan-unknown', `${why}, unless that was set up by hand.`);
     return obstacleVerdict(`vlan:${bridge}`, why, `make ${bridge} VLAN aware in Proxmox`);
   });
 }
@@ -58,7 +58,7 @@ function checkVlanIsCarried(
 ): PlacementVerdict {
   if (!vlanAware || !vlans || !ports?.length || tag === 1 || listsVlan(vlans, tag)) return NO_OBJECTION;
   const says = `The ports of ${name} carry only the VLANs ${vlans}: in VLAN ${tag} it reaches nothing outside ${node}.`;
-  return riskVerdict('vlan-not-carried', says);
+  return dangerVerdict('vlan-not-carried', says);
 }
 
 const listsVlan = (vlans: string, tag: number): boolean =>

@@ -8,7 +8,7 @@ import { copyCardsStep } from '../../../src/core/operations/guest/config.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
-import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -20,7 +20,7 @@ import {
   formatIsoDateTimeWithZone,
 } from '../../../src/core/text/format.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
-import { damagedBackupRisks, incompleteBackupRisks, otherOwnerRisks } from '../../backup/inventory/owners.ts';
+import { damagedBackupDangers, incompleteBackupDangers, otherOwnerDangers } from '../../backup/inventory/owners.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
@@ -197,7 +197,7 @@ export async function planRestoreAsCopy(
     title: `Restore ${restored} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
     intent,
     observations: restoredCopyFacts(chosen, context),
-    risks: [...room.risks, ...doubtfulBackupRisks(backup), ...networkRisks(chosen)],
+    risks: [...room.risks, ...doubtfulBackupDangers(backup), ...networkDangers(chosen)],
     steps,
     ...copyGuardsAndLocks(chosen, context.reader.name),
   };
@@ -299,11 +299,11 @@ function refuseStart(
   });
 }
 
-export function doubtfulBackupRisks(backup: Backup): readonly PlanRisk[] {
-  return [...otherOwnerRisks(backup), ...damagedBackupRisks(backup), ...incompleteBackupRisks(backup)];
+export function doubtfulBackupDangers(backup: Backup): readonly PlanDanger[] {
+  return [...otherOwnerDangers(backup), ...damagedBackupDangers(backup), ...incompleteBackupDangers(backup)];
 }
 
-function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {
+function networkDangers({ copy, network, start }: ResolvedCopy): readonly PlanDanger[] {
   if (!network) return [];
   const andStarts = start ? ' and starts' : '';
   let says = `The copy is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;

@@ -8,7 +8,7 @@ import { haSid } from '../../../src/core/ha/ha.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { guestLock, nodeBackupLock } from '../../../src/core/plans/lock-names.ts';
-import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { type PlanDanger, type PlanGuard, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
@@ -35,7 +35,7 @@ import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './int
 import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
 import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
 import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
-import { doubtfulBackupRisks, type RestoreRequest } from './plan-copy.ts';
+import { doubtfulBackupDangers, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 import { chooseRestoreStorage } from './storage.ts';
 
@@ -50,7 +50,7 @@ interface Source {
   readonly unread: readonly Fact[];
   readonly storage: Storage;
   readonly guards: readonly PlanGuard[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly params: Readonly<Record<string, string | number>>;
 }
 
@@ -107,7 +107,7 @@ async function planOverGuest(
   const backupTime = formatDayNear(toMs(backup.at), context.clock.now(), context.zone);
   let intent: InPlaceIntent = { ...intentOf(guest, source, wanted), replaces: true, safety: safety.storage ?? null };
   if (newer.length > 0) intent = { ...intent, newerLines: newer };
-  const losses = await lossRisks(detail, backupTime, copies.jobs.length > 0, context);
+  const losses = await lossDangers(detail, backupTime, copies.jobs.length > 0, context);
   const steps: PlannedStep[] = [
     ...copies.steps,
     ...safety.steps,
@@ -237,7 +237,7 @@ async function chooseSource(
     unread: await unreadBackupFacts({ vmid: guest.vmid, node: node.name }, wanted.from, context),
     storage: room.storage,
     guards: [onlineGuard, ...room.guards],
-    risks: [...room.risks, ...doubtfulBackupRisks(backup)],
+    risks: [...room.risks, ...doubtfulBackupDangers(backup)],
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
   };
 }
@@ -311,18 +311,18 @@ async function requireReplaceable(
   return ['guest:stopped', 'unprotected'];
 }
 
-async function lossRisks(
+async function lossDangers(
   detail: GuestDetail,
   backupTime: string,
   replicationStops: boolean,
   { reader }: PlanContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
   const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
   let deleted = 'the guest’s disks';
   if (snapshots.all.length > 0) deleted += ` and ${countOf(snapshots.all.length, 'snapshot')}`;
   const says = `Proxmox deletes ${deleted} first. Data written since ${backupTime} is then only in the new backup.`;
-  const risks: PlanRisk[] = [{ code: 'replaces-guest', says }];
+  const risks: PlanDanger[] = [{ code: 'replaces-guest', says }];
   if (targets.length > 0 && !replicationStops) {
     risks.push({ code: 'replicated', says: `The replica on ${targets.join(' and ')} is deleted and copied again.` });
   }

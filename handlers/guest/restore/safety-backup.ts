@@ -3,7 +3,7 @@ import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/clust
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
-import type { PlanGuard, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import {
   assertNoBackupRuns,
@@ -21,7 +21,7 @@ import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 interface SafetyBackup {
   readonly storage?: string;
   readonly guards: readonly PlanGuard[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly steps: readonly PlannedStep[];
 }
 
@@ -81,13 +81,13 @@ export async function planSafetyBackup(
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
-    risks: sharedDamageRisks(source, (await readGuestBackups(context.reader, detail)).backups),
+    risks: sharedDamageDangers(source, (await readGuestBackups(context.reader, detail)).backups),
     steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
 }
 
 /** Verify jobs skip what has passed before, so damage that they find in a new backup may be in the older ones too. */
-function sharedDamageRisks(source: Backup, all: readonly Backup[]): readonly PlanRisk[] {
+function sharedDamageDangers(source: Backup, all: readonly Backup[]): readonly PlanDanger[] {
   const hasFailedSince = ({ storage, verified, verifiedAt = 0 }: Backup) =>
     storage === source.storage && verified === 'failed' && verifiedAt > (source.verifiedAt ?? source.at);
   if (!all.some(hasFailedSince)) return [];

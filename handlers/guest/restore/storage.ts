@@ -1,7 +1,7 @@
 import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import type { Backup, GuestDetail, Storage } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { GuestType, PlanGuard, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { GuestType, PlanDanger, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { diskContentType } from '../../../src/core/pve/volumes.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
@@ -11,7 +11,7 @@ import { formatBytes } from '../../../src/core/text/format.ts';
 export interface RestoreStorage {
   readonly storage: Storage;
   readonly guards: readonly PlanGuard[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 interface StorageRequest {
@@ -49,7 +49,7 @@ export function chooseRestoreStorage(
   }
   const onStorages = archived.disks.filter((disk) => disk.storage);
   const fullSize = onStorages.reduce((sum, disk) => sum + disk.size, 0);
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (fullSize > free) {
     const says = `The restored disks may grow to ${formatBytes(fullSize)}, and ${id} of ${node} has ${formatBytes(free)} free.`;
     risks.push({ code: 'may-not-fit', says });

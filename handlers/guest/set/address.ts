@@ -2,7 +2,7 @@ import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { canonicalIp, type IpFamily } from '../../../src/core/network/ip-addresses.ts';
 import { addressStep } from '../../../src/core/operations/guest/address.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import {
   type GuestConfig,
   parseGuestSetup,
@@ -26,11 +26,11 @@ import {
   type NetworkOptions,
   resolveAddressRequest,
 } from '../../ct/create/network-request.ts';
-import { findNetworkRisks } from '../../ct/create/network-risks.ts';
+import { findNetworkDangers } from '../../ct/create/network-risks.ts';
 import { requireRightToSet } from '../../operations/token-rights.ts';
 import { addressReservation } from '../free-address.ts';
 import type { TakenAddresses } from '../taken-addresses.ts';
-import { findWhatLeadsTo, type LeadsToGuest, oldAddressRisks } from './old-address.ts';
+import { findWhatLeadsTo, type LeadsToGuest, oldAddressDangers } from './old-address.ts';
 import type { SetPart, SetScene } from './part.ts';
 
 /** Gives a network card other addresses, that of a VM through cloud-init. All else in its line stays, also its MAC address. */
@@ -68,8 +68,8 @@ export async function planAddress(
   if (ip === undefined && ip6 === undefined)
     fail('bad-input', { what, why: 'The guest would have no address at all', next: 'give one, or address:dhcp' });
 
-  const found = await findNetworkRisks(network, guest.node, taken, context);
-  const left = await oldAddressRisks(card, changed, leads, scene);
+  const found = await findNetworkDangers(network, guest.node, taken, context);
+  const left = await oldAddressDangers(card, changed, leads, scene);
   const { fixed } = network.ipv4;
   const awaited =
     fixed && guest.type === 'lxc' && guest.status === 'running' ? { card: card.name, cidr: fixed.cidr } : undefined;
@@ -80,7 +80,7 @@ export async function planAddress(
   return {
     intent,
     step: addressStep(guest, key, { before, after }, awaited),
-    risks: [...left.risks, ...interruptionRisks(card, changed, scene), ...found.risks],
+    risks: [...left.risks, ...interruptionDangers(card, changed, scene), ...found.risks],
     observations: [...found.observations, ...left.observations],
     reserves: fixedAddressesOf(network).map((address) => addressReservation(context.reader.name, address.ip)),
   };
@@ -139,8 +139,12 @@ function describeFamily(line: string, family: IpFamily, before: string, after: s
 }
 
 /** Proxmox changes a running container at once, but starts and stops no DHCP client in it (pve-container 6.1, source). */
-function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[], scene: SetScene): readonly PlanRisk[] {
-  if (scene.guest.type === 'qemu') return cloudInitRisks(scene);
+function interruptionDangers(
+  card: NetworkCard,
+  changed: readonly ChosenAddress[],
+  scene: SetScene,
+): readonly PlanDanger[] {
+  if (scene.guest.type === 'qemu') return cloudInitDangers(scene);
   if (scene.guest.status === 'stopped') return [];
   const oldOf = ({ family }: ChosenAddress) => (family === 4 ? card.ip : card.ip6);
   const isHostManaged = parsePropertyString(scene.config[scene.card] ?? '')['host-managed'] === '1';
@@ -158,10 +162,10 @@ function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[],
 }
 
 /** The id of the instance is a hash that covers the address (VE 9.2.11). */
-function cloudInitRisks({ config, guest }: SetScene): readonly PlanRisk[] {
+function cloudInitDangers({ config, guest }: SetScene): readonly PlanDanger[] {
   const upgrades = config['ciupgrade'] === '0' ? '' : ' It also upgrades the packages.';
   const says = `Cloud-init will take the VM for a new one: it makes new SSH host keys, and sets its user, password and keys again.${upgrades}`;
-  const risks: PlanRisk[] = [{ code: 'new-instance', says }];
+  const risks: PlanDanger[] = [{ code: 'new-instance', says }];
   if (guest.status !== 'stopped')
     risks.push({ code: 'needs-reboot', says: 'The VM keeps its old address until Proxmox restarts it.' });
   return risks;

@@ -1,5 +1,5 @@
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { hostsBot } from '../hosts-bot.ts';
 import type { SettingChange } from '../settings/row.ts';
@@ -12,7 +12,9 @@ export async function planNodeBootSetting({ key, from, to }: SettingChange, scen
   if (await readHaService(context, guest))
     return { ...part, observations: [{ label: 'HA', value: 'manages it, and ignores this', stands: 'in-summary' }] };
   if (key !== 'onboot' || to === '1' || guest.status === 'stopped') return part;
-  const risks: PlanRisk[] = [{ code: 'stays-off', says: `The guest stays off after the next boot of ${guest.node}.` }];
+  const risks: PlanDanger[] = [
+    { code: 'stays-off', says: `The guest stays off after the next boot of ${guest.node}.` },
+  ];
   if (hostsBot(context.bot, guest.name, guest.networks))
     risks.push({ code: 'carries-bot', says: 'The guest seems to run Bascule itself, which then cannot start it.' });
   return { ...part, risks };

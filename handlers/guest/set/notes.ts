@@ -1,6 +1,6 @@
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
-import { fillPlaceholders, type PlanRisk } from '../../../src/core/plans/plan.ts';
+import { fillPlaceholders, type PlanDanger } from '../../../src/core/plans/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type NotesEdit, quoteTyped } from '../../options/index.ts';
 import { isLineOfBot, splitNotes } from '../bot-notes.ts';
@@ -36,7 +36,7 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
       why: 'The notes hold a word in braces that the bot would change',
       next: 'write them without it, or change them in Proxmox',
     });
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   // Notes often hold passwords, so no card shows the old ones.
   if (!appends && ofPeople !== '') {
     const lines = countOf(ofPeople.split('\n').filter((line) => line.trim() !== '').length, 'line');

@@ -2,7 +2,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
 import type { WebSite } from '../../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -38,12 +38,12 @@ export async function findWhatLeadsTo({ guest, context }: SetScene): Promise<Lea
 }
 
 interface LeftBehind {
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly observations: readonly Fact[];
   readonly sites: NonNullable<SetIntent['sites']>;
 }
 
-export async function oldAddressRisks(
+export async function oldAddressDangers(
   card: NetworkCard,
   changed: readonly ChosenAddress[],
   leads: LeadsToGuest,
@@ -59,7 +59,7 @@ export async function oldAddressRisks(
   });
   if (old.length === 0) return { risks: [], observations: [], sites: [] };
 
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   const sites = (leads.sites ?? []).filter(
     (site) => old.includes(site.address) && (site.guest === undefined || site.guest === guest.vmid),
   );

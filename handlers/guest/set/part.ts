@@ -2,7 +2,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { GuestConfig } from '../../../src/core/pve/guest-config.ts';
 import type { SettingChange } from '../settings/row.ts';
 
@@ -29,7 +29,7 @@ export type SetIntent = {
 export interface SetPart {
   readonly intent: Omit<SetIntent, 'node'>;
   readonly step: PlannedStep;
-  readonly risks?: readonly PlanRisk[];
+  readonly risks?: readonly PlanDanger[];
   readonly observations?: readonly Fact[];
   readonly reserves?: readonly string[];
 }

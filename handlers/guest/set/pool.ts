@@ -1,6 +1,6 @@
 import { fail } from '../../../src/core/failure.ts';
 import { poolStep } from '../../../src/core/operations/guest/pool.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
 import { requireRightToSet } from '../../operations/token-rights.ts';
 import type { SetPart, SetScene } from './part.ts';
@@ -18,7 +18,7 @@ export async function planPool(typed: string, scene: SetScene): Promise<SetPart 
 
   const rights = await context.everything.permissions();
   const stillSees = ['/vms', `/pool/${to}`].some((path) => hasPrivilegeOnPath(rights, path, 'VM.Audit'));
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (from !== '' && !stillSees)
     risks.push({ code: 'leaves-token', says: 'The bot may no longer see the guest afterwards, nor post its alerts.' });
   return { intent: { pool: { from, to } }, step: poolStep(guest, from, to), risks };

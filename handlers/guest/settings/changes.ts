@@ -1,5 +1,5 @@
 import type { GuestType } from '../../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { type GuestConfig, parsePropertyString, withProperties } from '../../../src/core/pve/guest-config.ts';
 import type { SettingChange, SettingRow, SettingSurroundings, SettingTiming } from './row.ts';
 import { rowOfSetting, SETTINGS_BY_NAME } from './table.ts';
@@ -54,7 +54,7 @@ export function timingOfSetting(change: SettingChange): SettingTiming {
   return typeof applies === 'string' ? applies : applies(change.from, change.to);
 }
 
-export const dangersOfSettings = (changes: readonly SettingChange[], around: SettingSurroundings): PlanRisk[] =>
+export const dangersOfSettings = (changes: readonly SettingChange[], around: SettingSurroundings): PlanDanger[] =>
   changes.flatMap((change) => rowOfSetting(change).danger?.(change, around) || []);
 
 export const notesOfSettings = (changes: readonly SettingChange[]): string[] =>

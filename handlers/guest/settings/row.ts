@@ -1,6 +1,6 @@
 import type { GuestType, Node } from '../../../src/core/cluster/cluster.ts';
 import type { CommandOption } from '../../../src/core/commands/command.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { GuestConfig } from '../../../src/core/pve/guest-config.ts';
 import type { OptionReading } from '../../options/define.ts';
 
@@ -23,7 +23,7 @@ export interface SettingRow {
   /** When a running guest gets it. */
   readonly applies: SettingTiming | ((from: string, to: string) => SettingTiming);
   /** With a danger, the change needs another person's approval. */
-  readonly danger?: (change: SettingChange, surroundings: SettingSurroundings) => PlanRisk | false;
+  readonly danger?: (change: SettingChange, surroundings: SettingSurroundings) => PlanDanger | false;
   /** What people should know besides, on the plan and on the result. */
   readonly note?: (to: string) => string | false;
   /** Why it would have no effect on this guest. */

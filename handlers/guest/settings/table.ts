@@ -1,4 +1,4 @@
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import type { SettingRow } from './row.ts';
@@ -7,7 +7,7 @@ import * as values from './values.ts';
 const VM = ['qemu'] as const;
 const BOTH = ['lxc', 'qemu'] as const;
 
-const warn = (code: RiskCode, says: string) => ({ code, says });
+const warn = (code: PlanDangerCode, says: string) => ({ code, says });
 const isBelow = (limit: number, value: string) => Number(value) > 0 && Number(value) < limit;
 
 const FLAG = { values: values.FLAG_VALUES, default: '0', words: { 0: 'no', 1: 'yes' } };

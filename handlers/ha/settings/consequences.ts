@@ -14,7 +14,7 @@ import {
   withHaService,
   withHaSettings,
 } from '../../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import type { FailoverFacts } from '../../failover/ha-forecast.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
@@ -68,7 +68,7 @@ const OTHER_MOVERS = [
 export function predictHaMove(
   guest: GuestDetail,
   after: HaView,
-): { readonly risks: readonly PlanRisk[]; readonly causes: readonly CausedChange[] } {
+): { readonly risks: readonly PlanDanger[]; readonly causes: readonly CausedChange[] } {
   // What HA does about a node that is away or in maintenance does not follow from the settings.
   const targets = haCarriesOnTo({ ...after, available: [...after.available, guest.node] }, guest.vmid, guest.node);
   const [firstTarget] = targets;

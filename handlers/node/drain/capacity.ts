@@ -1,5 +1,5 @@
 import type { Guest, GuestDetail, Storage } from '../../../src/core/cluster/cluster.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
 
 /** Keeps track of the memory and disk space that is left on each node while guests are placed there one by one. */
@@ -61,7 +61,7 @@ export function committedMemoryByNode(guests: readonly Guest[]): ReadonlyMap<str
   return committed;
 }
 
-export const overcommitRisk = (node: string): PlanRisk => ({
+export const overcommitDanger = (node: string): PlanDanger => ({
   code: `memory:${node}`,
   says: `${node} runs out of memory if all its guests use what they may.`,
 });

@@ -1,6 +1,6 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
@@ -57,7 +57,7 @@ function destinationLines(moves: DrainIntent['moves']): readonly string[] {
 }
 
 /** Risks with these codes mean that others depend on the node, although no guest runs there. */
-const STILL_NEEDED = new Set<RiskCode>(['gateway', 'jump-host', 'carries-bot']);
+const STILL_NEEDED = new Set<PlanDangerCode>(['gateway', 'jump-host', 'carries-bot']);
 
 export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOffers {
   const { node } = plan.intent;

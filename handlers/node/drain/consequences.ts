@@ -1,9 +1,9 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { describeLongestDowntime, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
-import { overcommitRisk } from './capacity.ts';
+import { overcommitDanger } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 
 /** This file says what emptying a node means for its guests. */
@@ -66,20 +66,20 @@ export function describeDrainMove({ guest, place, why, pinned }: DrainMove): str
   return `${text}, and takes it home when ${guest.node} returns`;
 }
 
-export function drainRisks(
+export function drainDangers(
   moves: readonly DrainMove[],
   stuck: readonly StuckGuest[],
   guests: NodeGuests,
-): readonly PlanRisk[] {
+): readonly PlanDanger[] {
   const { named, sees } = guests;
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (stuck.length > 0)
     risks.push({
       code: 'guests-down',
       says: `These guests will be offline until the node returns: ${nameStuckGuests(stuck, guests)}.`,
     });
   const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
-  for (const target of overcommitted) risks.push(overcommitRisk(target));
+  for (const target of overcommitted) risks.push(overcommitDanger(target));
   // The checks know the dangers of a move only where its target is certain.
   for (const { guest, place, unsure } of moves) {
     if (!unsure || !sees(guest)) continue;

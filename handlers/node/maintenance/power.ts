@@ -16,7 +16,7 @@ import { countUnplannedStops, POWER_NODE } from '../../../src/core/operations/no
 import type { Danger } from '../../../src/core/plans/dangers.ts';
 import { guestLock, nodeLock, nodeMaintenanceLock } from '../../../src/core/plans/lock-names.ts';
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
-import type { Plan, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -126,7 +126,7 @@ async function planNodePower(
     intent,
     guards: [...guards, `guests:${vmids.join()}`],
     observations: [...powerFacts(uptime, guests, power.stoppedOnboot), ...facts],
-    risks: downtimeRisks(guests, verb),
+    risks: downtimeDangers(guests, verb),
     steps,
     locks: [
       nodeMaintenanceLock(reader.name),
@@ -145,7 +145,7 @@ function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboo
   return [...facts, ...pausedReplicationFacts(guests)];
 }
 
-function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): readonly PlanRisk[] {
+function downtimeDangers({ running, named }: NodeGuests, verb: NodePowerVerb): readonly PlanDanger[] {
   if (running.length === 0) return [];
   return [{ code: 'guests-down', says: `These guests will be offline ${WORDS[verb].until}: ${named(running)}.` }];
 }

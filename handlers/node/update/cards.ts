@@ -20,11 +20,13 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const { startedAt = 0, endedAt = startedAt } = run;
   const subject = names.length > 1 ? countOf(names.length, 'node') : names.join();
   // What people have accepted for the boot still needs their work afterwards.
-  const bootRisks = plan.risks.filter(({ code }) => ['missing-modules', 'boot-loader', 'boot-unknown'].includes(code));
+  const bootDangers = plan.risks.filter(({ code }) =>
+    ['missing-modules', 'boot-loader', 'boot-unknown'].includes(code),
+  );
   const lines: CardText[] = [
     ...turnStateLines(states),
     ...startedByBootLines(plan, run),
-    ...bootRisks.map(({ says }) => `The plan warned: ${says}`),
+    ...bootDangers.map(({ says }) => `The plan warned: ${says}`),
   ];
   const offers: CommandOffer[] = [];
 
@@ -52,6 +54,6 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   }
   const result = due.length > 0 ? 'Updated, reboot still DUE' : 'Updated';
   const title = `${result}: ${subject}, in ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}`;
-  const tone = due.length + bootRisks.length + lateGuests + notHome > 0 ? 'warning' : 'good';
+  const tone = due.length + bootDangers.length + lateGuests + notHome > 0 ? 'warning' : 'good';
   return { ...resultCard(title, run, lines), tone, offers };
 }

@@ -3,7 +3,7 @@ import type { Node } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, failure } from '../../../src/core/failure.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
-import type { PlanGuard, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { involve } from '../../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
@@ -41,7 +41,7 @@ interface ChosenNodes {
   readonly upToDate: readonly string[];
   readonly guards: readonly PlanGuard[];
   /** It names the nodes that lack a repository of Debian, also those with nothing to do. */
-  readonly gaps: readonly PlanRisk[];
+  readonly gaps: readonly PlanDanger[];
 }
 
 export const hasPackagesToChange = ({ install, remove }: NodeUpdates): boolean => install.length + remove.length > 0;
@@ -73,10 +73,10 @@ export async function chooseNodesToUpdate(
   assertNoObstacle(found, what);
   const hasWork = ({ updates, reboot }: NodeToUpdate) => hasPackagesToChange(updates) || reboot !== 'no';
   const upToDate = found.filter((one) => !hasWork(one)).map(({ node }) => node.name);
-  return { chosen: found.filter(hasWork), upToDate, guards, gaps: missingRepositoryRisks(found) };
+  return { chosen: found.filter(hasWork), upToDate, guards, gaps: missingRepositoryDangers(found) };
 }
 
-function missingRepositoryRisks(found: readonly NodeToUpdate[]): readonly PlanRisk[] {
+function missingRepositoryDangers(found: readonly NodeToUpdate[]): readonly PlanDanger[] {
   const lacking = found.flatMap(({ node, updates }) => {
     const says = describeMissingSuites(updates);
     return says === undefined ? [] : [{ node: node.name, says }];

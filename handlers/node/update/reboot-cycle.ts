@@ -2,12 +2,12 @@ import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
-import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
+import { drainDangers, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
@@ -30,7 +30,7 @@ import { assertGuestsCanReturn, planWayBack } from './way-back.ts';
 /** A node is emptied, rebooted and filled again, by the steps of `node drain`, `node reboot` and `node return`. */
 export interface RebootCycle {
   readonly steps: readonly PlannedStep[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly guests: NodeGuests;
   readonly moves: readonly DrainMove[];
   /** These go down with the node. */
@@ -101,7 +101,7 @@ export async function planRebootCycle(
     ...ifRebootIsDue(checks.kernel),
   ];
   const leavesGuestsAway = !wasEmptied && (await hasGuestsAway(name, context));
-  return { steps, risks: drainRisks(moves, [], guests), guests, moves, stuck, wasEmptied, leavesGuestsAway };
+  return { steps, risks: drainDangers(moves, [], guests), guests, moves, stuck, wasEmptied, leavesGuestsAway };
 }
 
 async function hasGuestsAway(node: string, context: PlanContext): Promise<boolean> {

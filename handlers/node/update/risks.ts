@@ -1,5 +1,5 @@
-import { mergeRisksOfStages } from '../../../src/core/changes/stages.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import { mergeDangersOfStages } from '../../../src/core/changes/stages.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { nameStuckGuests, type StayingGuest } from '../drain/consequences.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
 import type { UpdateStage } from './stage.ts';
@@ -17,11 +17,11 @@ const FORCED_OFF = 'A guest that has not shut down after 3 minutes is stopped by
 const MOST_GUESTS_FIRST = 8;
 
 /** The stages share one text, so that the reason and the warning stand on the card once. */
-export function risksOfStages(stages: readonly UpdateStage[]): readonly PlanRisk[] {
+export function dangersOfStages(stages: readonly UpdateStage[]): readonly PlanDanger[] {
   const losing = stages.flatMap(({ cycle, intent }) => (cycle?.stuck.length ? { ...cycle, node: intent.node } : []));
-  const guestsDown: PlanRisk = { code: 'guests-down', says: describeGuestsDown(losing) };
-  const risksOf = ({ cycle, risks }: UpdateStage) => (cycle?.stuck.length ? [guestsDown, ...risks] : risks);
-  return mergeRisksOfStages(new Map(stages.map((stage) => [stage.intent.node, risksOf(stage)])));
+  const guestsDown: PlanDanger = { code: 'guests-down', says: describeGuestsDown(losing) };
+  const dangersFor = ({ cycle, risks }: UpdateStage) => (cycle?.stuck.length ? [guestsDown, ...risks] : risks);
+  return mergeDangersOfStages(new Map(stages.map((stage) => [stage.intent.node, dangersFor(stage)])));
 }
 
 function describeGuestsDown(nodes: readonly NodeWithStuckGuests[]): string {

@@ -1,7 +1,7 @@
 import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { installUpdatesStep } from '../../operations/update-steps.ts';
 import { countSecurityUpdates } from '../../update/packages/words.ts';
@@ -17,7 +17,7 @@ export interface UpdateStage {
   readonly updates: NodeUpdates;
   readonly cycle: RebootCycle | undefined;
   readonly steps: readonly PlannedStep[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   /** The guests that no other run may change meanwhile. */
   readonly vmids: readonly number[];
 }
@@ -67,12 +67,12 @@ export async function planUpdateStage(
     updates,
     cycle,
     steps: steps.map((step) => ({ ...step, stage: node })),
-    risks: [...removalRisks(node, updates), ...(cycle?.risks ?? [])],
+    risks: [...removalDangers(node, updates), ...(cycle?.risks ?? [])],
     vmids: cycle ? [...cycle.guests.running, ...cycle.guests.stopped].map(({ vmid }) => vmid) : [],
   };
 }
 
-function removalRisks(node: string, { remove }: NodeUpdates): readonly PlanRisk[] {
+function removalDangers(node: string, { remove }: NodeUpdates): readonly PlanDanger[] {
   if (remove.length === 0) return [];
   return [
     {

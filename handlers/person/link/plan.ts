@@ -2,7 +2,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { fail } from '../../../src/core/failure.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import { githubAccountLock, githubLinkLock, userNameLock } from '../../../src/core/plans/lock-names.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import {
   GITHUB_LINK_RECORDS,
   type GithubLink,
@@ -14,7 +14,7 @@ import {
 } from '../../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { defineOption } from '../../options/index.ts';
-import { describeGithubKey, githubKeyRisks, requirePerson } from '../../ssh/github/linked-people.ts';
+import { describeGithubKey, githubKeyDangers, requirePerson } from '../../ssh/github/linked-people.ts';
 import { linuxAccountName } from '../../ssh/grants/steps.ts';
 
 /** This file plans the link of a person to a GitHub login, by itself or with the first access that needs it. */
@@ -50,7 +50,7 @@ export type GithubLinkIntent = {
 };
 
 /** Policies read this risk: a person who is linked already cannot change that by a proof alone. */
-export const RELINK_RISK = 'relink';
+export const RELINK_DANGER = 'relink';
 
 /** Throws when the person cannot be linked like that, and says why. */
 export async function planGithubLink(wanted: LinkOptions, context: PlanContext): Promise<PlanBody<GithubLinkIntent>> {
@@ -102,7 +102,7 @@ export async function planGithubLink(wanted: LinkOptions, context: PlanContext):
       label: 'Key not used',
       value: `${fingerprint ?? type}: ${why}`,
     })),
-    risks: [...relinkRisks(before, link, grants), ...githubKeyRisks(seen)],
+    risks: [...relinkDangers(before, link, grants), ...githubKeyDangers(seen)],
     steps: [
       ...formerLinks.map(({ shelf, key, value }) =>
         recordStep({ shelf, key, value: null }, value, { name: `unlink ${key}`, says: `Removing the link of ${key}` }),
@@ -172,14 +172,18 @@ async function assertNotTaken(
   }
 }
 
-function relinkRisks(before: GithubLink | undefined, link: GithubLink, grants: readonly Grant[]): readonly PlanRisk[] {
+function relinkDangers(
+  before: GithubLink | undefined,
+  link: GithubLink,
+  grants: readonly Grant[],
+): readonly PlanDanger[] {
   const otherAccountGrant = grants.find(({ person, githubId }) => person === link.person && githubId !== link.githubId);
   const earlier = before ?? otherAccountGrant;
   if (!earlier || (earlier.githubId === link.githubId && before?.name === link.name && !otherAccountGrant)) return [];
   const name = before?.name ? `, as ${before.name}` : '';
   return [
     {
-      code: RELINK_RISK,
+      code: RELINK_DANGER,
       says: `They were ${earlier.login} before (account ${earlier.githubId})${name}. Access that was granted then stays until it is removed.`,
     },
   ];

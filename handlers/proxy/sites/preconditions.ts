@@ -1,7 +1,7 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { allNamesOfSite, type WebProxy } from './web-proxy.ts';
@@ -119,7 +119,7 @@ function mayAnswerFor(served: string, name: string): boolean {
  * nginx prefers a whole name to a wildcard, a longer wildcard to a shorter one, and any of them to a regular
  * expression. So a site with one loses names.
  */
-export function wildcardTakeoverRisks(names: readonly string[], { nginx }: WebProxy): readonly PlanRisk[] {
+export function wildcardTakeoverDangers(names: readonly string[], { nginx }: WebProxy): readonly PlanDanger[] {
   const published = nginx.sites.flatMap(({ aliases = [] }) => aliases.map((name) => ({ name, file: 'another site' })));
   const losses = names.flatMap((name) => {
     const loser = [...nginx.names, ...published].find((served) => mayAnswerFor(served.name, name));

@@ -10,7 +10,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { assertNotReserved, requireGuestReachable } from '../../operations/preconditions.ts';
 import { readUpstreamAddress, type SiteNames } from '../../options/index.ts';
-import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './preconditions.ts';
+import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverDangers } from './preconditions.ts';
 import {
   assertSiteChanges,
   chooseTemplateOfSite,
@@ -21,7 +21,7 @@ import {
 } from './repoint.ts';
 import { needsCertificate, publishSiteSteps, repointSiteStep } from './steps.ts';
 import { asksForPassword, chooseSiteTemplate, namesOwnCertificate } from './template.ts';
-import { assertUpstreamAllowed, findGuestUpstream, type SiteUpstream, upstreamRisks } from './upstream.ts';
+import { assertUpstreamAllowed, findGuestUpstream, type SiteUpstream, upstreamDangers } from './upstream.ts';
 import { allNamesOfSite, assertSiteGuestRuns, readWebProxy, type WebProxy } from './web-proxy.ts';
 
 export type PublishIntent = {
@@ -124,7 +124,7 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
     intent,
     guards: [...guards, `open:${address}:${port}`, ...names.map((name) => `site-free:${name}`)],
     observations,
-    risks: [...(kept?.risks ?? wildcardTakeoverRisks(names, proxy)), ...upstreamRisks(domain, upstream, guest)],
+    risks: [...(kept?.risks ?? wildcardTakeoverDangers(names, proxy)), ...upstreamDangers(domain, upstream, guest)],
     steps,
     reserves: names.map(reservationOf),
     locks: [guestLock(reader.name, proxy.guest.vmid)],

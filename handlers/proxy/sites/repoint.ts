@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSite } from '../../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { SiteTemplate } from '../../../src/core/site/defaults.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -35,7 +35,7 @@ export interface KeptTemplate {
   readonly template: SiteTemplate;
   /** The template that gives exactly the present file, if the config has one. */
   readonly original: SiteTemplate | undefined;
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 /** The file does not name its template. Another one could open the site to everybody, so it is never guessed among several. */
@@ -73,7 +73,7 @@ export async function chooseTemplateOfSite(
       next: cardText`choose another template, or remove the site first: ${commandText('proxy remove', { domain: site.domain })}`,
     });
 
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (site.password && !asksForPassword(template))
     risks.push({ code: 'password-ends', says: 'The site no longer asks for a password.' });
   if (site.edited)

@@ -1,7 +1,7 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { ProxyRules } from '../../../src/core/site/defaults.ts';
 import { answerOf } from '../../cluster/reading/attempt.ts';
 import { bareIp } from '../../guest/address.ts';
@@ -99,7 +99,7 @@ export async function assertUpstreamAllowed(
     refuse(`belongs to ${guest ? 'another' : 'a'} guest`, 'name that guest instead of its address');
 }
 
-export function upstreamRisks(domain: string, { address, source }: SiteUpstream, guest?: GuestDetail): PlanRisk[] {
+export function upstreamDangers(domain: string, { address, source }: SiteUpstream, guest?: GuestDetail): PlanDanger[] {
   const otherwise = `otherwise ${domain} leads to whoever gets it next.`;
   if (source === 'lease')
     return [{ code: 'leased-address', says: `${address} is from DHCP. Reserve it on that server: ${otherwise}` }];

@@ -1,5 +1,5 @@
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import {
   type CopiedDisk,
   copiedDisks,
@@ -29,7 +29,7 @@ interface Start {
   readonly to: string;
   readonly lines: readonly string[];
   readonly copy: string;
-  readonly doubts: readonly Pick<PlanRisk, 'says'>[];
+  readonly doubts: readonly Pick<PlanDanger, 'says'>[];
 }
 
 interface ChosenCopy {

@@ -1,7 +1,7 @@
 import type { Node } from '../../../src/core/cluster/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
 import {
@@ -26,7 +26,7 @@ export interface StartedByHa {
   readonly astray: readonly string[];
   /** A node on which it can. */
   readonly better: string;
-  readonly doubts: readonly Pick<PlanRisk, 'says'>[];
+  readonly doubts: readonly Pick<PlanDanger, 'says'>[];
 }
 
 export interface StartedByHand {
@@ -39,7 +39,7 @@ export interface StartedByHand {
   /** It is a copy that Proxmox has not made. */
   readonly isSent?: true;
   /** What may keep it from starting there. */
-  readonly doubts: readonly Pick<PlanRisk, 'says'>[];
+  readonly doubts: readonly Pick<PlanDanger, 'says'>[];
 }
 
 export interface StuckAfterOutage {

@@ -1,6 +1,6 @@
 import { keepOffLine } from '../../../src/core/alerts/keep-off.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
@@ -223,7 +223,8 @@ function haBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly Docu
   ];
 }
 
-const doubtsText = (doubts: readonly Pick<PlanRisk, 'says'>[]): string => doubts.map(({ says }) => ` ${says}`).join('');
+const doubtsText = (doubts: readonly Pick<PlanDanger, 'says'>[]): string =>
+  doubts.map(({ says }) => ` ${says}`).join('');
 
 const nodesText = (nodes: readonly string[]): string =>
   nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');

@@ -4,7 +4,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
-import type { Plan, PlanGuard, PlannedStep, PlanRisk, PlanTarget } from '../../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 
@@ -107,7 +107,7 @@ export function replicationJobPlan(
   context: PlanContext,
   change: {
     readonly step: PlannedStep;
-    readonly risks: readonly PlanRisk[];
+    readonly risks: readonly PlanDanger[];
     readonly observations: Plan['observations'];
   },
 ): PlanBody<ReplicationJobIntent> {

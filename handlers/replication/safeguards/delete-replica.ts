@@ -1,6 +1,6 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readHaService } from '../../guest/ha-and-tags.ts';
 import type { FoundReplicationJob } from '../jobs/existing-job.ts';
@@ -23,13 +23,13 @@ export async function assertReplicaSourceOnline(
     });
 }
 
-export async function replicaDeletionRisks(
+export async function replicaDeletionDangers(
   { job, guest }: FoundReplicationJob,
   context: PlanContext,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const jobs = await context.reader.replicationJobs();
   const isLast = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if (isLast)
     risks.push({
       code: 'last-replica',

@@ -1,6 +1,6 @@
 import type { ClusterReader, Guest, GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import {
   bytesKnownToBeIn,
@@ -52,7 +52,7 @@ export async function checkFirstCopy(
   node: string,
   reader: ClusterReader,
   what: string,
-): Promise<readonly PlanRisk[]> {
+): Promise<readonly PlanDanger[]> {
   const listVolumes = async (of: readonly ReplicatedDisk[], on?: string) => {
     const lists = await Promise.all(of.map(({ source, storage = '' }) => reader.contents(on ?? source, storage)));
     return new Set(lists.flat().map(({ volid }) => volid));

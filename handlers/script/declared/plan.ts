@@ -27,7 +27,7 @@ interface Place {
   readonly parts: PlanInsideGuest['parts'];
 }
 
-const DECLARED_RISKS = {
+const DECLARED_DANGERS = {
   routine: [],
   disruptive: [{ code: 'script-disruptive', says: 'This script may interrupt what runs there.' }],
   destructive: [{ code: 'script-destructive', says: 'This script may delete data, and interrupt what runs there.' }],
@@ -66,7 +66,7 @@ export async function planScript(
     refusal: what,
     title: `Run script ${name} ${place.words}`,
     intent: { name, summary, sha256, place: place.words, values, timeout, output },
-    risks: [...place.parts.risks, ...DECLARED_RISKS[script.risk]],
+    risks: [...place.parts.risks, ...DECLARED_DANGERS[script.risk]],
     expectedSeconds: timeout,
     steps: [step],
   };

@@ -7,7 +7,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { commandText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { productionTagRisks } from '../../guest/ha-and-tags.ts';
+import { productionTagDangers } from '../../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import type { ScriptTarget } from '../../operations/script-and-unit-steps.ts';
 
@@ -28,7 +28,7 @@ export async function planInsideGuest(guest: Guest, what: string, context: PlanC
     parts: {
       target: guestTarget(detail, { identity, protected: detail.protection }),
       guards: [online, 'running'],
-      risks: productionTagRisks(detail),
+      risks: productionTagDangers(detail),
     },
   };
 }

@@ -2,7 +2,7 @@ import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser } from '../../../src/core/node-program/nodes.ts';
-import type { PlanGuard, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -85,7 +85,7 @@ export async function chooseSshRoute(
 export interface CheckedAccount {
   /** It is undefined when the container has no account of that name. */
   readonly user?: CtUser;
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 /** What a grant wants of an account, and what is recorded of it. */
@@ -139,7 +139,7 @@ export function checkExistingAccount(
       next: `on ${guest.node}: ${execInGuest(guest)} usermod --expiredate '' ${name}`,
     });
   }
-  const risks = [...foreignKeyRisks(user, keys, before)];
+  const risks = [...foreignKeyDangers(user, keys, before)];
   if (user.troubles.length > 0)
     risks.push({
       code: LOGIN_IN_DOUBT,
@@ -154,7 +154,11 @@ function keyCountSuffix({ keys }: CtUser): string {
 }
 
 /** Lines that are not of this grant stay, and go on working after any time limit: sshd takes the first line of a key. */
-function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly PlanRisk[] {
+function foreignKeyDangers(
+  user: CtUser,
+  granted: readonly string[],
+  before?: Pick<Grant, 'id'>,
+): readonly PlanDanger[] {
   // Anybody can write the bot's marker, so only the recorded one is replaced.
   const recordedMarker = before && grantMarker(before);
   const foreign = user.keys.filter((key) => !key.ours || key.marker !== recordedMarker);
@@ -162,7 +166,7 @@ function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick
 
   const names = foreign.map(({ fingerprint, unreadable }) => fingerprint ?? `(no key: ${unreadable ?? '?'})`);
   const stay = foreign.length === 1 ? 'stays' : 'stay';
-  const risks: PlanRisk[] = [
+  const risks: PlanDanger[] = [
     {
       code: 'foreign-lines',
       says: `${countOf(foreign.length, 'other key')} of ${user.name} ${stay}, with no end: ${names.join(', ')}.`,

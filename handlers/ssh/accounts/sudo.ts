@@ -1,6 +1,6 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { CtUser } from '../../../src/core/node-program/nodes.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 
 /** Where an account's sudo comes from. The bot gives and takes only its own rule. */
 
@@ -38,7 +38,7 @@ export function describeKeptSudo(user: SudoSources): string | undefined {
 }
 
 /** The dangers of a grant without sudo. Many single commands are a way to root too. */
-export function foreignSudoRisks(user: SudoSources): readonly PlanRisk[] {
+export function foreignSudoDangers(user: SudoSources): readonly PlanDanger[] {
   const { name, sudoers } = user;
   const group = rootGroup(user);
   if (group !== undefined)

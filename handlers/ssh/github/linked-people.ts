@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/people/github.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import {
   GITHUB_LINK_RECORDS,
   type GithubLink,
@@ -76,8 +76,8 @@ export async function fetchLinkedKeys(
 const STRONG_RSA_BITS = 3072;
 
 /** Warns of keys that are weak, or that may be out of date because GitHub does not answer. */
-export function githubKeyRisks(seen: FetchedGithubKeys): readonly PlanRisk[] {
-  const risks: PlanRisk[] = [];
+export function githubKeyDangers(seen: FetchedGithubKeys): readonly PlanDanger[] {
+  const risks: PlanDanger[] = [];
   if (seen.stale)
     risks.push({ code: 'stale-keys', says: `GitHub does not answer, so the keys may be old: ${seen.stale}.` });
   const weak = seen.keys.filter(({ type, bits }) => type === 'ssh-rsa' && (bits ?? 0) < STRONG_RSA_BITS);

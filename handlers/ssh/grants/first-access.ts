@@ -75,13 +75,13 @@ export function withGithubLink(
   const grant = withPlanDefaults(grantDraft, cluster);
   const { login } = link.intent;
   const { id } = link.target;
-  const grantRiskCodes = new Set(grant.risks.map(({ code }) => code));
+  const grantDangerCodes = new Set(grant.risks.map(({ code }) => code));
   return {
     ...grant,
     title: `${grant.title}, and link them to ${login} on GitHub`,
     intent: { ...grant.intent, links: true },
     guards: [...link.guards, ...grant.guards],
-    risks: [...link.risks.filter(({ code }) => !grantRiskCodes.has(code)), ...grant.risks],
+    risks: [...link.risks.filter(({ code }) => !grantDangerCodes.has(code)), ...grant.risks],
     steps: [...link.steps, ...grant.steps],
     reserves: [...link.reserves, ...grant.reserves],
     locks: [...new Set([...link.locks, ...grant.locks])],

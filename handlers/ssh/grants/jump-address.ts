@@ -1,14 +1,14 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import type { PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { readAddressesWithAgent } from '../../guest/current-address.ts';
 import { isGrantActive } from '../github/key-changes.ts';
 
 /** A line on the jump host opens an address, and not a guest. This file says where the two may part. */
 
-export function leasedJumpAddressRisk(address: string, { type }: Guest): PlanRisk {
+export function leasedJumpAddressDanger(address: string, { type }: Guest): PlanDanger {
   const origin = type === 'qemu' ? 'is only what the VM itself reports' : 'is not a fixed address';
   const says = `${address} ${origin}. Reserve it on the DHCP server: otherwise the jump host lets them reach the SSH port of the next machine that gets it.`;
   return { code: 'leased-address', says };

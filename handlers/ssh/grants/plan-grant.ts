@@ -9,9 +9,9 @@ import { githubLinkLock, guestLock } from '../../../src/core/plans/lock-names.ts
 import {
   isNodeCall,
   type NodeCall,
+  type PlanDanger,
   type PlanGuard,
   type PlannedStep,
-  type PlanRisk,
 } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema } from '../../../src/core/store/kept-records.ts';
@@ -21,7 +21,12 @@ import { askAhead } from '../../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { locksThatPass, requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
-import { describeAccessLength, describeTimeLimit, noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
+import {
+  describeAccessLength,
+  describeTimeLimit,
+  noExpiryDangers,
+  requireTimeLimit,
+} from '../../options/time-limits.ts';
 import type { GithubLinkIntent } from '../../person/link/plan.ts';
 import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import {
@@ -32,11 +37,11 @@ import {
   requireMacAddress,
   type SshRoute,
 } from '../accounts/preconditions.ts';
-import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
+import { describeGithubKey, fetchLinkedKeys, githubKeyDangers, type LinkedPerson } from '../github/linked-people.ts';
 import { findGrantee, type GrantOptions, withGithubLink } from './first-access.ts';
 import { grantIdentityField, grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
-import { leasedJumpAddressRisk } from './jump-address.ts';
+import { leasedJumpAddressDanger } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
 import { planEarlierKeysRemoval } from './plan-strays.ts';
@@ -191,7 +196,7 @@ async function planForNow(
     title: `Give SSH access: ${who.name} to ${guestLabel(guest)} ${describeAccessLength(timeLimitSeconds(access))}`,
     intent: { ...intent, ...sshPortField(ready.port), account: user ? 'is there' : 'new' },
     guards: [...facts.guards, runningGuard],
-    risks: [...grantRisks(facts), ...ready.risks, ...risks],
+    risks: [...grantDangers(facts), ...ready.risks, ...risks],
     steps,
   };
 }
@@ -240,7 +245,7 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
     intent: { ...grantIntent(facts, context), waits: true },
     guards: [...facts.guards, 'stopped'],
     risks: [
-      ...grantRisks(facts),
+      ...grantDangers(facts),
       { code: 'stopped', says: `The guest is stopped, so they get access once it runs.${timeLimitNote}` },
     ],
     steps: [queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue')],
@@ -304,9 +309,9 @@ function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string
   return jump.port === 22 ? login : `${login}:${jump.port}`;
 }
 
-function grantRisks({ guest, seen, access, route }: GrantFacts): readonly PlanRisk[] {
-  const risks = [...noExpiryRisks(timeLimitSeconds(access))];
-  if ('jump' in route && route.isLeased) risks.push(leasedJumpAddressRisk(route.jump.address, guest));
+function grantDangers({ guest, seen, access, route }: GrantFacts): readonly PlanDanger[] {
+  const risks = [...noExpiryDangers(timeLimitSeconds(access))];
+  if ('jump' in route && route.isLeased) risks.push(leasedJumpAddressDanger(route.jump.address, guest));
   if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
-  return [...risks, ...githubKeyRisks(seen)];
+  return [...risks, ...githubKeyDangers(seen)];
 }

@@ -4,7 +4,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { fail } from '../../../src/core/failure.ts';
 import { assertVmAllowed } from '../../../src/core/node-program/vm-allowance.ts';
 import { githubLinkLock, guestLock } from '../../../src/core/plans/lock-names.ts';
-import { type PlanRisk, parseStamp } from '../../../src/core/plans/plan.ts';
+import { type PlanDanger, parseStamp } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Grant, grantKey, QUEUED_GRANT_RECORDS, readRecords } from '../../../src/core/store/kept-records.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -105,7 +105,7 @@ function planDrop(
 
 async function planCarryOut(
   entry: QueuedAccess,
-  { keys, risks: keyRisks }: Exclude<Recheck, { readonly moot: string }>,
+  { keys, risks: keyDangers }: Exclude<Recheck, { readonly moot: string }>,
   { guest, detail }: { readonly guest: Guest; readonly detail: GuestDetail },
   context: PlanContext,
   what: string,
@@ -143,7 +143,7 @@ async function planCarryOut(
     ...base,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Give SSH access: ${grant.person} to ${guestLabel(guest)}, which runs now`,
-    risks: [...base.risks, ...keyRisks, ...ready.risks, ...risks],
+    risks: [...base.risks, ...keyDangers, ...ready.risks, ...risks],
     intent: {
       ...queuedGrantIntent({ ...grant, ...keys }, guest),
       account: user ? 'is there' : 'new',
@@ -175,7 +175,7 @@ function queuedGrantIntent(grant: Grant, guest: Guest | undefined): GrantIntent 
 /** Either why a queued grant is no longer wanted (`moot`), or the keys that it still gives. */
 type Recheck =
   | { readonly moot: string }
-  | { readonly keys: Pick<Grant, 'lines' | 'fingerprints'>; readonly risks: readonly PlanRisk[] };
+  | { readonly keys: Pick<Grant, 'lines' | 'fingerprints'>; readonly risks: readonly PlanDanger[] };
 
 /**
  * Nobody wants a grant for another guest, or for a person who left or is somebody else on GitHub now. A key that its

@@ -1,7 +1,7 @@
 import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser, NodeReader } from '../../../src/core/node-program/nodes.ts';
-import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { Json, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { KeptRecords, RequestedAccess } from '../../../src/core/store/kept-records.ts';
 import {
   GRANT_RECORDS,
@@ -113,7 +113,7 @@ export interface Revocation {
   readonly keptAccount?: SudoSources;
   /** What still lets somebody in afterwards, for people to read. */
   readonly left?: string;
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly steps: readonly PlannedStep[];
   readonly guest?: Guest;
 }

@@ -1,5 +1,5 @@
 import type { CtUser } from '../../../src/core/node-program/nodes.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { countOf } from '../../../src/core/text/format.ts';
@@ -19,7 +19,7 @@ export interface StrayRemoval {
   /** What is removed, and what still lets somebody in, for people to read. */
   readonly ends: readonly string[];
   readonly left: readonly string[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 export function planStrayRemoval(strays: readonly StrayKeys[], account: QueuedAccess['account']): StrayRemoval {

@@ -4,11 +4,11 @@ import { fail } from '../../../src/core/failure.ts';
 import type { LoginFacts, SshNeed } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtUser, GuestAccounts } from '../../../src/core/node-program/nodes.ts';
 import { planUidSteps } from '../../../src/core/old-programs/uid-placeholders.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import { foreignSudoRisks, uncheckedSudoFacts } from '../accounts/sudo.ts';
+import { foreignSudoDangers, uncheckedSudoFacts } from '../accounts/sudo.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import { type PlannedGrant, SSH_PORT } from './key-lines.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step.ts';
@@ -24,7 +24,7 @@ export interface LoginReadiness {
   readonly steps: readonly PlannedStep[];
   /** These come after them. */
   readonly lastSteps?: readonly PlannedStep[];
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   readonly observations: readonly Fact[];
 }
 
@@ -54,7 +54,7 @@ export async function planLoginReadiness(
   };
   return {
     ...ready,
-    risks: [...ready.risks, ...foreignSudoRisks(account)],
+    risks: [...ready.risks, ...foreignSudoDangers(account)],
     observations: [...ready.observations, ...uncheckedSudoFacts(account)],
   };
 }
@@ -85,7 +85,7 @@ async function planLogin(
   const missing = login.missing.filter((need) => isNeeded[need]);
   const port = choosePort(login, wanted);
   const { steps, risks } = await planPreparation(wanted, { ...login, missing }, port, context);
-  const doubts: PlanRisk[] = login.obstacles.map(({ why }) => ({
+  const doubts: PlanDanger[] = login.obstacles.map(({ why }) => ({
     code: LOGIN_IN_DOUBT,
     says: `The login may not work: ${why}.`,
   }));
@@ -140,7 +140,7 @@ async function planPreparation(
     fail('conflict', { what, why: `${why}, and nobody has approved changing that`, next: again });
   }
 
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   const actions: string[] = [];
   const install = new Set<SshNeed>(missing);
   if (installs && manager !== undefined) {
@@ -171,7 +171,7 @@ async function planForOldProgram(
 ): Promise<LoginReadiness> {
   const uidSteps = await planUidSteps(access, users, kept, what);
   const ports = await attempt(() => nodes.ports(access.node, access.vmid));
-  const risks: PlanRisk[] = [];
+  const risks: PlanDanger[] = [];
   if ('value' in ports && !ports.value.includes(SSH_PORT))
     risks.push({ code: LOGIN_IN_DOUBT, says: 'The login may not work: no SSH server was seen to listen on port 22.' });
   const value = `sshd, and homes of former accounts: the program on ${access.node} is too old (bascule node update)`;

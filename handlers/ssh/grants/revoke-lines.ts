@@ -78,7 +78,7 @@ export function notRemovedLines(
   return remaining.map((left) => `${NOT_REMOVED}${left}`);
 }
 
-export const deferredRevocationRisk = (revocation: Revocation) => ({
+export const deferredRevocationDanger = (revocation: Revocation) => ({
   code: 'stopped' as const,
   says: `The keys in ${revokedGuestLabel(revocation)} stay until the bot can reach it (${revocation.why ?? 'it is out of reach'}).`,
 });

@@ -1,7 +1,7 @@
 import type { GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type PlanRisk, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { type PlanDanger, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import type { VmRules } from '../../../src/core/site/vm-rules.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import { type InitialUser, resolveInitialUser } from '../../ct/create/access.ts';
@@ -12,7 +12,7 @@ import { type InitialUser, resolveInitialUser } from '../../ct/create/access.ts'
  */
 
 export interface VmOwner extends InitialUser {
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
 }
 
 export async function resolveVmOwner(

@@ -17,7 +17,7 @@ import {
   vmidPatterns,
 } from '../../ct/create/network.ts';
 import { resolveNetworkRequest } from '../../ct/create/network-request.ts';
-import { findNetworkRisks } from '../../ct/create/network-risks.ts';
+import { findNetworkDangers } from '../../ct/create/network-risks.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replication.ts';
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
@@ -48,7 +48,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const { node, tags, vmid } = intent;
   const pool = intent.pool ?? undefined;
   const backup = await planInitialBackupJob(wanted.backup, { vmid, node, pool }, context, what);
-  const ofNetwork = await findNetworkRisks(network, node, taken, context);
+  const ofNetwork = await findNetworkDangers(network, node, taken, context);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
   const settings = await planNewVmSettings(wanted, vm, context, what);
   const steps: PlannedStep[] = [...vmCreationSteps(vm, settings.lines, discard, context)];

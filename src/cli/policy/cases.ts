@@ -15,8 +15,8 @@ import {
   type PolicyResource,
   type PolicyVerdict,
 } from '../../core/people/policy.ts';
-import type { RiskCode } from '../../core/plans/danger-codes.ts';
-import { describeUnknownRiskCode, isRiskCode } from '../../core/plans/dangers.ts';
+import type { PlanDangerCode } from '../../core/plans/danger-codes.ts';
+import { describeUnknownDangerCode, isPlanDangerCode } from '../../core/plans/dangers.ts';
 
 const guestSchema = z.strictObject({
   vmid: z.int().default(100),
@@ -27,8 +27,8 @@ const guestSchema = z.strictObject({
   protected: z.union([z.boolean(), z.literal('unknown')]).default(false),
 });
 
-const riskCodeSchema = z.custom<RiskCode>((code) => typeof code === 'string' && isRiskCode(code), {
-  error: ({ input }) => `it ${describeUnknownRiskCode(typeof input === 'string' ? input : JSON.stringify(input))}`,
+const dangerCodeSchema = z.custom<PlanDangerCode>((code) => typeof code === 'string' && isPlanDangerCode(code), {
+  error: ({ input }) => `it ${describeUnknownDangerCode(typeof input === 'string' ? input : JSON.stringify(input))}`,
 });
 
 /** A case in a team's own policy tests is a question in their words, with the answer that they count on. */
@@ -63,7 +63,7 @@ const caseSchema = z.strictObject({
     .string()
     .default('2026-01-06 12:00')
     .describe('Local time in the cluster, 2026-01-06 12:00 (a Tuesday) by default.'),
-  risks: z.array(riskCodeSchema).default([]).describe('Dangers found in the plan.'),
+  risks: z.array(dangerCodeSchema).default([]).describe('Dangers found in the plan.'),
   effects: z.array(z.enum(EFFECT_NAMES)).default([]).describe('What the plan does.'),
   approvedBy: z.array(z.string()).default([]).describe('People or roles who approved.'),
   given: z

@@ -1,4 +1,4 @@
-import type { RiskCode } from '../plans/danger-codes.ts';
+import type { PlanDangerCode } from '../plans/danger-codes.ts';
 
 /** What a change can do to people's work. Policies read these names in `context.effects`. */
 export const EFFECT_NAMES = [
@@ -28,7 +28,7 @@ export interface ChangeEffects {
   /** The effects that follow from the call alone. */
   readonly does: readonly EffectName[];
   /** The effects that depend on the cluster, each with the codes of the dangers by which a check reports it. */
-  readonly may?: Readonly<Partial<Record<EffectName, readonly RiskCode[]>>>;
+  readonly may?: Readonly<Partial<Record<EffectName, readonly PlanDangerCode[]>>>;
   /** The default checks that do not apply, each with the reason. */
   readonly skips?: Readonly<Partial<Record<DefaultCheck, string>>>;
 }

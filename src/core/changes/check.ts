@@ -2,7 +2,7 @@ import type { Fact } from '../chat/card.ts';
 import type { Guest, GuestDetail } from '../cluster/guests.ts';
 import type { ChangeCommand, PlanContext } from '../commands/command.ts';
 import type { Failure } from '../failure.ts';
-import type { Plan, PlanGuard, PlanRisk } from '../plans/plan.ts';
+import type { Plan, PlanDanger, PlanGuard } from '../plans/plan.ts';
 import type { ChangeKind, ChangeOf, GuestAction, PlanChange } from './change.ts';
 import type { DefaultCheck, EffectName } from './change-effects.ts';
 
@@ -31,7 +31,7 @@ export const defineCheck = <K extends ChangeKind>(check: PlanCheck<K>): PlanChec
 /** What a check adds to the plan. */
 export interface CheckFindings {
   readonly guards?: readonly PlanGuard[];
-  readonly risks?: readonly PlanRisk[];
+  readonly risks?: readonly PlanDanger[];
   readonly observations?: readonly Fact[];
   readonly notes?: readonly string[];
   /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */

@@ -1,8 +1,8 @@
 import type { PlanContext } from '../commands/command.ts';
 import { fail } from '../failure.ts';
-import type { RiskCode } from '../plans/danger-codes.ts';
+import type { PlanDangerCode } from '../plans/danger-codes.ts';
 import { membersOfPlan } from '../plans/members.ts';
-import { type Plan, type PlannedStep, type PlanRisk, riskKey } from '../plans/plan.ts';
+import { dangerKey, type Plan, type PlanDanger, type PlannedStep } from '../plans/plan.ts';
 import { isGuestChange, type PlanChange } from './change.ts';
 import { readGuestsWithDetail } from './changed-guests.ts';
 import type { CheckContext, PlanCheck } from './check.ts';
@@ -44,7 +44,9 @@ export async function checkNextSteps(
   assertGuestsWereRead(open, approved, checkContext);
 
   const risks = findings.flatMap((found) => found.risks ?? []);
-  const unnamed = risks.filter((risk) => !wasApproved(risk, approved, part) && !wasSoAtHome(risk, approved, part));
+  const unnamed = risks.filter(
+    (danger) => !wasApproved(danger, approved, part) && !wasSoAtHome(danger, approved, part),
+  );
   if (unnamed.length > 0) {
     const lines = new Set(unnamed.map(({ says }) => says));
     fail('changed', { what, why: ['a new risk has appeared since the approval.', ...lines].join('\n'), next: '' });
@@ -91,18 +93,18 @@ function assertGuestsWereRead(changes: readonly PlanChange[], approved: Plan, co
 }
 
 /** That one node is a gateway does not approve the same of another. */
-function wasApproved(risk: PlanRisk, { risks, target }: Plan, { node }: PlanPart): boolean {
-  const keyOf = (one: PlanRisk) => riskKey({ ...one, vmid: one.vmid ?? target.vmid });
-  const named = risks.find((other) => keyOf(other) === keyOf(risk));
-  if (!named) return risk.isForeseen === true;
+function wasApproved(danger: PlanDanger, { risks, target }: Plan, { node }: PlanPart): boolean {
+  const keyOf = (one: PlanDanger) => dangerKey({ ...one, vmid: one.vmid ?? target.vmid });
+  const named = risks.find((other) => keyOf(other) === keyOf(danger));
+  if (!named) return danger.isForeseen === true;
   const { items } = named;
   if (!items) return true;
   if (node !== undefined && items.some(isStageItem) && !items.includes(stageItem(node))) return false;
-  return (risk.items ?? []).every((item) => items.includes(item));
+  return (danger.items ?? []).every((item) => items.includes(item));
 }
 
 /** These compare a guest with the network of a node, and say nothing new about the one on which it ran before the run. */
-const NETWORK_DOUBTS: ReadonlySet<RiskCode> = new Set(['leaves-gateway', 'vlan-unknown', 'vlan-not-carried']);
+const NETWORK_DOUBTS: ReadonlySet<PlanDangerCode> = new Set(['leaves-gateway', 'vlan-unknown', 'vlan-not-carried']);
 
-const wasSoAtHome = ({ code, vmid }: PlanRisk, approved: Plan, { kind, node }: PlanPart): boolean =>
+const wasSoAtHome = ({ code, vmid }: PlanDanger, approved: Plan, { kind, node }: PlanPart): boolean =>
   kind === 'home' && NETWORK_DOUBTS.has(code) && approvedGuest(approved, vmid)?.node === node;

@@ -2,7 +2,7 @@ import type { ClusterReader } from '../cluster/cluster.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
 import { Failed } from '../failure.ts';
-import { completePlan, type Plan, type PlanBody, type PlanRisk, riskKey } from '../plans/plan.ts';
+import { completePlan, dangerKey, type Plan, type PlanBody, type PlanDanger } from '../plans/plan.ts';
 import { titleInSentence } from '../plans/plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
 import { involve } from '../waiting/bystanders.ts';
@@ -17,7 +17,7 @@ import {
 } from './changed-guests.ts';
 import type { CheckContext, CheckFindings, PlanCheck } from './check.ts';
 import { readPlannedSizes } from './planned-sizes.ts';
-import { hasStages, mergeRisksOfStages, stagesOfPlan } from './stages.ts';
+import { hasStages, mergeDangersOfStages, stagesOfPlan } from './stages.ts';
 import { changesOfPlan } from './step-changes.ts';
 
 /**
@@ -79,7 +79,7 @@ function withFindings(plan: Plan, findings: readonly CheckFindings[]): Plan {
   return {
     ...withNotes,
     guards: [...new Set([...guards, ...plan.guards])],
-    risks: withoutRepeats([...plan.risks, ...risks], riskKey),
+    risks: withoutRepeats([...plan.risks, ...risks], dangerKey),
     observations: [...plan.observations, ...observations],
   };
 }
@@ -131,7 +131,7 @@ async function markHiddenGuests(guests: readonly ChangedGuest[], { everything, r
 export function changesForCheck(
   check: PlanCheck,
   changes: readonly PlanChange[],
-  risks: readonly PlanRisk[] = [],
+  risks: readonly PlanDanger[] = [],
 ): readonly PlanChange[] {
   const { effects, kinds, unlessSkipped } = check;
   const riskCodes = [...new Set(risks.map(({ code }) => code))];
@@ -166,16 +166,16 @@ async function runChecksByStage(
   context: CheckContext,
 ): Promise<readonly CheckFindings[]> {
   const findings: CheckFindings[] = [];
-  const risksByNode = new Map<string, readonly PlanRisk[]>();
+  const dangersByNode = new Map<string, readonly PlanDanger[]>();
   for (const stage of stagesOfPlan(context.plan)) {
-    const ofStage = await runChecks(checks, { ...context, ...stage, earlierStages: [...risksByNode.keys()] });
+    const ofStage = await runChecks(checks, { ...context, ...stage, earlierStages: [...dangersByNode.keys()] });
     findings.push(...ofStage.map((found) => ({ ...found, risks: [] })));
-    risksByNode.set(
+    dangersByNode.set(
       stage.plan.target.id,
       ofStage.flatMap(({ risks = [] }) => risks),
     );
   }
-  return [...findings, { risks: mergeRisksOfStages(risksByNode) }];
+  return [...findings, { risks: mergeDangersOfStages(dangersByNode) }];
 }
 
 export async function createCheckContext(

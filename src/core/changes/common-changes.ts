@@ -1,5 +1,5 @@
 import type { GuestType } from '../cluster/guests.ts';
-import type { RiskCode } from '../plans/danger-codes.ts';
+import type { PlanDangerCode } from '../plans/danger-codes.ts';
 import type { CausedChange, ChangeOf, EquivalentAction, FactsOf, PlanChange } from './change.ts';
 import type { ChangeEffects, EffectName } from './change-effects.ts';
 import { disruptive, routine } from './guest-actions.ts';
@@ -10,8 +10,8 @@ export const WRITES_NO_CONFIG = 'it writes nothing below /etc/pve';
 
 type PossibleEffects = ChangeEffects['may'];
 
-const LOST_BACKUPS: readonly RiskCode[] = ['deletes-backups', 'may-delete-backups'];
-export const LOST_CHANGES: readonly RiskCode[] = ['overwrites-target', 'deletes-lost-changes'];
+const LOST_BACKUPS: readonly PlanDangerCode[] = ['deletes-backups', 'may-delete-backups'];
+export const LOST_CHANGES: readonly PlanDangerCode[] = ['overwrites-target', 'deletes-lost-changes'];
 
 export const WHEN_JOB_PRUNES: PossibleEffects = { deletes: LOST_BACKUPS };
 export const WHEN_RESTORED: PossibleEffects = { ...WHEN_JOB_PRUNES, 'gives-access': ['access-returns'] };

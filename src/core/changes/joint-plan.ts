@@ -1,7 +1,7 @@
 import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
 import { Failed } from '../failure.ts';
-import type { RiskCode } from '../plans/danger-codes.ts';
+import type { PlanDangerCode } from '../plans/danger-codes.ts';
 import { joinMembers, membersOfPlan } from '../plans/members.ts';
 import { canonicalJson, isRecordWrite, type Plan } from '../plans/plan.ts';
 import type { PlanChange } from './change.ts';
@@ -55,7 +55,9 @@ export async function makeJointPlan(
     observations: [],
     notes: describeReasons(unplanned),
     ...(unplanned.some(({ failure }) => !failure.needless) && { isPartial: true }),
-    risks: plans.flatMap(({ risks, target }) => risks.map((risk) => ({ ...risk, vmid: risk.vmid ?? target.vmid }))),
+    risks: plans.flatMap(({ risks, target }) =>
+      risks.map((danger) => ({ ...danger, vmid: danger.vmid ?? target.vmid })),
+    ),
     guests: plans.flatMap(({ guests = [] }) => guests),
     also: plans.flatMap(({ also = [] }) => also),
     expectedSeconds: plans.reduce((total, plan) => total + expectedSecondsOf(plan), 0),
@@ -114,7 +116,7 @@ function withGuestAsTarget(plan: Plan, { vmid, name }: MemberRequest['guest']): 
 }
 
 /** Guests with these dangers come last and in this order, since the others or the run itself need them. */
-const NEEDED_BY_OTHERS: readonly RiskCode[] = ['gateway', 'jump-host', 'carries-bot'];
+const NEEDED_BY_OTHERS: readonly PlanDangerCode[] = ['gateway', 'jump-host', 'carries-bot'];
 
 /** An approved order stays, so that a danger which has gone changes no plan. */
 function placeInRun({ risks, target }: Plan, { previous }: PlanContext): number {

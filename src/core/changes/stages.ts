@@ -1,4 +1,4 @@
-import { type Plan, type PlanRisk, riskKey } from '../plans/plan.ts';
+import { dangerKey, type Plan, type PlanDanger } from '../plans/plan.ts';
 import type { PlanChange } from './change.ts';
 import { changesOfPlan } from './step-changes.ts';
 
@@ -39,15 +39,15 @@ export const stageItem = (node: string): string => `on:${node}`;
 export const isStageItem = (item: string): boolean => item.startsWith('on:');
 
 /** A plan has each danger once, but two nodes may both be a gateway. The approval then covers each by its name. */
-export function mergeRisksOfStages(risksByNode: ReadonlyMap<string, readonly PlanRisk[]>): readonly PlanRisk[] {
-  const merged = new Map<string, PlanRisk>();
-  for (const [node, risks] of risksByNode) {
-    for (const risk of risks) {
-      const earlier = merged.get(riskKey(risk));
-      const items = [...new Set([...(earlier?.items ?? []), ...(risk.items ?? []), stageItem(node)])];
-      let says = earlier?.says ?? risk.says;
-      if (!says.includes(risk.says)) says += ` ${risk.says}`;
-      merged.set(riskKey(risk), { ...risk, says, items });
+export function mergeDangersOfStages(dangersByNode: ReadonlyMap<string, readonly PlanDanger[]>): readonly PlanDanger[] {
+  const merged = new Map<string, PlanDanger>();
+  for (const [node, risks] of dangersByNode) {
+    for (const danger of risks) {
+      const earlier = merged.get(dangerKey(danger));
+      const items = [...new Set([...(earlier?.items ?? []), ...(danger.items ?? []), stageItem(node)])];
+      let says = earlier?.says ?? danger.says;
+      if (!says.includes(danger.says)) says += ` ${danger.says}`;
+      merged.set(dangerKey(danger), { ...danger, says, items });
     }
   }
   return [...merged.values()];

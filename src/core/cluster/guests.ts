@@ -40,7 +40,7 @@ export type GuestLabels = Pick<Guest, 'tags' | 'pool'> & { readonly name?: strin
 export const isProductionTag = (tag: string): boolean => /^prod(uction)?$/i.test(tag);
 
 /** The code of the danger that plans name for a guest with such a tag. */
-export const PRODUCTION_RISK = 'prod-tag';
+export const PRODUCTION_DANGER = 'prod-tag';
 
 /** What the datacenter's options say about the tags that a token without Sys.Modify may add and remove. */
 export interface TagRules {

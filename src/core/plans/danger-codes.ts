@@ -15,7 +15,7 @@ export type DangerRank = (typeof DANGER_RANKS)[number];
  * capitals after a colon stand for a name, as in `memory:ovh1`.
  */
 // biome-ignore format: this is a table
-export const RISK_CODES = {
+export const PLAN_DANGER_CODES = {
   // Data and disks
   'loses-changes': ['grave', 'A rollback discards what was written since the snapshot.'],
   'replaces-guest': ['grave', 'A restore deletes the guest’s current disks.'],
@@ -258,5 +258,5 @@ export const CARD_ONLY_CODES = {
 
 type WithAnyName<Code> = Code extends `${infer Stem}:${string}` ? `${Stem}:${string}` : Code;
 
-export type RiskCode = WithAnyName<keyof typeof RISK_CODES>;
-export type DangerCode = RiskCode | keyof typeof CARD_ONLY_CODES;
+export type PlanDangerCode = WithAnyName<keyof typeof PLAN_DANGER_CODES>;
+export type DangerCode = PlanDangerCode | keyof typeof CARD_ONLY_CODES;

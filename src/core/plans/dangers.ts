@@ -1,7 +1,7 @@
 import { EFFECT_NAMES } from '../changes/change-effects.ts';
 import type { CardText } from '../chat/card.ts';
 import { findClosestMatch } from '../text/closest-match.ts';
-import { CARD_ONLY_CODES, DANGER_RANKS, type DangerCode, type DangerRank, RISK_CODES } from './danger-codes.ts';
+import { CARD_ONLY_CODES, DANGER_RANKS, type DangerCode, type DangerRank, PLAN_DANGER_CODES } from './danger-codes.ts';
 
 /** This file looks up the codes of dangers. A danger's rank decides its place on the card, and the colour. */
 
@@ -20,25 +20,27 @@ const withoutVmid = (code: string): string => code.replace(/^\d+:/, '');
 /** Gives `memory:` for both `memory:ovh1` and `memory:NODE`. */
 const stemOf = (code: string): string => withoutVmid(code).replace(/:.*/s, ':');
 
-const RISK_BY_STEM = new Map(Object.entries(RISK_CODES).map(([code, [rank]]) => [stemOf(code), { code, rank }]));
+const DANGER_BY_STEM = new Map(
+  Object.entries(PLAN_DANGER_CODES).map(([code, [rank]]) => [stemOf(code), { code, rank }]),
+);
 const CARD_ONLY_RANKS = new Map(Object.entries(CARD_ONLY_CODES));
 
 /** A plan that another version has stored may have an unlisted code. That counts as serious, so that it is shown. */
 export const rankOf = ({ code }: { readonly code: string }): DangerRank =>
-  RISK_BY_STEM.get(stemOf(code))?.rank ?? CARD_ONLY_RANKS.get(code) ?? 'serious';
+  DANGER_BY_STEM.get(stemOf(code))?.rank ?? CARD_ONLY_RANKS.get(code) ?? 'serious';
 
 /** Within a rank, dangers keep the order in which they were found. */
 export const worstFirst = <D extends Danger>(dangers: readonly D[]): readonly D[] =>
   dangers.toSorted((a, b) => DANGER_RANKS.indexOf(rankOf(a)) - DANGER_RANKS.indexOf(rankOf(b)));
 
 /** Whether policies can ever find this text in `context.riskCodes`. */
-export const isRiskCode = (text: string): boolean => RISK_BY_STEM.has(stemOf(text)) && !text.endsWith(':');
+export const isPlanDangerCode = (text: string): boolean => DANGER_BY_STEM.has(stemOf(text)) && !text.endsWith(':');
 
 /** Continues a sentence about the policy or test case that has this text in place of a code. */
-export function describeUnknownRiskCode(text: string): string {
+export function describeUnknownDangerCode(text: string): string {
   const problem = `names the danger ${text}, which no plan has`;
   if (EFFECT_NAMES.some((effect) => effect === text)) return `${problem}: it is one of the effects`;
-  const nearest = RISK_BY_STEM.get(findClosestMatch(stemOf(text).toLowerCase(), [...RISK_BY_STEM.keys()]) ?? '');
+  const nearest = DANGER_BY_STEM.get(findClosestMatch(stemOf(text).toLowerCase(), [...DANGER_BY_STEM.keys()]) ?? '');
   if (nearest) return `${problem}: the nearest code is ${nearest.code}`;
   return `${problem}: docs/reference/dangers.md lists the codes`;
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { canonicalJson, type Json } from '../basics/json.ts';
 import type { CausedChange, ChangedGuest } from '../changes/change.ts';
 import type { Fact } from '../chat/card.ts';
-import type { RiskCode } from './danger-codes.ts';
+import type { PlanDangerCode } from './danger-codes.ts';
 import type { Effect } from './effects.ts';
 import { type Lock, targetLock } from './lock-names.ts';
 import type { Probe } from './probe.ts';
@@ -59,7 +59,7 @@ export interface Plan<I extends Intent = AnyIntent> {
    * The dangers that were found. Their codes are part of the fingerprint: a new one needs a new approval, but one that
    * has gone does not.
    */
-  readonly risks: readonly PlanRisk[];
+  readonly risks: readonly PlanDanger[];
   /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
   /** The command's own guess of how long the run takes. Read it with `expectedSecondsOf`. It is not part of the fingerprint. */
@@ -164,8 +164,8 @@ export interface PlanTarget {
 export type PlanGuard = string;
 
 /** A danger of a plan, which people read before they approve it. */
-export interface PlanRisk {
-  readonly code: RiskCode;
+export interface PlanDanger {
+  readonly code: PlanDangerCode;
   /** It spells out the consequence. */
   readonly says: string;
   /** The same for this guest alone and without lists, for use in a refusal. It is not part of the fingerprint. */
@@ -179,15 +179,15 @@ export interface PlanRisk {
 }
 
 /** The same danger for another guest is another danger. */
-export function riskKey({ code, vmid }: PlanRisk): string {
+export function dangerKey({ code, vmid }: PlanDanger): string {
   if (vmid === undefined) return code;
   return `${vmid}:${code}`;
 }
 
 /** Everything that an approval of this danger covers. */
-export const riskKeys = (risk: PlanRisk): readonly string[] => [
-  riskKey(risk),
-  ...(risk.items ?? []).map((item) => `${riskKey(risk)}:${item}`),
+export const dangerKeys = (danger: PlanDanger): readonly string[] => [
+  dangerKey(danger),
+  ...(danger.items ?? []).map((item) => `${dangerKey(danger)}:${item}`),
 ];
 
 /** Whether any step of the plan can be undone, other than one that only borrows a shared state. */
@@ -331,7 +331,7 @@ export interface UndoCall {
  * and risks, locks, and every call with its probe and undo. It does not cover observations, texts for people, ages, or
  * the id of the run, which is still a placeholder here.
  */
-export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(riskKeys)): string {
+export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(dangerKeys)): string {
   const hashed = {
     command: plan.command,
     version: plan.version,

@@ -1,5 +1,5 @@
 import type { CardText } from '../chat/card.ts';
-import type { Plan, PlanRisk, PlanTarget } from '../plans/plan.ts';
+import type { Plan, PlanDanger, PlanTarget } from '../plans/plan.ts';
 import { cardText, cardTextAsString, mapCardTextWords } from './card-text.ts';
 
 /** The plans of several guests mostly say the same. This only shortens what people read, and decides nothing. */
@@ -83,11 +83,11 @@ function withFiguresByGuest(variants: readonly GuestText[][]): string {
 }
 
 /** Words some risks of a plan. Those of several guests say whom they concern. */
-export function describeRisks(plan: Plan, risks: readonly PlanRisk[]): readonly string[] {
+export function describeDangers(plan: Plan, risks: readonly PlanDanger[]): readonly string[] {
   if (!plan.members) return risks.map(({ says }) => says);
   const texts = plan.members.flatMap(({ target, risks: own }) =>
     own
-      .filter(({ code, vmid = target.vmid }) => risks.some((risk) => risk.code === code && risk.vmid === vmid))
+      .filter(({ code, vmid = target.vmid }) => risks.some((danger) => danger.code === code && danger.vmid === vmid))
       .map(({ says }) => ({ guest: target, says })),
   );
   return sayOnce(texts, plan.members.length).map(cardTextAsString);

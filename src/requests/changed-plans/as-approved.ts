@@ -1,20 +1,20 @@
 import { Failed } from '../../core/failure.ts';
 import { membersOfPlan } from '../../core/plans/members.ts';
-import { canonicalJson, type Plan, type PlanRisk, planFingerprint, riskKeys } from '../../core/plans/plan.ts';
+import { canonicalJson, dangerKeys, type Plan, type PlanDanger, planFingerprint } from '../../core/plans/plan.ts';
 import { hasAnotherGuest } from './guest-changes.ts';
 
 /** These functions compare a plan that was made again with the one that people approved. */
 
-export function risksNotApproved(plan: Plan, approved: Plan): readonly PlanRisk[] {
-  const known = new Set(approved.risks.flatMap(riskKeys));
-  return plan.risks.filter((risk) => !risk.isForeseen && riskKeys(risk).some((key) => !known.has(key)));
+export function dangersNotApproved(plan: Plan, approved: Plan): readonly PlanDanger[] {
+  const known = new Set(approved.risks.flatMap(dangerKeys));
+  return plan.risks.filter((danger) => !danger.isForeseen && dangerKeys(danger).some((key) => !known.has(key)));
 }
 
 /** The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval. */
 export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
-  risksNotApproved(plan, approved).length === 0 &&
+  dangersNotApproved(plan, approved).length === 0 &&
   !hasAnotherGuest(approved, plan) &&
-  planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
+  planFingerprint(plan, approved.risks.flatMap(dangerKeys)) === planFingerprint(approved);
 
 /** The steps of these actions only empty and delete, so they give nothing however outdated they are. */
 export const REVOKING_ACTIONS: readonly string[] = ['ssh.revoke', 'person.remove'];

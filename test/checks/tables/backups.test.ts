@@ -7,7 +7,7 @@ import { sharedNumberCheck } from '../../../handlers/checks/shared-number.ts';
 import { usedNumberCheck } from '../../../handlers/checks/used-number.ts';
 import type { Backup, BackupJob } from '../../../src/core/cluster/cluster.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { backupJob, job, NOW, prunable } from '../../support/views/fake-cluster-reader.ts';
 import {
   backUp,
@@ -194,7 +194,7 @@ const forNewGuests = jobs(forAll('all', keepsOne));
 const unreadable = unanswered('storedBackups');
 const onlyDamagedStay = (vmid: number) =>
   world({ backups: [aged(vmid, 400), aged(vmid, 300, { verified: 'failed' })] });
-const approvedWith = (...codes: RiskCode[]) =>
+const approvedWith = (...codes: PlanDangerCode[]) =>
   around({
     previous: planWith({
       steps: [createCtStep('ovh1', 150, 'new', {})],

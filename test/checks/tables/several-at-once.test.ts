@@ -12,7 +12,7 @@ import { prunedBackupsCheck } from '../../../handlers/checks/pruned-backups.ts';
 import { sameAddressCheck } from '../../../handlers/checks/same-address.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
-import type { RiskCode } from '../../../src/core/plans/danger-codes.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { defaults, planOf } from '../../support/views/call-command.ts';
 import { backupJob, card, fourNodes, GIB, job, NOW, prunable } from '../../support/views/fake-cluster-reader.ts';
 import {
@@ -138,7 +138,7 @@ table(failoverPrunesCheck, [
 const approval = (vmid: number) => action('backup.retention', 'destructive', vmid);
 const RESCHEDULED = action('backup.schedule', 'disruptive', 103);
 const itemsOf = (...days: number[]) => days.map((age) => `backups@${NOW / 1000 - age * 86_400}`);
-const approved = (code: RiskCode, ...days: number[]) =>
+const approved = (code: PlanDangerCode, ...days: number[]) =>
   around({ previous: planWith({ risks: [{ code, vmid: 103, says: '', items: itemsOf(...days) }] }) });
 const toApprove = (...days: number[]) => risk('deletes-backups', 103, `[${itemsOf(...days).join()}]`);
 const keepFour = setRetention({ keep: 'keep-last=4' });

@@ -8,9 +8,9 @@ import {
 import {
   clusterForNotes,
   confirmOwner,
-  damagedBackupRisks,
-  incompleteBackupRisks,
-  otherOwnerRisks,
+  damagedBackupDangers,
+  incompleteBackupDangers,
+  otherOwnerDangers,
   withoutOtherClusters,
 } from '../../../handlers/backup/inventory/owners.ts';
 import type { Backup, BackupListSource } from '../../../src/core/backups/backups.ts';
@@ -155,5 +155,7 @@ test.each<[Partial<Backup>, object[]]>([
   [{ owner: 'another-cluster' }, [{ code: 'backup-owner', says: has('belongs') }]],
 ])('the dangers of restoring a backup with %j', (marks, risks) => {
   const one = backup(117, 1, marks);
-  expect([...damagedBackupRisks(one), ...incompleteBackupRisks(one), ...otherOwnerRisks(one)]).toMatchObject(risks);
+  expect([...damagedBackupDangers(one), ...incompleteBackupDangers(one), ...otherOwnerDangers(one)]).toMatchObject(
+    risks,
+  );
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   describeSudo,
-  foreignSudoRisks,
+  foreignSudoDangers,
   hasFullSudo,
   hasOurSudo,
   uncheckedSudoFacts,
@@ -35,7 +35,7 @@ test.for<[Partial<CtUser>, string | undefined, string[]]>([
 ])('lists and approvers are told the sudo of %j', ([facts, mark, warnings]) => {
   const user = { ...OLGA, ...facts };
   expect(describeSudo(user)).toBe(mark);
-  const dangers = foreignSudoRisks(user).map(({ says }) => says);
+  const dangers = foreignSudoDangers(user).map(({ says }) => says);
   expect([...dangers, ...uncheckedSudoFacts(user).map(({ value }) => value)]).toEqual(warnings);
 });
 

@@ -1,7 +1,7 @@
 import { ctCreatePreview, ctCreateResult } from '../../../../handlers/ct/create/cards.ts';
 import type { CtCreateIntent, InitialAccessIntent } from '../../../../handlers/ct/create/intent.ts';
 import { LOGIN_IN_DOUBT } from '../../../../handlers/ssh/grants/readiness.ts';
-import type { Plan, PlanRisk } from '../../../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger } from '../../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { NOW } from '../../../support/views/fake-cluster-reader.ts';
@@ -67,7 +67,7 @@ const got = (addresses: string[] | null, failed: string | null = null) => ({
   address: 'dhcp',
   results: { start: { addresses, failed } },
 });
-const warned = (...codes: readonly PlanRisk['code'][]) => ({
+const warned = (...codes: readonly PlanDanger['code'][]) => ({
   plan: { risks: codes.map((code) => ({ code, says: code })) },
 });
 const NEXT = text('ssh grant person:… vmid:100', 'pct enter 100');

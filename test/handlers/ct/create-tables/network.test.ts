@@ -78,13 +78,13 @@ table('the network card', createOnOvh1, [
   ['the bridge must take the tag', { ...DHCP, vlan: '20' }, refused('conflict', 'vlan:none'), interfaces({ type: 'bridge', ports: [] })],
 ]);
 
-const linkRisks = async (vlan: number | undefined, context: Context) => {
+const linkDangers = async (vlan: number | undefined, context: Context) => {
   const request = resolveNetworkRequest({}, { ...context.defaults.ct, vlan }, 'Not done');
   return (await requireLinkOn('ovh1', request, context, 'Not done')).risks.map(({ code }) => code);
 };
 
 // biome-ignore format: this is a table
-table('the dangers of a tag', linkRisks, [
+table('the dangers of a tag', linkDangers, [
   ['a bridge that cannot be read may not take it', 20, ['vlan-unknown'], unanswered('nodeInterfaces')],
   ['without a tag there are none', undefined, [], unanswered('nodeInterfaces'), unanswered('bridges'), right('SDN.Use')],
   ['a node that is off tells none', 20, [], off('ovh1')],

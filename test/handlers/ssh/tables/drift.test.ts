@@ -14,7 +14,7 @@ import { intactGrants, perhapsRevokedLines } from '../../../../handlers/ssh/gran
 import { callTimeLimit, onceItIsBack } from '../../../../handlers/ssh/grants/granted-guest.ts';
 import { readGrantsAndLocks } from '../../../../handlers/ssh/grants/grants-and-locks.ts';
 import { readGrantHistory } from '../../../../handlers/ssh/grants/history.ts';
-import { leasedJumpAddressRisk, leftJumpAccessFacts } from '../../../../handlers/ssh/grants/jump-address.ts';
+import { leasedJumpAddressDanger, leftJumpAccessFacts } from '../../../../handlers/ssh/grants/jump-address.ts';
 import { offersToMend } from '../../../../handlers/ssh/grants/mend.ts';
 import { countAccessElsewhere } from '../../../../handlers/ssh/grants/plan-revoke.ts';
 import type { Json } from '../../../../src/core/basics/json.ts';
@@ -268,6 +268,6 @@ describe('the accounts of VMs', () => {
       'once it runs',
       'once it runs',
     ]);
-    expect(leasedJumpAddressRisk('10.1.0.9', vm).says).toContain('the VM itself reports');
+    expect(leasedJumpAddressDanger('10.1.0.9', vm).says).toContain('the VM itself reports');
   });
 });
