@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { usedDiskBytes } from './api/guest-rows.ts';
 import type { World } from './cluster/world.ts';
-import { simulatedScriptsOf } from './node-agent/site-scripts.ts';
+import { simulatedScriptsOf } from './node-program/site-scripts.ts';
 import { fillDisk } from './systems/space.ts';
 
 /** The recipe of the demo's site: its entry under `scripts:` in the config, and what it does to a simulated guest. */

@@ -13,7 +13,7 @@ import type { SimulatedPveVersion } from './cluster/types.ts';
 import type { World } from './cluster/world.ts';
 import type { SimulatedDisks } from './disks/index.ts';
 import type { SimulatedGithub } from './github.ts';
-import type { NodeAgent } from './node-agent/index.ts';
+import type { NodeAgent } from './node-program/index.ts';
 import type { Simulation } from './simulation.ts';
 import type { SshNodes } from './ssh-nodes.ts';
 import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';

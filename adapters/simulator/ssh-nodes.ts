@@ -1,5 +1,5 @@
-import { NodeAgent } from './node-agent/index.ts';
-import { simulateScript } from './node-agent/script.ts';
+import { NodeAgent } from './node-program/index.ts';
+import { simulateScript } from './node-program/script.ts';
 import type { Simulation } from './simulation.ts';
 import { newSshKey, type SeenSshCall, type SshAddress, SshListener, simulatedKeyFingerprint } from './ssh-server.ts';
 

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { sshKeyFingerprint } from '../../src/core/people/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
-import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-agent/answer.ts';
-import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-agent/index.ts';
+import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-program/answer.ts';
+import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-program/index.ts';
 import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
 /** One request that came in over SSH, for tests. */

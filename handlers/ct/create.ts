@@ -56,8 +56,8 @@ import {
   vmidPatterns,
   withAddressWait,
 } from './create/network.ts';
+import { findNetworkDangers } from './create/network-dangers.ts';
 import { resolveNetworkRequest } from './create/network-request.ts';
-import { findNetworkDangers } from './create/network-risks.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {

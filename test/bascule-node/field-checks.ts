@@ -1,5 +1,5 @@
-import { FAULT_EXIT_CODES } from '../../adapters/simulator/node-agent/answer.ts';
-import { type AgentAnswer, NodeAgent, splitRequestAndArchive } from '../../adapters/simulator/node-agent/index.ts';
+import { FAULT_EXIT_CODES } from '../../adapters/simulator/node-program/answer.ts';
+import { type AgentAnswer, NodeAgent, splitRequestAndArchive } from '../../adapters/simulator/node-program/index.ts';
 import { keepRunning } from './running-program.ts';
 import { OPEN_CONFIG, openNode } from './world.ts';
 

@@ -1,7 +1,7 @@
 import { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
-import { simulatedScriptsOf } from '../../adapters/simulator/node-agent/site-scripts.ts';
+import { simulatedScriptsOf } from '../../adapters/simulator/node-program/site-scripts.ts';
 import { containerServicesOf } from '../../adapters/simulator/systems/services.ts';
 import { webStateOf } from '../../adapters/simulator/systems/web.ts';
 import { recording } from './recordings.ts';

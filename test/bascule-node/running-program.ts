@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AgentAnswer } from '../../adapters/simulator/node-agent/index.ts';
+import type { AgentAnswer } from '../../adapters/simulator/node-program/index.ts';
 import type { NodeWorld } from './world.ts';
 
 export type AskProgram = (request: string | Buffer) => AgentAnswer;

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { GuestSpec } from '../../adapters/simulator/cluster/types.ts';
 import { ManualClock, startSimulator } from '../../adapters/simulator/index.ts';
-import { UNWORDED_NEXT } from '../../adapters/simulator/node-agent/answer.ts';
+import { UNWORDED_NEXT } from '../../adapters/simulator/node-program/answer.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { gist, recording } from './recordings.ts';
 

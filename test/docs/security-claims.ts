@@ -240,13 +240,13 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'It accepts no package names, and installs sudo only where the node allows it',
-    file: 'test/adapters/node-agent/ssh-readiness.slow.test.ts',
+    file: 'test/adapters/node-program/ssh-readiness.slow.test.ts',
     test: 'no name of a package',
   },
   {
     claim:
       '`guest.unlock`, `task.stop` and `guest.rehome` can disrupt a guest in `vmids`, but cannot reach other processes',
-    file: 'test/adapters/node-agent/stuck.slow.test.ts',
+    file: 'test/adapters/node-program/stuck.slow.test.ts',
     test: 'only a listed, running task',
   },
   {
@@ -257,7 +257,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: '`vm.discard` destroys a VM in `vmids` only while it is locked by a dead create or clone task',
-    file: 'test/adapters/node-agent/discard-vm.slow.test.ts',
+    file: 'test/adapters/node-program/discard-vm.slow.test.ts',
     test: 'removed outside vmids',
   },
   {
@@ -267,37 +267,37 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'A web site can take any unused name, but cannot point to a node, loopback or a link-local address',
-    file: 'test/adapters/node-agent/sites.slow.test.ts',
+    file: 'test/adapters/node-program/sites.slow.test.ts',
     test: 'no site leads',
   },
   {
     claim: 'The key can discover hosts: a node pings up to 40 IP addresses per call, with at most six packets each',
-    file: 'test/adapters/node-agent/network.slow.test.ts',
+    file: 'test/adapters/node-program/network.slow.test.ts',
     test: 'ping gets IP addresses only',
   },
   {
     claim: 'Private and preshared VPN keys stay on the node',
-    file: 'test/adapters/node-agent/vpn.slow.test.ts',
+    file: 'test/adapters/node-program/vpn.slow.test.ts',
     test: 'no private or preshared key',
   },
   {
     claim: 'It is left alone if it has a password or a connection would disturb it',
-    file: 'test/adapters/node-agent/vpn.slow.test.ts',
+    file: 'test/adapters/node-program/vpn.slow.test.ts',
     test: 'a management socket',
   },
   {
     claim: '**`vmids` does not limit this**',
-    file: 'test/adapters/node-agent/backup-jobs.slow.test.ts',
+    file: 'test/adapters/node-program/backup-jobs.slow.test.ts',
     test: 'retention of any job',
   },
   {
     claim: 'It cannot include guests outside `vmids`, a hook script or a dump folder',
-    file: 'test/adapters/node-agent/backup-jobs.slow.test.ts',
+    file: 'test/adapters/node-program/backup-jobs.slow.test.ts',
     test: 'a new job gets no guest',
   },
   {
     claim: 'Running a job and its hook script every minute, or never, if all its guests are in `vmids`',
-    file: 'test/adapters/node-agent/backup-jobs.slow.test.ts',
+    file: 'test/adapters/node-program/backup-jobs.slow.test.ts',
     test: 'a schedule changes only',
   },
   {

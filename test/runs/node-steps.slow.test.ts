@@ -14,7 +14,7 @@ import type { StoredStep } from '../../src/core/store/store.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../src/runs/runner-hooks.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
-import { furnish, keyLine, type PerlShell, perlShell } from '../support/fakes/node-agent-shell.ts';
+import { furnish, keyLine, type PerlShell, perlShell } from '../support/fakes/node-program-shell.ts';
 import { approvedRequest, nodeCall as call, type LooseArgs, looseCall } from '../support/views/node-run.ts';
 
 /** Runs whose steps are done by the real helper on a node, by the API and by our own books, on a real store. */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { simulatedScriptsOf } from '../../adapters/simulator/node-agent/site-scripts.ts';
+import { simulatedScriptsOf } from '../../adapters/simulator/node-program/site-scripts.ts';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
-import { splitRequestAndArchive } from '../../adapters/simulator/node-agent/index.ts';
+import { splitRequestAndArchive } from '../../adapters/simulator/node-program/index.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from '../bascule-node/world.ts';
 import { useRealTime } from '../setup/time.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';

@@ -3,7 +3,7 @@ import { packTar, type TarEntry } from 'modern-tar';
 import { isFileDamaged } from '../cluster/backups.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import { hostPath, joinRelative, listFolderNames } from '../disks/tree.ts';
-import { simulatedOwnerOf } from '../node-agent/file-versions.ts';
+import { simulatedOwnerOf } from '../node-program/file-versions.ts';
 
 /** A folder of a container's backup as `proxmox-file-restore` packs it, with the faults of version 4.1. */
 

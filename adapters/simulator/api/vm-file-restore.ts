@@ -7,7 +7,7 @@ import { isFileDamaged } from '../cluster/backups.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import { hostPath, listFolderNames, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { FILE_SYSTEM_BYTES, mountedFileSystemOf, USUAL_FILE_SYSTEMS } from '../disks/vm-file-systems.ts';
-import { simulatedOwnerOf } from '../node-agent/file-versions.ts';
+import { simulatedOwnerOf } from '../node-program/file-versions.ts';
 import { ApiError, type ApiRow, isParamOn, type RouteCall } from './call.ts';
 
 /** File restore for a VM's backup, after the source of Proxmox's restore daemon. Paths are bytes. */

@@ -1,4 +1,4 @@
-import { mayTouch } from '../node-agent/vmid-ranges.ts';
+import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 export const backupsQuestions: FactsQuestions = {

@@ -1,6 +1,6 @@
 import { guestConfigRow } from '../api/guest-rows.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
-import { mayTouch } from '../node-agent/vmid-ranges.ts';
+import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 const NETWORK_SETTING = /^(onboot|hostname|name|(net|ipconfig)\d{1,2})$/;

@@ -1,5 +1,5 @@
 import type { NodeAnswer } from '../../../src/core/systems/systems.ts';
-import type { AgentConfig, AgentState } from '../node-agent/call.ts';
+import type { AgentConfig, AgentState } from '../node-program/call.ts';
 
 /** One question of the verb `system.facts`, answered as the real program would. */
 export interface FactsQuestion {

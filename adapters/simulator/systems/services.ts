@@ -2,8 +2,8 @@ import { MIB } from '../../../src/core/basics/byte-units.ts';
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import type { AgentConfig, AgentState } from '../node-agent/call.ts';
-import { mayTouch } from '../node-agent/vmid-ranges.ts';
+import type { AgentConfig, AgentState } from '../node-program/call.ts';
+import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 /** Services in containers, and what the kernel killed there for lack of memory. */

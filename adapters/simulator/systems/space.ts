@@ -7,9 +7,9 @@ import {
 } from '../api/guest-rows.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { rawMounts } from '../node-agent/node-folders.ts';
-import { mayTouch } from '../node-agent/vmid-ranges.ts';
-import { diskSettings } from '../node-agent/volumes.ts';
+import { rawMounts } from '../node-program/node-folders.ts';
+import { mayTouch } from '../node-program/vmid-ranges.ts';
+import { diskSettings } from '../node-program/volumes.ts';
 import type { FactsQuestions } from './question.ts';
 
 /** How full the disks of guests are inside. Whatever fills them here is a log. */

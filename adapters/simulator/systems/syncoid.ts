@@ -4,7 +4,7 @@ import { HOUR } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds as epochSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { mayTouch, parseVmidRange } from '../node-agent/vmid-ranges.ts';
+import { mayTouch, parseVmidRange } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 /** Sanoid takes a snapshot of some guests every hour, and syncoid sends it to another node. Times: epoch seconds. */

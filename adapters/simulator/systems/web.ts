@@ -6,9 +6,9 @@ import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
-import type { AgentConfig, AgentState } from '../node-agent/call.ts';
-import { directiveValues, serverNames } from '../node-agent/nginx.ts';
-import { mayTouch } from '../node-agent/vmid-ranges.ts';
+import type { AgentConfig, AgentState } from '../node-program/call.ts';
+import { directiveValues, serverNames } from '../node-program/nginx.ts';
+import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 /**

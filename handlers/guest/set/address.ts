@@ -20,13 +20,13 @@ import {
   fixedAddressesOf,
   readAddressesFor,
 } from '../../ct/create/network.ts';
+import { findNetworkDangers } from '../../ct/create/network-dangers.ts';
 import {
   ADDRESS_KEYS,
   type AddressRequest,
   type NetworkOptions,
   resolveAddressRequest,
 } from '../../ct/create/network-request.ts';
-import { findNetworkDangers } from '../../ct/create/network-risks.ts';
 import { requireRightToSet } from '../../operations/token-rights.ts';
 import { addressReservation } from '../free-address.ts';
 import type { TakenAddresses } from '../taken-addresses.ts';

@@ -7,7 +7,7 @@ import type { Json } from '../../../src/core/plans/plan.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 import { hurried } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { furnish, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-agent-shell.ts';
+import { furnish, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-program-shell.ts';
 
 /** Looks at a node: what the real helper answers, in our words; and what it must not answer. */
 

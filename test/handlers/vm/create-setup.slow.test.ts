@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/simulator/index.ts';
-import { simulatedScriptsOf } from '../../../adapters/simulator/node-agent/site-scripts.ts';
+import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { ALLOWANCE_NAME } from '../../../src/core/node-program/node-allowances.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';

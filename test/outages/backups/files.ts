@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { assignOwner } from '../../../adapters/simulator/disks/owners.ts';
 import { hostPath, joinRelative, listFolderNames, lstatOf } from '../../../adapters/simulator/disks/tree.ts';
-import { simulatedOwnerOf } from '../../../adapters/simulator/node-agent/file-versions.ts';
+import { simulatedOwnerOf } from '../../../adapters/simulator/node-program/file-versions.ts';
 import type { Dice } from '../../luck/dice.ts';
 
 /** The files that a guest writes, and how two states of them are compared. Paths have no leading slash. */

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
-import { UNWORDED_NEXT } from '../../../adapters/simulator/node-agent/answer.ts';
+import { UNWORDED_NEXT } from '../../../adapters/simulator/node-program/answer.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from '../../bascule-node/world.ts';
 
