@@ -285,7 +285,7 @@ export const commands: readonly Command[] = [
 ];
 
 /** Everything that is done on a schedule, sorted by name. */
-export const automations: readonly Schedule[] = [
+export const schedules: readonly Schedule[] = [
   accessAfterStart,
   accessReconcile,
   backupTests,

@@ -33,15 +33,15 @@ const clusterUid = (cluster: string): TypeAndId => ({ type: 'Cluster', id: clust
 const nodeUid = (cluster: string, node: string): TypeAndId => ({ type: 'Node', id: `${cluster}/${node}` });
 export const actionUid = (id: string): EntityUid => ({ type: 'Action', id });
 
-export function principalUid({ id, automation }: PolicyQuestion['person']): EntityUid {
-  if (automation !== undefined) return { type: 'Automation', id: automation };
+export function principalUid({ id, schedule }: PolicyQuestion['person']): EntityUid {
+  if (schedule !== undefined) return { type: 'Automation', id: schedule };
   return { type: 'Person', id };
 }
 
 /** Roles that are not in the config are left out: no policy can name them. Included roles are added. */
 function principalEntity(person: PolicyQuestion['person'], roles: ReadonlyMap<string, readonly string[]>): EntityJson {
   const uid = principalUid(person);
-  if (person.automation !== undefined) return { uid, attrs: { id: person.id }, parents: [] };
+  if (person.schedule !== undefined) return { uid, attrs: { id: person.id }, parents: [] };
   const heldRoles = new Set(person.roles.flatMap((role) => roles.get(role) ?? []));
   return {
     uid,

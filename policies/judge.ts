@@ -311,8 +311,8 @@ function firstOfEach<T>(items: readonly T[], keyOf: (item: T) => string): readon
 }
 
 /** Explains a no that comes from no forbid. */
-function describeMissingPermit({ action, person: { automation, roles } }: PolicyQuestion): string {
-  if (automation !== undefined) return `No policy permits ${action} for Automation::"${automation}" here.`;
+function describeMissingPermit({ action, person: { schedule, roles } }: PolicyQuestion): string {
+  if (schedule !== undefined) return `No policy permits ${action} for Automation::"${schedule}" here.`;
   if (roles.length === 0) return `You hold no role here, and no policy permits ${action} without one.`;
   const noun = roles.length === 1 ? 'role' : 'roles';
   return `No policy permits ${action} for ${noun} ${roles.join(', ')}.`;

@@ -62,7 +62,7 @@ export function askLoosenedRules(
 /** Somebody who works alone types the target instead. The requester's own vote never counts as an approval. */
 function demandAdmin(readers: readonly Policy[], { person }: PolicyQuestion, { isSolo }: LoadedPolicies): Ask {
   const refusal = { allowed: false, policies: readers.map(({ id }) => id), errors: [] };
-  if (isSolo && person.automation === undefined) return ({ typed }) => (typed ? PASSES : refusal);
+  if (isSolo && person.schedule === undefined) return ({ typed }) => (typed ? PASSES : refusal);
   return (circumstances) => (approvalsFrom(circumstances, 'admin') >= 1 ? PASSES : refusal);
 }
 

@@ -83,7 +83,7 @@ export class SampleQuestions {
   }
 
   #person(schedule: NamedSchedule | undefined, isFavourable: boolean): PolicyQuestion['person'] {
-    if (schedule) return { id: schedule.name, roles: [], automation: schedule.name };
+    if (schedule) return { id: schedule.name, roles: [], schedule: schedule.name };
     const id = this.#pick(['somebody', ...this.#mentions.entities('Person')]);
     if (isFavourable) return { id, roles: [this.#pick(['admin', ...this.#mentions.entities('Role')])] };
     if (this.#oneIn(6)) return { id, roles: [] };

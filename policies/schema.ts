@@ -125,7 +125,7 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
   return {
     Role: { enum: [...roles] },
     Person: { memberOfTypes: ['Role'], shape: record({ id: text }) },
-    // These are the bot's own schedules. They hold no roles, so no rule for people lets them do anything.
+    // The bot's own schedules. They hold no roles, so no rule for people lets them do anything.
     Automation: { shape: record({ id: text }) },
     Bot: {},
     Cluster: { shape: record({ name: text }) },
@@ -153,7 +153,7 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
         command: text,
         action: text,
         risk: text,
-        // This is the id of the person that the request is about, and empty where it is about none.
+        // The id of the person that the request is about, and empty where it is about none.
         person: text,
         // These describe the guests that it changes. `tags` has the tags of any of them, `sharedTags` those that all have.
         vmids: { type: 'Set', element: wholeNumber },

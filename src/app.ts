@@ -10,7 +10,7 @@ import { selftestChannelOver } from '../adapters/store/selftest-channel.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
 import { translateShellHabit } from '../handlers/aliases.ts';
 import { checks } from '../handlers/checks/index.ts';
-import { automations, commands } from '../handlers/index.ts';
+import { commands, schedules } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
 import { vocabulary } from '../handlers/vocabulary/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
@@ -77,7 +77,7 @@ export function policyOptions(config: PolicySettings): PolicyOptions {
 export const namesKnownToPolicies = ({ clusters, people }: Pick<Config, 'clusters' | 'people'>): ConfiguredNames => ({
   Cluster: Object.keys(clusters),
   Person: Object.keys(people),
-  Automation: automations.map(({ name }) => name),
+  Automation: schedules.map(({ name }) => name),
 });
 
 export function connectClusters(config: Pick<Config, 'clusters'>, clock: Clock, log: Log): ClusterConnection[] {
@@ -151,7 +151,7 @@ export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examin
   /** They come from `loadCommands`. Without them the bot has only its own, and none of the site's scripts. */
   readonly commands?: readonly Command[];
   /** By default all schedules run. Tests pass their own. */
-  readonly automations?: readonly Schedule[];
+  readonly schedules?: readonly Schedule[];
   readonly clock: Clock;
   readonly pbs?: readonly PbsConnection[];
   readonly polls?: 'always' | 'by hand';
@@ -213,7 +213,7 @@ export function assembleBot(parts: AssemblyParts): Bot {
     judge: loadJudge(config, parts.log),
     commands: parts.commands ?? commands,
     checks,
-    automations: parts.automations ?? automations,
+    schedules: parts.schedules ?? schedules,
     sharedOptions,
     aliases: translateShellHabit,
     vocabulary,

@@ -46,7 +46,7 @@ export interface BotParts {
   readonly judge: PolicyJudge;
   readonly commands: readonly Command[];
   readonly checks: readonly PlanCheck[];
-  readonly automations: readonly Schedule[];
+  readonly schedules: readonly Schedule[];
   readonly sharedOptions: SharedOptions;
   readonly aliases: AliasResolver;
   readonly vocabulary: Vocabulary;

@@ -208,7 +208,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     aliases: parts.aliases,
     vocabulary: parts.vocabulary,
   });
-  const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
+  const schedules: Schedules = new Schedules({ ...chatParts, outbox, schedules: parts.schedules, onBroken });
   const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, onBroken });
 
   return {

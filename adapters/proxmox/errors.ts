@@ -110,7 +110,7 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, string])[] = [
   [/cannot run file-restore VM/,                              'unavailable', 'on that node: apt install proxmox-backup-restore-image'],
   [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', 'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node'],
   [/already (exists|defined|running|used|a pool member)/,     'conflict',  'check what has this name or number now'],
-  // These are from the source of 9.3.
+  // From the source of 9.3.
   [/guest ID \d+ (is already in use|is (not )?below|was used)|unable to get any free VMID/, 'conflict',  'choose another number, or check Next Free VMID Range under Datacenter → Options'],
   // Of a container that is on another node by now, its old node says the same.
   [/(CT|VM) \d+ not running/,                                 'conflict',  'check where it is: it was stopped, moved or destroyed in the meantime'],

@@ -13,7 +13,7 @@ import type { SimulatedPveVersion } from './cluster/types.ts';
 import type { World } from './cluster/world.ts';
 import type { SimulatedDisks } from './disks/index.ts';
 import type { SimulatedGithub } from './github.ts';
-import type { NodeAgent } from './node-program/index.ts';
+import type { SimulatedNodeProgram } from './node-program/index.ts';
 import type { Simulation } from './simulation.ts';
 import type { SshNodes } from './ssh-nodes.ts';
 import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';
@@ -208,8 +208,13 @@ export class RunningCluster {
    * The stand-in of bascule-node on a node. Tests use its `config`, `sha256`, `helper`, `passwd`, `jumpKeys` and
    * `log`.
    */
-  agent(node: string): NodeAgent {
-    return this.#requireSsh().of(node).agent;
+  nodeProgram(node: string): SimulatedNodeProgram {
+    return this.#requireSsh().of(node).program;
+  }
+
+  /** The released name of `nodeProgram`. */
+  agent(node: string): SimulatedNodeProgram {
+    return this.nodeProgram(node);
   }
 
   /** A node's sshd, which tests break with `changeHostKey`, `refuseSessions` and `cut`. */

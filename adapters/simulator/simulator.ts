@@ -32,25 +32,25 @@ export class Simulator extends RunningCluster {
   /** Lists these scripts and units on every node, as root does with `bascule setup node --allow`. */
   allowOnNodes(wanted: WantedAllowances): void {
     for (const node of this.world.nodes.keys()) {
-      const agent = this.agent(node);
-      if (agent.config) agent.config = { ...agent.config, ...allowancesOfNode(wanted, node) };
+      const program = this.nodeProgram(node);
+      if (program.config) program.config = { ...program.config, ...allowancesOfNode(wanted, node) };
     }
   }
 
   /** Allows SSH access and files in these VMs on every node, as root does with `bascule setup node --vms`. */
   allowVms(...vms: string[]): void {
     for (const node of this.world.nodes.keys()) {
-      const agent = this.agent(node);
-      if (agent.config) agent.config = { ...agent.config, vms };
+      const program = this.nodeProgram(node);
+      if (program.config) program.config = { ...program.config, vms };
     }
   }
 
   /** Gives every node a data set for this mount, and lists it there as root would. */
   allowMount(mount: Omit<AllowedMount, 'sha256'>): void {
     for (const node of this.world.nodes.keys()) {
-      const agent = this.agent(node);
-      agent.disks.addDataset(node, mount.source.slice(1));
-      if (agent.config) agent.config = { ...agent.config, mounts: [...(agent.config.mounts ?? []), mount] };
+      const program = this.nodeProgram(node);
+      program.disks.addDataset(node, mount.source.slice(1));
+      if (program.config) program.config = { ...program.config, mounts: [...(program.config.mounts ?? []), mount] };
     }
   }
 

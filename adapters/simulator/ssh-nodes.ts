@@ -1,4 +1,4 @@
-import { NodeAgent } from './node-program/index.ts';
+import { SimulatedNodeProgram } from './node-program/index.ts';
 import { simulateScript } from './node-program/script.ts';
 import type { Simulation } from './simulation.ts';
 import { newSshKey, type SeenSshCall, type SshAddress, SshListener, simulatedKeyFingerprint } from './ssh-server.ts';
@@ -7,7 +7,7 @@ export interface SimulatedSshOptions {
   /** The checksum (hex) that `hello` reports on every node. Only the caller knows the real program's. */
   readonly programSha256: string;
   /** Decides how a post-install script ends; by default {@link simulateScript} does. */
-  readonly script?: NodeAgent['script'];
+  readonly script?: SimulatedNodeProgram['script'];
 }
 
 /** The account that may log in on every node. */
@@ -36,9 +36,9 @@ export class SshNodes {
     const script = options.script ?? simulateScript;
     this.#listeners = new Map(
       [...world.nodes.keys()].map((node) => {
-        const agent = new NodeAgent({ ...common, node, script });
+        const program = new SimulatedNodeProgram({ ...common, node, script });
         const listener = new SshListener({
-          agent,
+          program,
           faults,
           seen: this.calls,
           host,

@@ -4,7 +4,7 @@ import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { sshKeyFingerprint } from '../../src/core/people/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-program/answer.ts';
-import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-program/index.ts';
+import { type ProgramAnswer, type SimulatedNodeProgram, splitRequestAndArchive } from './node-program/index.ts';
 import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
 /** One request that came in over SSH, for tests. */
@@ -45,7 +45,7 @@ const MAX_SESSIONS = 10;
  * `exec`: no shell, terminal, subsystem or forwarding. It goes dark and comes back on the same port.
  */
 export class SshListener {
-  readonly agent: NodeAgent;
+  readonly program: SimulatedNodeProgram;
   readonly #faults: Faults;
   readonly #seen: SeenSshCall[];
   readonly #user: string;
@@ -55,7 +55,7 @@ export class SshListener {
   #sessionsToRefuse = 0;
 
   constructor(parts: {
-    agent: NodeAgent;
+    program: SimulatedNodeProgram;
     faults: Faults;
     seen: SeenSshCall[];
     host: string;
@@ -63,7 +63,7 @@ export class SshListener {
     /** The public key that may log in, in OpenSSH's one-line form. */
     authorized: string;
   }) {
-    this.agent = parts.agent;
+    this.program = parts.program;
     this.#faults = parts.faults;
     this.#seen = parts.seen;
     this.#user = parts.user;
@@ -152,12 +152,12 @@ export class SshListener {
 
   async #run(channel: ServerChannel, original: string, input: Buffer, cut: () => void): Promise<void> {
     if (!channel.writable) return; // the client is gone; the real program gets half a request and refuses it
-    const { agent } = this;
+    const { program } = this;
     const request = parseRequest(input);
     const { verb = '', mode = 'run' } = request ?? {};
-    const seen: SeenSshCall = { at: agent.world.clock.now(), node: agent.node, original, request };
+    const seen: SeenSshCall = { at: program.world.clock.now(), node: program.node, original, request };
     this.#seen.push(seen);
-    const fault = this.#faults.takeSsh(agent.node, verb, mode);
+    const fault = this.#faults.takeSsh(program.node, verb, mode);
     if (fault?.kind === 'drop') cut();
     if (fault?.kind === 'drop' || (fault?.kind === 'hang' && !fault.execute)) return;
     if (this.#faults.programStartMs > 0) await sleep(this.#faults.programStartMs);
@@ -177,8 +177,8 @@ export class SshListener {
     input: Buffer,
     id: string | undefined,
     fault?: SshFault,
-  ): Promise<AgentAnswer & { readonly stderr?: string }> {
-    const { helper } = this.agent;
+  ): Promise<ProgramAnswer & { readonly stderr?: string }> {
+    const { helper } = this.program;
     if (fault?.kind === 'answer') return fault;
     if (fault?.kind === 'fail') {
       const code = FAULT_EXIT_CODES[fault.failure.kind as FaultKind] ?? FAULT_EXIT_CODES.internal;
@@ -188,7 +188,7 @@ export class SshListener {
     if (helper === 'missing')
       return { stdout: '', stderr: 'sudo: /usr/local/sbin/bascule-node: command not found\n', code: 1 };
     if (helper === 'no-sudo') return { stdout: '', stderr: 'sudo: a password is required\n', code: 1 };
-    return this.agent.answer(input);
+    return this.program.answer(input);
   }
 }
 

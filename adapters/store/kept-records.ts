@@ -2,10 +2,7 @@ import type { Kysely, Transaction } from 'kysely';
 import type { KeptRecord } from '../../src/core/store/kept-records.ts';
 import { storableText, type Tables } from './schema.ts';
 
-/**
- * This file stores small records, such as who has SSH access where. The first release named their table `books`, and
- * the column for their collection `shelf`.
- */
+/** Stores small records, such as who has SSH access where. The first release named their table `books`. */
 
 const toRecord = (row: Tables['books']): KeptRecord => ({
   shelf: row.shelf,

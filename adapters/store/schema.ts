@@ -91,7 +91,7 @@ export interface Tables {
   members: { id: number; clusters_json: string };
   owners: { cluster: string; member: number; pulse_json: string; guests_json: string; edition: number };
   letters: { id: string; seq: number; reader: 'leader' | 'owner'; cluster: string; topic: string; body_json: string };
-  /** The kept records; `shelf` is their collection. */
+  /** The kept records. */
   books: { shelf: string; key: string; value_json: string; run: string; at: number };
   offers: { ref: string; notice: string; cluster: string; command: string; options_json: string; at: number };
   schedules: { name: string; due: number };

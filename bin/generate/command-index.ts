@@ -75,7 +75,7 @@ export function commandIndex(): string {
     declareList('commands', 'Command', commands),
     '',
     '/** Everything that is done on a schedule, sorted by name. */',
-    declareList('automations', 'Schedule', schedules),
+    declareList('schedules', 'Schedule', schedules),
     '',
   ].join('\n');
 }

@@ -3,7 +3,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { automations } from '../../handlers/index.ts';
+import { schedules } from '../../handlers/index.ts';
 import { PLAN_DANGER_CODES } from '../../src/core/plans/danger-codes.ts';
 import { alertKindTables } from './alert-kinds/index.ts';
 import { fiveJobsTable } from './five-jobs.ts';
@@ -24,7 +24,7 @@ export function monitoringOnlyConfig(): string {
 
 /** The bot's own schedules, as they run unless the config gives another pattern or budget. */
 function schedulesTable(): string {
-  const rows = automations.map(({ name, summary, schedule, budget }) => [
+  const rows = schedules.map(({ name, summary, schedule, budget }) => [
     `\`${name}\``,
     summary,
     `${describeCron(schedule)} (\`${schedule}\`)`,

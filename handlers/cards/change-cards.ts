@@ -12,7 +12,7 @@ export interface PreviewParts extends Pick<PlanPreview, 'summary' | 'dangers' | 
 }
 
 /**
- * Most changes share this preview. The pipeline adds the risks, and what the request still waits for. `lines` stand
+ * Most changes share this preview. The pipeline adds the dangers, and what the request still waits for. `lines` stand
  * above the buttons, so what can hurt belongs to `dangers`, and what only informs to `details`.
  */
 export function previewCard(plan: Plan, lines: readonly CardText[], parts: PreviewParts = {}): PlanPreview {

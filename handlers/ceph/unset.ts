@@ -52,8 +52,8 @@ async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const hasEnded = record !== undefined && parseStamp(record.until) <= clock.now();
   const risks: PlanDanger[] = [];
   if (danger) risks.push(danger);
-  // The policies let the schedule ask only for a plan with the risk `ended`.
-  else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'The time limit has passed.' });
+  // The policies let the schedule ask only for a plan with the danger `ended`.
+  else if (hasEnded && context.asker.schedule) risks.push({ code: 'ended', says: 'The time limit has passed.' });
   const observations: Fact[] = [];
   if (record)
     observations.push({ label: 'Set', value: `until ${fullDateOfStamp(record.until, zone)}, by ${record.by}` });

@@ -139,7 +139,7 @@ function backupGaps(
   }));
 }
 
-/** Each guest has a risk of its own. Those with the same reasons share its words, which a card shows once. */
+/** Each guest has a danger of its own. Those with the same reasons share its words, which a card shows once. */
 function gapDangers(gaps: readonly BackupGap[], context: CheckContext): readonly PlanDanger[] {
   const byGuest = Map.groupBy(gaps, ({ relocation }) => relocation.guest.vmid);
   const reasonKey = ({ relocation, text }: BackupGap) =>

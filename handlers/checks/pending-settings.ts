@@ -46,7 +46,7 @@ export const pendingSettingsCheck = defineCheck({
     const earlier = ((await context.setEarlier?.()) ?? []).flatMap(({ plan }) => changesOfPlan(plan));
     return {
       risks: read.flatMap(({ guest, pending }) => pendingDangers(guest, pending ?? new Map(), earlier, context)),
-      // This is no risk, since a node that answers only now and then would void approvals.
+      // Not a danger, since a node that answers only now and then would void approvals.
       notes: unread.length > 0 ? [describeUnread(unread, context)] : [],
     };
   },

@@ -54,7 +54,7 @@ async function findGuestsLeftWithoutJob(
   };
 }
 
-/** Each guest has a risk of its own, so that one more needs a new approval. A card shows their common words once. */
+/** Each guest has a danger of its own, so that one more needs a new approval. A card shows their common words once. */
 const dangerForEach = (guests: readonly Guest[], code: PlanDangerCode, says: string): readonly PlanDanger[] =>
   guests.map(({ vmid }) => ({ code, vmid, says }));
 

@@ -18,7 +18,7 @@ export const sharedNumberCheck = defineCheck({
       const says = `Another cluster uses the number ${vmid} and shares storage ${storage}. The backups of both guests get mixed there, and each job may delete those of the other.`;
       return [{ code: 'shared-number' as const, vmid, says }];
     });
-    // This is no risk, since a cluster that answers only now and then would void approvals.
+    // Not a danger, since a cluster that answers only now and then would void approvals.
     return { risks, notes: shared?.hasGap ? [UNREAD] : [] };
   },
 });

@@ -28,7 +28,7 @@ export const usedNumberCheck = defineCheck({
       const brief = `The number ${vmid} was another guest's. Ask without it, and an unused one is chosen.`;
       return [{ code: 'used-number' as const, vmid, says, brief }];
     });
-    // This is no risk, since a storage that answers only now and then would void approvals.
+    // Not a danger, since a storage that answers only now and then would void approvals.
     const observations = unread.length > 0 ? changes.map(({ vmid }) => describeUnread(vmid, unread)) : [];
     return { risks, observations };
   },

@@ -147,7 +147,7 @@ type PowerIntent = {
   /** How long it may take to shut down. */
   readonly seconds: number | null;
   /**
-   * HA carries out this start. For the other verbs HA is listed as a risk, which may go away without a new approval.
+   * HA carries out this start. For the other verbs HA is listed as a danger, which may go away without a new approval.
    */
   readonly managed?: true;
   readonly resumes?: true;
@@ -272,7 +272,7 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
 }
 
 function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): PlanPreview {
-  // Plans of earlier versions say it only by their risk.
+  // Plans of earlier versions say it only by their danger.
   const codes = plan.risks.map(({ code }) => code);
   const managed = plan.intent.managed ?? (codes.includes('ha-managed') && !codes.includes('ha-disarmed'));
   const row = plan.intent.resumes ? RESUME : VERBS[verb];

@@ -52,7 +52,7 @@ export const nodeDrain = defineCommand({
   preview: drainPreview,
   result: drainResult,
   endedBy: 'node return',
-  recheck: { collection: DRAIN_RECORDS, findLapse: ({ intent }, context) => whyNodeMustStayOn(intent.node, context) },
+  recheck: { shelf: DRAIN_RECORDS, findLapse: ({ intent }, context) => whyNodeMustStayOn(intent.node, context) },
 });
 
 interface DrainRequest {

@@ -59,7 +59,7 @@ export const sshGrant = defineCommand({
   severalGuests: true,
   version: 1,
   plan(wanted, context) {
-    if (context.asker.automation === GRANT_QUEUE_SCHEDULE) return planQueuedGrant(wanted, context);
+    if (context.asker.schedule === GRANT_QUEUE_SCHEDULE) return planQueuedGrant(wanted, context);
     return planGrant(wanted, context);
   },
   preview,

@@ -99,9 +99,9 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   if (wanted.vmid && !/^\d+$/.test(wanted.vmid)) vmid = (await reader.findGuest(wanted.vmid)).vmid;
   const all = await readHeldAccess(kept, { person: id, cluster: reader.name, vmid });
   // A schedule removes only what the records say, and a link to GitHub is for `person remove`.
-  const requested = asker.automation ? [] : all.requested.filter((one) => one.vmid !== undefined);
+  const requested = asker.schedule ? [] : all.requested.filter((one) => one.vmid !== undefined);
   const { held, hidden } = await filterVisibleAccess({ ...all, requested }, context);
-  const unmanaged = asker.automation
+  const unmanaged = asker.schedule
     ? NO_UNMANAGED_KEYS
     : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
   const { strays } = unmanaged;
@@ -136,7 +136,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const takesAccess =
     revocations.some(({ grant }) => isGrantActive(grant, runsAt)) ||
     dequeueSteps.length + strays.length + facts.length > 0;
-  assertScheduleMayRevoke(revocations, held, takesAccess, asker.automation, what);
+  assertScheduleMayRevoke(revocations, held, takesAccess, asker.schedule, what);
   const risks = askerDangers(asker, { id, name }, takesAccess);
   risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger));
   risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
@@ -238,11 +238,10 @@ function askerDangers(
   holder: { readonly id: string; readonly name: string },
   takesAccess: boolean,
 ): PlanDanger[] {
-  if (asker.automation === GRANT_QUEUE_SCHEDULE)
+  if (asker.schedule === GRANT_QUEUE_SCHEDULE)
     return [{ code: 'queued', says: 'Approved while the guest did not run.' }];
-  if (asker.automation === RECONCILE_SCHEDULE)
-    return [{ code: 'ended', says: 'All of this access has ended already.' }];
-  if (takesAccess && !asker.automation && asker.id !== holder.id)
+  if (asker.schedule === RECONCILE_SCHEDULE) return [{ code: 'ended', says: 'All of this access has ended already.' }];
+  if (takesAccess && !asker.schedule && asker.id !== holder.id)
     return [{ code: 'others-access', says: `${asker.name} is removing the access of ${holder.name}.` }];
   return [];
 }

@@ -50,7 +50,7 @@ export const sshSync = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan(wanted: SyncOptions, context: PlanContext) {
-    if (context.asker.automation === GRANT_QUEUE_SCHEDULE) return planQueuedKeyRemoval(wanted, context);
+    if (context.asker.schedule === GRANT_QUEUE_SCHEDULE) return planQueuedKeyRemoval(wanted, context);
     return plan(wanted, context);
   },
   preview,

@@ -49,7 +49,7 @@ const SCHEDULE_PREFIX = 'automation:';
 
 /** Makes the person as whom a schedule asks. Its id has a colon but no platform, so no human can have the same one. */
 export function schedulePerson(name: string): Person {
-  return { id: `${SCHEDULE_PREFIX}${name}`, name, roles: [], accounts: {}, automation: name };
+  return { id: `${SCHEDULE_PREFIX}${name}`, name, roles: [], accounts: {}, schedule: name };
 }
 
 interface GroupRoles {

@@ -57,8 +57,8 @@ export function policyQuestion(
 export function readingContext(scene: PolicyScene): Pick<PolicyQuestion, 'person' | 'context'> {
   const cached = READ_CONTEXTS.get(scene);
   if (cached) return cached;
-  const { id, roles, automation } = scene.person;
-  const person = automation ? { id, roles, automation } : { id, roles };
+  const { id, roles, schedule } = scene.person;
+  const person = schedule ? { id, roles, schedule } : { id, roles };
   const shared = { person, context: initialCircumstances(scene, 'read') };
   READ_CONTEXTS.set(scene, shared);
   return shared;

@@ -15,7 +15,7 @@ export interface ReadOnlyModeParts {
   readonly nameOf: (person: string) => string;
 }
 
-const RECORD_KIND = 'read-only';
+const SHELF = 'read-only';
 /** Read-only mode for every cluster is stored under this key, which no cluster can have as its name. */
 const ALL_CLUSTERS = '*';
 /** This policy refuses every change while a cluster is read-only. */
@@ -44,7 +44,7 @@ export class ReadOnlyMode {
 
   async load(): Promise<void> {
     this.#byCommand.clear();
-    for (const { key, value } of await this.#parts.store.keptRecords(RECORD_KIND)) {
+    for (const { key, value } of await this.#parts.store.keptRecords(SHELF)) {
       // A record that cannot be read counts all the same: read-only mode must not fail open.
       const { data } = storedHold.safeParse(value);
       const { cluster, until, ...rest } = data ?? { by: 'somebody', reason: 'its record cannot be read', at: 0 };
@@ -127,9 +127,7 @@ export class ReadOnlyMode {
 
   #write(key: string, value: Record<string, string | number | undefined> | null, entry: NewAuditEntry): Promise<void> {
     const plain = value && Object.fromEntries(Object.entries(value).filter(([, field]) => field !== undefined));
-    return this.#parts.store.writeRecord({ shelf: RECORD_KIND, key, value: plain as never, run: '', at: entry.at }, [
-      entry,
-    ]);
+    return this.#parts.store.writeRecord({ shelf: SHELF, key, value: plain as never, run: '', at: entry.at }, [entry]);
   }
 
   #auditEntry(kind: string, who: string, body: NewAuditEntry['body']): NewAuditEntry {

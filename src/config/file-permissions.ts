@@ -18,7 +18,7 @@ const CONTAINER_RUNTIMES: readonly (string | undefined)[] = ['docker', 'oci', 'p
 /** Matches `${env:NAME}` and `${file:/path}` in the config, and captures the source of the secret and its name there. */
 export const SECRET_REFERENCE = /\$\{\s*(env|file)\s*:\s*([^}]+?)\s*\}/gi;
 
-// These are the permission bits for other accounts.
+// The permission bits for other accounts.
 const READ = 0o4;
 const WRITE = 0o2;
 const ENTER = 0o1;

@@ -333,7 +333,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   silences(cluster: string) {
     const { clock, store } = this.#parts;
-    return readActiveSilences({ entries: (collection) => store.keptRecords(collection) }, cluster, clock.now());
+    return readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
   }
 
   systems(cluster: string) {

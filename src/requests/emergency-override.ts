@@ -31,7 +31,7 @@ export interface EmergencyOverrideParts {
 }
 
 /** Reviews are stored as records of this kind. The name means "break glass", and stays since it is stored. */
-const RECORD_KIND = 'glass';
+const SHELF = 'glass';
 
 /** The stored review of one emergency override. Times are epoch milliseconds. */
 const reviewSchema = z.object({
@@ -93,7 +93,7 @@ export class EmergencyOverride {
   /** Asks for the reviews that are due. */
   async tick(): Promise<void> {
     const { clock, outbox, store } = this.#parts;
-    for (const { key, value } of await store.keptRecords(RECORD_KIND)) {
+    for (const { key, value } of await store.keptRecords(SHELF)) {
       const review = reviewSchema.safeParse(value).data;
       if (!review || review.signed || review.due > clock.now()) continue;
       const request = await store.request(key);
@@ -144,7 +144,7 @@ export class EmergencyOverride {
   }
 
   async #readReview(id: string): Promise<Review | undefined> {
-    return reviewSchema.safeParse((await this.#parts.store.keptRecord(RECORD_KIND, id))?.value).data;
+    return reviewSchema.safeParse((await this.#parts.store.keptRecord(SHELF, id))?.value).data;
   }
 
   async #describeMissingApprovals(request: RequestRecord): Promise<string> {
@@ -220,7 +220,7 @@ export class EmergencyOverride {
   #write(key: string, value: Review, ...audit: Parameters<Store['audit']>[0]): Promise<void> {
     const plain = JSON.parse(JSON.stringify(value));
     return this.#parts.store.writeRecord(
-      { shelf: RECORD_KIND, key, value: plain, run: key, at: this.#parts.clock.now() },
+      { shelf: SHELF, key, value: plain, run: key, at: this.#parts.clock.now() },
       audit,
     );
   }

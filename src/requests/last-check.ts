@@ -132,7 +132,7 @@ export class LastCheck {
   /** Nobody stalls their own removal by changing its plan: people are asked again once, and not at a set time. */
   async #keepsRemoval(request: RequestRecord, plan: Plan, person: Person): Promise<boolean> {
     const { action, id, place, votes } = request;
-    if (!REVOKING_ACTIONS.includes(action) || person.automation || hasAnotherGuest(request.plan, plan)) return false;
+    if (!REVOKING_ACTIONS.includes(action) || person.schedule || hasAnotherGuest(request.plan, plan)) return false;
     if (!plan.at && (await this.#findReplaced(id)) === undefined) return false;
     return this.#parts.planning.judge({ ...request, plan }, votes, person, place).answer === 'allowed';
   }

@@ -46,7 +46,7 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
   const isPartOfRiskier = request.isPart === true && isRiskAbove(request.risk, ownActionOf(request, judge).risk);
   const singles = singleRequestsOf(request, commands).map((single) => ({
     ...single,
-    aspects: planAspects(single.plan, ownActionOf(single, judge), scene.person.automation !== undefined),
+    aspects: planAspects(single.plan, ownActionOf(single, judge), scene.person.schedule !== undefined),
   }));
   const aspects = atLeastOne(singles.flatMap((single) => single.aspects));
   const decide = (counted: readonly Vote[]): PolicyVerdict => {

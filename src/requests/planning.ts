@@ -166,7 +166,7 @@ export class Planning {
   async plan(command: ChangeCommand, values: Readonly<Record<string, unknown>>, asking: Asking): Promise<Plan> {
     const makePlan = () => this.#planAfresh(asking, (context) => planForGuests(command, values, context, this.#parts));
     // Nobody waits for the plan of a schedule, or reads it before it runs.
-    if (asking.person.automation) return makePlan();
+    if (asking.person.schedule) return makePlan();
     const { value: plan, missed } = await withSecondTry(makePlan, {
       involved: namesInOptions(values),
       onLongWait: asking.onLongWait,
@@ -218,7 +218,7 @@ export class Planning {
   async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
     const asking = { person, place, cluster, except: id, previous: plan };
     const check = () => this.#planAfresh(asking, (context) => checkNextSteps(plan, next, context, this.#parts.checks));
-    if (person.automation) return check();
+    if (person.schedule) return check();
     return (await withSecondTry(check, { isDoubtful: (outcome) => outcome instanceof Failed })).value;
   }
 
@@ -291,7 +291,7 @@ export class Planning {
     if (request.state !== 'waiting') return { needs: [], why: '' };
     const { person, doubt } = await this.#parts.people.identify(request.actor);
     const verdict = this.judge(request, request.votes, person, request.place);
-    const why = person.automation && whyScheduleIsStuck(verdict);
+    const why = person.schedule && whyScheduleIsStuck(verdict);
     if (why) return { needs: [], why };
     if (doubt) return { needs: verdict.needs, labelChanges: verdict.labelChanges, why: doubt, doubt };
     return verdict;

@@ -68,7 +68,7 @@ export class ResultRechecks {
     const { registry, store } = this.#parts;
     for (const command of registry.commands.values()) {
       if (!('recheck' in command) || !command.recheck) continue;
-      for (const { run } of await store.keptRecords(command.recheck.collection)) {
+      for (const { run } of await store.keptRecords(command.recheck.shelf)) {
         const request = await store.request(run);
         if (request?.endedAt !== undefined) await this.#checkResult(request, command.recheck);
       }

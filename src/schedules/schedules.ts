@@ -13,7 +13,7 @@ import { runSchedule, type ScheduleRunParts } from './run.ts';
 
 export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'> {
   readonly outbox: Outbox;
-  readonly automations: readonly Schedule[];
+  readonly schedules: readonly Schedule[];
   /** Called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
 }
@@ -43,7 +43,7 @@ export class Schedules {
   /** Throws Failed bad-input for names in the config that do not exist. */
   constructor(parts: SchedulesParts) {
     this.#parts = { ...parts, roundups: new Roundups(parts) };
-    const { automations: schedules, config, log } = parts;
+    const { schedules, config, log } = parts;
     assertSchedulesExist(config, schedules);
     for (const cluster of Object.keys(config.clusters)) {
       if (schedules.length > 0 && noticePlaces(config, cluster).length === 0) {
@@ -63,7 +63,7 @@ export class Schedules {
 
   /** When the request of this id is done, the schedules that wait for its command run at the next tick. */
   async changed(id: string): Promise<void> {
-    const { automations: schedules, store } = this.#parts;
+    const { schedules, store } = this.#parts;
     const request = await store.request(id);
     const asker = schedules.find(({ asksAgain, name }) => asksAgain && name === request?.actor.id);
     if (asker && request?.endedAt && !request.startedAt) await this.#postpone(asker, request.cluster, request.endedAt);
@@ -92,7 +92,7 @@ export class Schedules {
 
   /** Runs a schedule now, whether it is due or not. */
   async run(cluster: string, name: string): Promise<void> {
-    const schedule = this.#parts.automations.find((candidate) => candidate.name === name);
+    const schedule = this.#parts.schedules.find((candidate) => candidate.name === name);
     if (!schedule) throw new Error(`there is no schedule ${name}`);
     // Two runs at once would both ask for what is missing.
     while (this.#running) await this.#running;
@@ -107,7 +107,7 @@ export class Schedules {
 
   /** Each schedule goes through all clusters before the next begins, so that what it finds there is posted together. */
   async #runDue(): Promise<void> {
-    const { automations: schedules, clock, clusters, config, roundups, store } = this.#parts;
+    const { schedules, clock, clusters, config, roundups, store } = this.#parts;
     const doubt = await readStoreDoubt(store);
     const gap = doubt && `${doubt.until}/${doubt.isProven}`;
     const isNewGap = gap !== undefined && gap !== (await store.setting(CHECKED_GAP));

@@ -78,7 +78,7 @@ export class SelftestResources {
   }
 
   async grant(): Promise<Grant | undefined> {
-    const entries = (collection: string) => this.#parts.store.keptRecords(collection);
+    const entries = (shelf: string) => this.#parts.store.keptRecords(shelf);
     const grants = await readRecords({ entries }, GRANT_RECORDS, grantSchema);
     return grants.find(({ id }) => id === this.#progress.runs.grant);
   }

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect } from 'vitest';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { UNWORDED_NEXT } from '../../adapters/simulator/node-program/answer.ts';
-import type { AgentAnswer } from '../../adapters/simulator/node-program/index.ts';
+import type { ProgramAnswer } from '../../adapters/simulator/node-program/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
 import { useRealTime } from '../setup/time.ts';
 import { newKey } from '../support/fakes/ssh-server.ts';
@@ -76,7 +76,7 @@ export function eachTestHasBoth(): void {
     const guest = simulator.world.guest(103)!;
     guest.snapshots = [{ name: 's2', description: '', snaptime: snapshots[1]!.at, config: {} }];
     guest.onDisk = [{ name: 's1', at: snapshots[0]!.at }];
-    simulator.agent('ovh1').config!.vmids = ['100-103'];
+    simulator.nodeProgram('ovh1').config!.vmids = ['100-103'];
     real = openNode();
     allow({});
     real.guest(103, conf());
@@ -109,7 +109,7 @@ export function eachTestHasBoth(): void {
 export function allow(more: object): void {
   const config = { ...OPEN_CONFIG, vmids: ['100-103'], verbs: [...nodeVerbs()], ...more };
   real.allow(config);
-  simulator.agent('ovh1').config = config as never;
+  simulator.nodeProgram('ovh1').config = config as never;
 }
 
 export const stopped = (): void => {
@@ -160,8 +160,8 @@ export const request = (verb: string, args: object, mode = 'run'): string =>
 
 /** Asks both, one request after the other. Their answers must be the same; gives each result or error. */
 export async function all(requests: readonly (string | Uint8Array)[]): Promise<Result[]> {
-  const mine: AgentAnswer[] = [];
-  for (const each of requests) mine.push(await simulator.agent('ovh1').answer(Buffer.from(each)));
+  const mine: ProgramAnswer[] = [];
+  for (const each of requests) mine.push(await simulator.nodeProgram('ovh1').answer(Buffer.from(each)));
   const theirs = await real.many(requests);
   expect(theirs).toHaveLength(requests.length);
   for (const [index, { code, stdout }] of mine.entries()) {

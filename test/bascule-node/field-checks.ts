@@ -1,5 +1,9 @@
 import { FAULT_EXIT_CODES } from '../../adapters/simulator/node-program/answer.ts';
-import { type AgentAnswer, NodeAgent, splitRequestAndArchive } from '../../adapters/simulator/node-program/index.ts';
+import {
+  type ProgramAnswer,
+  SimulatedNodeProgram,
+  splitRequestAndArchive,
+} from '../../adapters/simulator/node-program/index.ts';
 import { keepRunning } from './running-program.ts';
 import { OPEN_CONFIG, openNode } from './world.ts';
 
@@ -19,7 +23,7 @@ const askPerl = keepRunning(node);
 /** Monitoring asks the same again and again. */
 const accepted = new Set<string>();
 
-function refusalOf(input: Buffer): AgentAnswer | undefined {
+function refusalOf(input: Buffer): ProgramAnswer | undefined {
   const text = splitRequestAndArchive(input).text.toString();
   const withoutId = text.replace(/"id":"[\w.:-]{1,64}"/, '');
   if (accepted.has(withoutId)) return undefined;
@@ -31,8 +35,8 @@ function refusalOf(input: Buffer): AgentAnswer | undefined {
   return undefined;
 }
 
-export const answerOfTwinAlone = NodeAgent.prototype.answer;
+export const answerOfTwinAlone = SimulatedNodeProgram.prototype.answer;
 
-NodeAgent.prototype.answer = async function (this: NodeAgent, input) {
+SimulatedNodeProgram.prototype.answer = async function (this: SimulatedNodeProgram, input) {
   return refusalOf(input) ?? answerOfTwinAlone.call(this, input);
 };

@@ -1,10 +1,10 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AgentAnswer } from '../../adapters/simulator/node-program/index.ts';
+import type { ProgramAnswer } from '../../adapters/simulator/node-program/index.ts';
 import type { NodeWorld } from './world.ts';
 
-export type AskProgram = (request: string | Buffer) => AgentAnswer;
+export type AskProgram = (request: string | Buffer) => ProgramAnswer;
 
 /**
  * Keeps the Perl of that node running until this process ends. An answer is waited for without giving way, so that a

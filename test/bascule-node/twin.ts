@@ -38,7 +38,7 @@ export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number }
     },
   });
   onTestFinished(() => simulator.close());
-  const agent = simulator.agent(NODE);
+  const agent = simulator.nodeProgram(NODE);
 
   /** What the real node answered and what the twin answers, under the same /etc/bascule-node.json. */
   async function both(name: string) {

@@ -92,7 +92,7 @@ async function openBot(folder: string, slack: FakeSlack, clusters: ReadonlyMap<s
     chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined })],
     store: await openStore({ file: join(folder, 'alerts.sqlite') }),
     clusters: connectClusters(config, systemClock, log),
-    automations: [],
+    schedules: [],
     clock: systemClock,
     log,
     onBroken: (error) => {

@@ -22,7 +22,7 @@ export const openCountedCluster = (scale = 1): Promise<FleetWorld> =>
   openFleetWorld({ at: '2027-01-12T09:07', clusters: [CLUSTER], isTidy: true, scale });
 
 function callsSoFar(simulator: Simulator) {
-  const ssh = simulator.nodes.reduce((sum, node) => sum + simulator.agent(node).log.length, 0);
+  const ssh = simulator.nodes.reduce((sum, node) => sum + simulator.nodeProgram(node).log.length, 0);
   return { api: simulator.requests.length, ssh };
 }
 

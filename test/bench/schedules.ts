@@ -5,7 +5,7 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { migrate } from '../../adapters/store/migrations.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
-import { automations } from '../../handlers/index.ts';
+import { schedules as allSchedules } from '../../handlers/index.ts';
 import { assembleBot } from '../../src/app.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Chat } from '../../src/core/chat/chat.ts';
@@ -43,7 +43,7 @@ async function idleBot({ urls, token, fingerprint }: Cluster) {
   const config = configSchema.parse({
     clusters: { off: { urls, token, fingerprints, house, alerts: [{ slack: OPS }] } },
     people: {},
-    automations: Object.fromEntries(automations.map(({ name }) => [name, { enabled: false }])),
+    automations: Object.fromEntries(allSchedules.map(({ name }) => [name, { enabled: false }])),
     store: { file: join(folder, 'schedules.sqlite') },
   });
   const titles: string[] = [];
@@ -79,7 +79,7 @@ async function schedules(): Promise<Row[]> {
   const cluster = await openLargeCluster({ nodes: 500, guests: 2500, type: 'qemu' });
   const { bot, store, titles } = await idleBot(cluster);
   const rows: Row[] = [];
-  for (const name of automations.map((one) => one.name).filter(isWanted)) {
+  for (const name of allSchedules.map((one) => one.name).filter(isWanted)) {
     const once = () => costOf(() => bot.schedules.run('off', name).then(() => bot.outbox.settled()));
     const [first, second] = [await once(), await once()];
     rows.push(

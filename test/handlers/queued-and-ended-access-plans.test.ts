@@ -40,8 +40,8 @@ const stopped = (): FakeWorld => {
   world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
   return world;
 };
-const schedule = (automation: string): Around => ({
-  asker: { id: `automation:${automation}`, name: automation, roles: [], accounts: {}, automation },
+const schedule = (name: string): Around => ({
+  asker: { id: `automation:${name}`, name, roles: [], accounts: {}, schedule: name },
 });
 
 describe('what waits for a container', () => {

@@ -26,7 +26,7 @@ test.each(['8.4', '9.2', '9.3'] as const)(
   async (pve) => {
     const spec = demoWorld(pve);
     const guests = [
-      ...spec.guests,
+      ...spec.guests!,
       { vmid: 202, kind: 'qemu', node: 'ovh1', name: 'builder', running: false } as const,
     ];
     world = await openWorld({ pve, simulator: { world: { ...spec, guests } } });

@@ -128,7 +128,7 @@ const SOURCE = 'rpool/media';
 export function listMount(simulator: Simulator): void {
   for (const node of simulator.nodes) {
     simulator.disks.addDataset(node, SOURCE);
-    const agent = simulator.agent(node);
+    const agent = simulator.nodeProgram(node);
     agent.config = {
       ...agent.config!,
       mounts: [{ name: 'media', source: `/${SOURCE}`, path: '/mnt/media', readOnly: false, shared: false }],

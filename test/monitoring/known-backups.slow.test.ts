@@ -104,10 +104,10 @@ test.runIf(hasHistory)(
     await open('pbs', { ssh: true });
     await backUp('pbs', [102, 103]);
     await answerTo('backup list 103', '1 backup: CT 103', 'pbs: the program on the node');
-    world.simulator.agent('ovh1').config!.vmids = ['103'];
+    world.simulator.nodeProgram('ovh1').config!.vmids = ['103'];
     await answerTo('backup list 102', '1 backup: CT 102', 'pbs: task logs');
-    installReleased('1.2.0', world.simulator.agent('ovh1'));
-    world.simulator.agent('ovh1').config!.vmids = ['100-999'];
+    installReleased('1.2.0', world.simulator.nodeProgram('ovh1'));
+    world.simulator.nodeProgram('ovh1').config!.vmids = ['100-999'];
     await answerTo('backup list', 'no backup job: cluster off', 'pbs: task logs');
   },
 );

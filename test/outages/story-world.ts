@@ -88,7 +88,7 @@ export abstract class StoryWorld {
       clusters: connectClusters(config, clock, log),
       ssh: ssh ? [connectNodes('off', ssh, clock)] : [],
       pbs: connectBackupServers(config, clock),
-      automations: [],
+      schedules: [],
       clock,
       polls: 'by hand',
       log,

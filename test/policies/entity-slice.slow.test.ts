@@ -27,8 +27,8 @@ const holders: Readonly<Record<string, readonly string[]>> = {
 /** Who asks: people, and a schedule that is called like one of them. */
 const askers: readonly PolicyQuestion['person'][] = [
   ...Object.entries(holders).map(([id, held]) => ({ id, roles: held })),
-  { id: 'automation:snapshots', roles: [], automation: 'snapshots' },
-  { id: 'automation:vera', roles: ['viewer'], automation: 'vera' },
+  { id: 'automation:snapshots', roles: [], schedule: 'snapshots' },
+  { id: 'automation:vera', roles: ['viewer'], schedule: 'vera' },
 ];
 
 const rules = [

@@ -45,7 +45,7 @@ test.each<[string, Texts, PolicyQuestion, object]>([
   ['no permit for one role', {}, by({ roles: ['sre'] }), unpermitted('No policy permits ct.start for role sre.')],
   ['no permit for two roles', {}, by({ roles: ['sre', 'viewer'] }), unpermitted('No policy permits ct.start for roles sre, viewer.')],
   ['no permit and no role', {}, by({}), unpermitted(/^You hold no role here/)],
-  ['no permit for a schedule', {}, by({ automation: 'nightly' }), unpermitted(/for Automation::"nightly" here/)],
+  ['no permit for a schedule', {}, by({ schedule: 'nightly' }), unpermitted(/for Automation::"nightly" here/)],
   ['a forbid without words', { all, f: forbid() }, start(), denied('Forbidden by policy f.', 'f')],
   ['a forbid with words', { all, f: `@says("No.") ${forbid()}` }, start(), denied('No.', 'f')],
   ['a forbid that a click lifts', { all, click }, start(), needsClick('click')],

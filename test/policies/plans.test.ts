@@ -44,7 +44,7 @@ function answer(
   plan: JudgedPlan,
   person: PolicyQuestion['person'] = ADMIN,
 ): string {
-  const aspects = planAspects(plan, { action, risk: judge.riskOf(action)! }, person.automation !== undefined);
+  const aspects = planAspects(plan, { action, risk: judge.riskOf(action)! }, person.schedule !== undefined);
   const { verdict } = judge.decideAll({ person, context: tuesday }, aspects);
   return verdict.answer === 'denied' ? 'no' : verdict.needs.map((need) => describePolicyNeed(need)).join('; ');
 }
@@ -99,7 +99,7 @@ describe('the rules of a site', () => {
   });
 
   test('let a schedule do the lesser effects of its own action, and nothing riskier', () => {
-    const schedule = { id: 'backup-tests', roles: [], automation: 'backup-tests' };
+    const schedule = { id: 'backup-tests', roles: [], schedule: 'backup-tests' };
     expect(answer(judge, 'backup.test', about(guest(103, [START])), schedule)).toBe('');
     expect(answer(judge, 'backup.test', about(guest(103, [PRUNE])), schedule)).toBe('no');
   });

@@ -48,7 +48,7 @@ test.each<[object, unknown[]]>([
 
 test.each([
   [{ id: 'al', roles: ['operator', 'unknown'] }, ['Person al', ['Role operator', 'Role viewer'], { id: 'al' }]],
-  [{ id: 'al', roles: ['admin'], automation: 'nightly' }, ['Automation nightly', [], { id: 'al' }]],
+  [{ id: 'al', roles: ['admin'], schedule: 'nightly' }, ['Automation nightly', [], { id: 'al' }]],
 ])('who asks has the roles that theirs include, unless it is a schedule: %#', (person, entity) => {
   expect(entitiesOf(person, { type: 'Bot' })[0]).toEqual(entity);
 });
@@ -169,7 +169,7 @@ describe('the questions of the linter', () => {
     ['keep the usual number', 1 / 4, (q) => q.context.sizes?.cores === 0, 'context.cores > 5'],
     ['have an effect that the policy names', 1 / 2, (q) => q.context.effects?.length, 'context.effects.contains("x")'],
     ['are about the action that a condition names', 21 / 23, (q) => q.action === 'help', 'action == Action::"help"'],
-    ['come from a schedule, about its own action', 1 / 2, (q) => q.person.automation && q.person.roles.length === 0 && q.action === 'ct.stop', 'true', SCHEDULES],
+    ['come from a schedule, about its own action', 1 / 2, (q) => q.person.schedule && q.person.roles.length === 0 && q.action === 'ct.stop', 'true', SCHEDULES],
     ['are about a request of the one who asks', 1 / 3, (q) => requestOf(q)?.requester === q.person.id, 'true', REQUESTS],
     ['are about a cluster with the name in the policy', 1 / 18, ({ resource: r }) => r.type === 'Cluster' && r.cluster === 'x', 'resource.name == "x"'],
   ])('a known share of them %s', (...[, share, holds, condition = 'true', head]) => {

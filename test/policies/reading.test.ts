@@ -179,7 +179,7 @@ describe('an answer is used again', () => {
     ['for an equal person', {}, { person: { ...first.person } }, true],
     ['not for another person', {}, { person: { ...first.person, id: 'ben' } }, false],
     ['not for other roles', {}, { person: { ...first.person, roles: [] } }, false],
-    ['not for a schedule of that name', {}, { person: { ...first.person, automation: 'al' } }, false],
+    ['not for a schedule of that name', {}, { person: { ...first.person, schedule: 'al' } }, false],
     ['not for another action', {}, { action: 'ct.show' }, false],
     ['not for another type', {}, { resource: guest({ type: 'Node' }) }, false],
     ['not in another channel', {}, { context: { channel: 'b' } }, false],

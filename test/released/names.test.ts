@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { translateShellHabit } from '../../handlers/aliases.ts';
-import { automations, commands } from '../../handlers/index.ts';
+import { commands, schedules } from '../../handlers/index.ts';
 import { alertKindOption, sharedOptions } from '../../handlers/options/index.ts';
 import { expandRoles, loadPolicies } from '../../policies/index.ts';
 import { actionGroupsOf } from '../../policies/schema.ts';
@@ -168,7 +168,7 @@ describe('policies of a site', () => {
     const risks = new Map<string, string>(commands.map(({ action, risk }) => [action, actionGroupsOf(risk)[0]!]));
     for (const [action, about] of Object.entries<string>(names.actions))
       expect(risks.get(action) ?? about.split(' ')[0], action).toBe(about.split(' ')[0]);
-    expect(automations.map(({ name }) => name)).toEqual(expect.arrayContaining(names.schedules));
+    expect(schedules.map(({ name }) => name)).toEqual(expect.arrayContaining(names.schedules));
   });
 
   test('pass the tests that a team wrote for them', () => {

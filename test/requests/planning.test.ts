@@ -14,7 +14,7 @@ import { approvals, guest, PLACE, PLAN, sample, vote } from './samples.ts';
 /** What planning asks the policies, and what it makes of their answers. The clusters are off and lab. */
 
 const alice = { id: 'alice', name: 'Alice', roles: ['operator'], accounts: {} };
-const nightly = { ...alice, automation: 'snapshots' } as Person;
+const nightly = { ...alice, schedule: 'snapshots' } as Person;
 const asking = { person: alice, place: PLACE, cluster: 'off' };
 /** START is 11:06 in UTC, and Tokyo is nine hours ahead. */
 const MINUTE_OF_START = 20 * 60 + 6;

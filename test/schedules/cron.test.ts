@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { expect, test } from 'vitest';
-import { automations } from '../../handlers/index.ts';
+import { schedules } from '../../handlers/index.ts';
 import { cronPatternProblem, nextCronTime } from '../../src/config/cron.ts';
 
 const PARIS = 'Europe/Paris';
@@ -75,6 +75,6 @@ test('what is no pattern says why', () => {
   expect(cronPatternProblem('0 0 30 2 *', PARIS)).toContain('never due');
 });
 
-test.each(automations)('the schedule $name has a pattern that comes due', ({ schedule }) => {
+test.each(schedules)('the schedule $name has a pattern that comes due', ({ schedule }) => {
   expect(cronPatternProblem(schedule, 'UTC')).toBeUndefined();
 });

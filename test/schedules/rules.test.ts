@@ -91,7 +91,7 @@ test('the weekly list names all, with buttons, and is not posted where nothing i
 test('a node that lets root in from anywhere is news, and names of people are not posted', async () => {
   world = await openWorld({ ssh: true, cluster: { alerts: [{ slack: OPS }] } });
   await world.runs('rules-new');
-  const { logins } = world.simulator.agent('ovh2');
+  const { logins } = world.simulator.nodeProgram('ovh2');
   logins.outside = 'password';
   logins.sudo.push('mallory');
   await world.runs('rules-new');

@@ -78,7 +78,7 @@ test('a report names nothing of the site, also where Proxmox does in its error',
 
 test('a run that says "done" is not believed', async () => {
   const world = await openStage();
-  const agent = world.simulator.agent('ovh1');
+  const agent = world.simulator.nodeProgram('ovh1');
   agent.config = { ...agent.config!, verbs: ['hello', 'jump.keys'] };
   const before = await clusterOf(world);
   const terminal = await started(world, { node: 'ovh1' });

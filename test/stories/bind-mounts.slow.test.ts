@@ -31,7 +31,7 @@ async function open(mounts: Record<number, Record<string, string>>, options: Wor
   for (const [vmid, config] of Object.entries(mounts)) Object.assign(world.guest(Number(vmid))!.config, config);
   return live;
 }
-const node = () => world.simulator.agent('ovh2');
+const node = () => world.simulator.nodeProgram('ovh2');
 const SITE = { mp0: '/tank/photos/site/,backup=0,mp=/srv/site/' };
 const WHOLE = { mp0: 'mp=/mnt/all,volume=/tank/photos' };
 const RESTORE = `file restore vmid:103 path:/srv/site/list.txt from:${HOURLY} overwrite:yes`;

@@ -259,7 +259,7 @@ describe('access with no end', () => {
     await runs('ssh extend oscar 100 never', 'The access will have no end');
     await world.runs('access-reconcile');
     expect(world.oscar.sees().join()).not.toContain('new finding');
-    world.simulator.agent('ovh1').jumpKeys.set('bascule-jump', jump().replace('1.100:22', '1.2:22'));
+    world.simulator.nodeProgram('ovh1').jumpKeys.set('bascule-jump', jump().replace('1.100:22', '1.2:22'));
     await world.runs('access-reconcile');
     await world.oscar.reads('100 alice-hub: access via jump host ovh1 is not as granted');
   });

@@ -68,7 +68,7 @@ test('it is removed again if it does not start, although the mount has protected
 
 test('an approval does not hold for another folder of that name, and no keys go into a shared home', async () => {
   await ask('replicate:no');
-  world.simulator.agent('ovh1').config!.mounts = [{ ...PHOTOS, path: '/home' }];
+  world.simulator.nodeProgram('ovh1').config!.mounts = [{ ...PHOTOS, path: '/home' }];
   await world.alice.clicks('Approve');
   await world.oscar.reads('/tank/photos at /home instead of /tank/photos at /srv/photos');
   expect(world.guest(100)).toBeUndefined();

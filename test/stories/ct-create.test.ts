@@ -53,7 +53,7 @@ async function create() {
 }
 
 const keyFile = () => join(world.simulator.files(100), 'home/alice-hub/.ssh/authorized_keys');
-const wayIn = () => [...world.simulator.agent('ovh1').jumpKeys.values()].join('\n');
+const wayIn = () => [...world.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
 
 describe('ct create person: docker: setup:', () => {
   test('ends with the user, the keys, the way in and the output of the script', async () => {
@@ -114,14 +114,14 @@ describe('ct create person: docker: setup:', () => {
     const stderr = 'E: Failed to fetch http://deb.debian.org\n';
     await open('#!/bin/sh\napt-get update\n');
     const unready = 'it had no default route';
-    world.simulator.agent('ovh1').script = () => ({ exit: 100, stdout: '', stderr, unready });
+    world.simulator.nodeProgram('ovh1').script = () => ({ exit: 100, stdout: '', stderr, unready });
     expect((await create()).state).toBe('failed');
     await world.oscar.reads('exit code 100; begun although after a minute it had no default route', 'Failed to fetch');
   });
 
   test('a node that allows no such script is known before anything is made', async () => {
     await open();
-    world.simulator.agent('ovh1').config!.scripts = [];
+    world.simulator.nodeProgram('ovh1').config!.scripts = [];
     await world.oscar.says('ct create hostname:fresh node:ovh1 setup:base');
     await world.oscar.reads('fresh was not created', 'does not allow the script');
     expect(world.writes()).toEqual([]);

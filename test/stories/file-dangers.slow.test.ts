@@ -137,7 +137,7 @@ test.runIf(hasHistory)(
       'may load every file in /etc/nginx/sites-enabled',
     );
 
-    installReleased('1.2.0', world.simulator.agent('ovh2'));
+    installReleased('1.2.0', world.simulator.nodeProgram('ovh2'));
     world.clock.passes(60_000);
     const { card } = await restore(SECRET);
     expect(card).toContain(
@@ -156,7 +156,7 @@ test.runIf(hasHistory).each([
   ['1.2.0', 11, true],
 ])('the program %s hides no version of %i bytes behind the same size and time', async (version, size, isUnsure) => {
   await open();
-  if (version === '1.2.0') installReleased(version, world.simulator.agent('ovh2'));
+  if (version === '1.2.0') installReleased(version, world.simulator.nodeProgram('ovh2'));
   for (const [at, place] of [then('/opt/release'), live('/opt/release')].entries()) {
     put(place, String(at).repeat(size));
     utimesSync(place, 1_700_000_000, 1_700_000_000);
@@ -170,7 +170,7 @@ test.runIf(hasHistory)(
   'an undo of a folder promises to keep new work only where the program on the node does',
   async () => {
     await open();
-    const agent = world.simulator.agent(world.simulator.world.guest(103)!.node);
+    const agent = world.simulator.nodeProgram(world.simulator.world.guest(103)!.node);
     put(then('/opt/notes/2026/today'));
     mkdirSync(live('/opt'), { recursive: true });
     const { id } = await restore('/opt/notes');

@@ -71,7 +71,7 @@ describe('while a restore is under way', () => {
     await oscar.seesRequest('This replaces the current');
     simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'lose-answer' });
     whenBegun(() => {
-      simulator.agent('ovh2').sha256 = 'f'.repeat(64);
+      simulator.nodeProgram('ovh2').sha256 = 'f'.repeat(64);
     });
     await nina.clicks('Approve', 'restore');
     const run = await world.becomes('in-doubt', 'file restore');

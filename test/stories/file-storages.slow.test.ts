@@ -194,7 +194,7 @@ test('a snapshot that is deleted before the approval leaves the file as it is', 
 test.runIf(hasHistory)(
   'an older program gets no button for what it cannot do, and the card says how to update it',
   async () => {
-    installReleased('1.8.0', world.simulator.agent('ovh1'));
+    installReleased('1.8.0', world.simulator.nodeProgram('ovh1'));
     world.clock.passes(60_000);
     const lines = [
       `versions 131 ${CONF}`,
@@ -211,7 +211,7 @@ test.runIf(hasHistory)(
 );
 
 test('while a vzdump file is read the asker alone sees how far it is, and then the plan', async () => {
-  const agent = world.simulator.agent('ovh1');
+  const agent = world.simulator.nodeProgram('ovh1');
   agent.vzdumpProgress = { read: 40, total: 100 };
   await world.oscar.says(`file restore 136 /etc/hosts from:${VZDUMP}`);
   await expect
@@ -231,7 +231,7 @@ test('on Discord a deleted file is listed, opened with progress, and put back fr
   discord = await startDiscord();
   await openSite();
   const oscar = atDiscord(discord, world)('oscar');
-  const agent = world.simulator.agent('ovh1');
+  const agent = world.simulator.nodeProgram('ovh1');
   rmSync(place(136));
   oscar.uses('file versions', { vmid: '136', path: CONF });
   agent.vzdumpProgress = { read: 40, total: 100 };

@@ -291,7 +291,7 @@ test('what changed between plan and approval asks again', async () => {
 
 describe('bad input', () => {
   const restore = `file restore vmid:103 path:${CONF} from:${OLD}`;
-  const writer = () => world.simulator.agent('ovh2');
+  const writer = () => world.simulator.nodeProgram('ovh2');
 
   /** Types a line that must be refused in these words, and looks whether anything changed. */
   async function refused(what: string, line: string, says: readonly string[]): Promise<void> {

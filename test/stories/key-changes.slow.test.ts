@@ -213,7 +213,7 @@ test('who is let through the jump node without a grant is told once, and left al
   expect(world.alice.sees().join('\n')).not.toContain('new finding');
   const opens = 'restrict,port-forwarding,permitopen="10.1.0.110:22",expiry-time="20991231000000Z"';
   const lines = `${OTHER} olga@home\n${jump()}${opens} ${NEW} bascule:gone:110:olga\n`;
-  world.simulator.agent('ovh1').jumpKeys.set('bascule-jump', lines);
+  world.simulator.nodeProgram('ovh1').jumpKeys.set('bascule-jump', lines);
   for (const _ of [1, 2]) await world.runs('access-reconcile');
   await world.alice.reads(
     'SSH access NOT as granted: 2 new findings on cluster off',

@@ -11,7 +11,7 @@ async function openCluster() {
   const world = await openCountedCluster();
   onTestFinished(() => world.close());
   const simulator = world.fleet.cluster('z3');
-  return { world, simulator, agents: simulator.nodes.map((node) => simulator.agent(node)) };
+  return { world, simulator, agents: simulator.nodes.map((node) => simulator.nodeProgram(node)) };
 }
 
 const POLL = 10 / 60;
@@ -31,7 +31,7 @@ test('a calm node gets at most 1,500 calls over SSH a day, and a cut link is sti
 
 test('a question that hangs gets a call of its own, so that the others do not wait for it', async () => {
   const { world, simulator } = await openCluster();
-  const agent = simulator.agent('z3a');
+  const agent = simulator.nodeProgram('z3a');
   const answer = agent.answer.bind(agent);
   const calls: string[][] = [];
   agent.answer = async (input) => {

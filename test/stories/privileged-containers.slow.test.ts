@@ -12,7 +12,7 @@ const { granted, keysOf } = accessIn(() => world);
 
 function restrictNodes(): void {
   for (const node of ['ovh1', 'ovh2', 'ovh3', 'ovh4']) {
-    const agent = world.simulator.agent(node);
+    const agent = world.simulator.nodeProgram(node);
     agent.config &&= { ...agent.config, scripts: wantedScriptHashes(world.config, 'off'), privileged: [] };
   }
 }
@@ -59,7 +59,7 @@ test('a new node checks the services of a backup, and the plan says why not in a
 test('approvers read of the way to the node when sudo is granted, extended or given new keys', async () => {
   world = await openAccess({}, 'ask');
   makePrivileged(103);
-  const agent = world.simulator.agent(world.guest(103)!.node);
+  const agent = world.simulator.nodeProgram(world.guest(103)!.node);
   agent.config &&= { ...agent.config, privileged: ['103'] };
   const approve = async (command: string, options: string) => {
     await world.oscar.says(`${command} person:alice ${options}`);

@@ -26,7 +26,7 @@ async function startScript(program?: string) {
     real.remove();
   });
   world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
-  const agent = world.simulator.agent('ovh1');
+  const agent = world.simulator.nodeProgram('ovh1');
   real.allow({ ...OPEN_CONFIG, verbs: ['script.run'], siteScripts: agent.config?.siteScripts });
   const simulated = agent.answer.bind(agent);
   let id = '';

@@ -72,7 +72,7 @@ test.each(['card', 'private'])('a failure stops the rest, with output: %s', asyn
 
 test('a requester who may not end a risky script alone still keeps it from the next guest', async () => {
   const { oscar, nina } = await open();
-  const agent = world.simulator.agent(world.guest(102)!.node);
+  const agent = world.simulator.nodeProgram(world.guest(102)!.node);
   const answer = agent.answer.bind(agent);
   const end = Promise.withResolvers<void>();
   agent.answer = async (input) => {

@@ -34,7 +34,7 @@ export function accessIn(world: () => World) {
       (await world().store.keptRecords(GRANT_RECORDS)).map(
         ({ value }) => value as { fingerprints: string[]; id: string },
       ),
-    jump: () => world().simulator.agent('ovh1').jumpKeys.get('bascule-jump') ?? '',
+    jump: () => world().simulator.nodeProgram('ovh1').jumpKeys.get('bascule-jump') ?? '',
     /** Oscar asks for Alice, Nina approves. */
     async granted(vmid: number, more = ''): Promise<void> {
       const { oscar, nina, becomes, settled } = world();

@@ -9,7 +9,7 @@ import { accessIn, openAccess, REFUSED } from './ssh-access.ts';
 
 let world: World;
 const { inside, jump, keysOf } = accessIn(() => world);
-const agents = () => ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((node) => world.simulator.agent(node));
+const agents = () => ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((node) => world.simulator.nodeProgram(node));
 
 beforeAll(async () => {
   world = await openAccess({}, 'ask');

@@ -84,7 +84,7 @@ test.runIf(hasHistory)(
     await answers(GRANT, 'install qemu-guest-agent');
     world.simulator.allowVms();
     await answers(GRANT, 'bascule setup node --vms 200 --node ovh4');
-    const node = world.simulator.agent('ovh4');
+    const node = world.simulator.nodeProgram('ovh4');
     installReleased('1.8.0', node);
     await answers(GRANT, 'VMs need 1.9.0', 'bascule node update');
     expect(world.nina.sees().join('\n')).not.toContain('Requested by');
@@ -144,7 +144,7 @@ test('a grant whose agent stops half way is not called granted, and is finished 
   vm.agentStopsAfter = 1;
   await world.oscar.says(GRANT);
   await world.nina.clicks('Approve', 'VM 200');
-  await expect.poll(() => world.simulator.agent('ovh4').log.some(({ mode }) => mode === 'probe')).toBe(true);
+  await expect.poll(() => world.simulator.nodeProgram('ovh4').log.some(({ mode }) => mode === 'probe')).toBe(true);
   expect([await grants(), jump()]).toEqual([[], '']);
   vm.isAgentSilent = false;
   await world.becomes('done', 'ssh grant');

@@ -20,7 +20,7 @@ const inside = (vmid: number, path: string): string => join(world.simulator.file
 const keysOf = (vmid: number, user = 'alice-hub'): string =>
   readFileSync(inside(vmid, `home/${user}/.ssh/authorized_keys`), 'utf8');
 const passwd = (vmid: number): string => readFileSync(inside(vmid, 'etc/passwd'), 'utf8');
-const wayIn = (): string => [...world.simulator.agent('ovh1').jumpKeys.values()].join('\n');
+const wayIn = (): string => [...world.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
 const book = async (shelf = GRANT_RECORDS) => (await world.store.keptRecords(shelf)).map(({ value }) => value);
 const stampOf = (at: number): string => new Date(at).toISOString().replaceAll(/[-:TZ]|\.\d{3}/g, '');
 

@@ -20,7 +20,7 @@ beforeAll(async () => {
   await world.oscar.says('ct create shop mount:nothing');
   await world.oscar.reads('lists no mount nothing');
   for (const node of simulator.nodes) {
-    const agent = simulator.agent(node);
+    const agent = simulator.nodeProgram(node);
     const answer = agent.answer.bind(agent);
     agent.answer = async (input) => {
       const call = `${node} ${JSON.parse(input.toString()).verb}`;

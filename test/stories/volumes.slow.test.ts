@@ -18,7 +18,8 @@ const REPLICATED = '__replicate_104-0_1__';
 
 async function open(version?: string): Promise<void> {
   world = await openWorld({ ssh: true, simulator: { speed: 0 } });
-  if (version === '1.2.0') installReleased(version, world.simulator.agent('ovh1'), world.simulator.agent('ovh2'));
+  if (version === '1.2.0')
+    installReleased(version, world.simulator.nodeProgram('ovh1'), world.simulator.nodeProgram('ovh2'));
   const at = Math.floor(world.clock.now() / 1000);
   world.guest(104)!.onDisk = ['nightly', OLD].map((name, index) => ({ name, at: at - 100 + index }));
 }
@@ -85,7 +86,7 @@ test.runIf(hasHistory)('a program before 1.5.0 takes the one for the other, so t
   putNamesakes();
   const args = { vmid: 104, path: '/srv/data/etc/x.conf', from: 'live' };
   const told = await world.simulator
-    .agent('ovh2')
+    .nodeProgram('ovh2')
     .answer(Buffer.from(JSON.stringify({ v: 1, id: 'a', verb: 'file.show', args })));
   expect(told.stdout).toContain('local-zfs now');
 
@@ -103,7 +104,7 @@ test.runIf(hasHistory)('a copy that sorts before the disk is no disk of the gues
   put(world.simulator.disks.copy(diskOn('ovh2', 'local-zfs'), 'ovh2', 'rpool/backup').change(), 'etc/motd', 'the copy');
   put(world.simulator.files(104), 'etc/motd', 'the disk');
   await answer('file show 104 /etc/motd', 'the disk');
-  installReleased('1.2.0', world.simulator.agent('ovh2'));
+  installReleased('1.2.0', world.simulator.nodeProgram('ovh2'));
   world.clock.passes(60_000);
   await answer('file show 104 /etc/motd', `rpool/backup/${NAME} and rpool/data/${NAME} have the same name`);
   expect(await answer('snapshot list 104', 'nightly', 'hidden; rootfs')).not.toContain('rootfs, ');
@@ -111,7 +112,7 @@ test.runIf(hasHistory)('a copy that sorts before the disk is no disk of the gues
 
 test.runIf(hasHistory)('an old program that may not list snapshots still shows files, but none of a copy', async () => {
   await open('1.2.0');
-  const agent = world.simulator.agent('ovh2');
+  const agent = world.simulator.nodeProgram('ovh2');
   agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'zfs.snapshots') };
   put(world.simulator.files(104), 'etc/motd', 'the disk');
   await answer('file show 104 /etc/motd', 'the disk');
@@ -147,7 +148,7 @@ test.runIf(hasHistory)(
     const card = await answer('storage space ovh2 local-zfs', 'free only when all that hold it are deleted');
     expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
     expect(await answer('snapshot list 104', 'made with zfs (at least')).toMatch(/All together\W+1\.[56] GiB/);
-    installReleased('1.2.0', world.simulator.agent('ovh2'));
+    installReleased('1.2.0', world.simulator.nodeProgram('ovh2'));
     world.clock.passes(60_000);
     const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');
     expect(unsure).toMatch(/at least \d+ MiB\W+2 snapshots of 104/);

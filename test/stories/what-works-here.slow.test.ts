@@ -97,7 +97,7 @@ test.each(Object.entries(SITES))(
   async (_, { options, forbids, fit = (line: string) => line, remedies }) => {
     world = await openWorld({ automations: [], ...options });
     for (const node of forbids ? world.simulator.nodes : []) {
-      const agent = world.simulator.agent(node);
+      const agent = world.simulator.nodeProgram(node);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== forbids) };
     }
     const off = await offByDoctor();

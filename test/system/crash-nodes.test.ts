@@ -37,7 +37,7 @@ test('a grant that is killed at any write lets its person in once, everywhere, w
       expect(text('etc/passwd').match(new RegExp(`^${user}:`, 'gm')), user).toHaveLength(1);
       const lines = text(`home/${user}/.ssh/authorized_keys`).trim().split('\n');
       expect(lines).toEqual([expect.stringContaining(`${ed25519(`p${round}`)} bascule:${id}`)]);
-      const wayIn = [...stage.simulator.agent('ovh1').jumpKeys.values()].join('\n');
+      const wayIn = [...stage.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
       expect(wayIn.split('\n').filter((line) => line.includes(`:103:${user}`))).toHaveLength(1);
       const end = /expiry-time="(\d+)Z"/;
       expect(end.exec(wayIn.split('\n').find((line) => line.includes(`:103:${user}`))!)?.[1]).toBe(

@@ -18,7 +18,7 @@ useRealTime();
 let world: World;
 
 function answerFileVerbs(vmid: number, program: (input: Buffer) => Promise<{ stdout: string; code: number }>): void {
-  const agent = world.simulator.agent(world.guest(vmid)!.node);
+  const agent = world.simulator.nodeProgram(world.guest(vmid)!.node);
   const simulated = agent.answer.bind(agent);
   agent.answer = (input) => {
     const { verb, args } = JSON.parse(splitRequestAndArchive(input).text.toString());

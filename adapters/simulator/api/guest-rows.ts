@@ -106,7 +106,7 @@ export function guestListRow(guest: SimulatedGuest, now: number, cores: number):
 function haSummary(call: RouteCall, guest: SimulatedGuest): ApiRow {
   const resource = call.state.ha.resources.get(haSidOf(guest));
   if (!resource) return { managed: 0 };
-  // This is the state at the manager, and not the requested one (pve-ha-manager 5.2, source).
+  // The state at the manager, and not the requested one (pve-ha-manager 5.2, source).
   const state = call.state.ha.manager.services[resource.sid]?.state;
   const summary: ApiRow = { managed: 1, state: state ?? resource.state ?? 'started' };
   if (resource.group) summary.group = resource.group;

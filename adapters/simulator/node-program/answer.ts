@@ -17,16 +17,16 @@ export const FAULT_EXIT_CODES: Readonly<Record<FaultKind, number>> = {
 };
 
 /** Throwing this ends a call with an expected failure. */
-export class AgentFault extends Error {
+export class ProgramFault extends Error {
   readonly failure: { kind: FaultKind; what: string; why: string; next: string } & ReasonCode;
-  constructor(failure: AgentFault['failure']) {
+  constructor(failure: ProgramFault['failure']) {
     super(failure.why);
     this.failure = failure;
   }
 }
 
 export function fault(kind: FaultKind, what: string, why: string, next: string, code?: ReasonCode): never {
-  throw new AgentFault({ kind, what, why, next, ...code });
+  throw new ProgramFault({ kind, what, why, next, ...code });
 }
 
 export const UNWORDED_NEXT = 'check it on the node';

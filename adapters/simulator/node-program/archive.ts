@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { packVolumePath, unpackVolumeArchive } from '../disks/archive.ts';
 import { refuse, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { mustOpenEntry, simulatedOwnerOf } from './file-versions.ts';
 import { countAgentCommand } from './guest-agent.ts';
 import { placeOfPath, requireSnapshot } from './paths.ts';
@@ -12,7 +12,7 @@ import { countWriteInVm } from './vm-files.ts';
 
 /** file.pack and file.unpack carry a file or folder from another node or a backup, as a tar archive. */
 
-async function filePack(args: VerbArgs<'file.pack'>, call: AgentCall) {
+async function filePack(args: VerbArgs<'file.pack'>, call: ProgramCall) {
   const place = placeOfPath(args, call);
   if (place.bind !== undefined || place.relative === '') refuse('refused', 'it is a whole volume, or in a bind mount');
   // A replica does not change while it is read.
@@ -25,7 +25,7 @@ async function filePack(args: VerbArgs<'file.pack'>, call: AgentCall) {
   return { ...facts, bytes: args.bytes };
 }
 
-async function fileUnpack(args: VerbArgs<'file.unpack'>, call: AgentCall) {
+async function fileUnpack(args: VerbArgs<'file.unpack'>, call: ProgramCall) {
   const place = placeOfPath(args, call);
   if (place.bind !== undefined) refuse('refused', 'it is in a bind mount, which no replica or backup holds');
   const { done, name, putInPlace } = prepareRestore(args, place, args.bytes, call);

@@ -4,15 +4,15 @@ import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { parseSchedule } from '../cluster/calendar-events.ts';
 import type { SimulatedBackupJob } from '../cluster/state.ts';
 import { alreadyOrAbsent, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange } from './guest.ts';
 import { mustAllowGuests } from './vmid-ranges.ts';
 
 /** The backup.* verbs change backup jobs, which belong to the whole cluster. */
 
-const findJob = ({ agent }: AgentCall, id: string) => agent.world.viewFrom(agent.node).backupJobs.get(id);
+const findJob = ({ program }: ProgramCall, id: string) => program.world.viewFrom(program.node).backupJobs.get(id);
 
-const requireJob = (call: AgentCall, id: string): SimulatedBackupJob =>
+const requireJob = (call: ProgramCall, id: string): SimulatedBackupJob =>
   findJob(call, id) ?? refuse('not-found', 'there is no such job');
 
 const vmidsIn = (list = ''): number[] => (list.match(/\d+/g) ?? []).map(Number);
@@ -20,7 +20,7 @@ const vmidsIn = (list = ''): number[] => (list.match(/\d+/g) ?? []).map(Number);
 const parseRetention = (keep: string) =>
   Object.fromEntries(keep.split(',').map((part) => part.split('=') as [string, string]));
 
-function beginJobChange(call: AgentCall, job: string, schedule?: string) {
+function beginJobChange(call: ProgramCall, job: string, schedule?: string) {
   call.beginChange();
   if (schedule !== undefined && !parseSchedule(schedule)) refuse('refused', 'schedule: invalid calendar event');
   beginClusterChange(call, 'backup.job', job);
@@ -28,7 +28,7 @@ function beginJobChange(call: AgentCall, job: string, schedule?: string) {
 }
 
 /** A job for all guests lists those that it excludes; any other job lists those that it includes. */
-function jobGuestList({ job: id, vmids, join }: VerbArgs<'backup.cover'>, call: AgentCall) {
+function jobGuestList({ job: id, vmids, join }: VerbArgs<'backup.cover'>, call: ProgramCall) {
   mustAllowGuests(call.config, vmids);
   const job = findJob(call, id) ?? refuse('unavailable', `pvesh said: No such job '${id}'`);
   if (job.pool !== undefined) refuse('conflict', `it takes the guests of pool ${job.pool}`);
@@ -88,7 +88,7 @@ export const backupJobVerbs = {
       const vmid = vmids.toSorted((a, b) => a - b).join(',');
       const fixed = { mode: 'snapshot', compress: 'zstd', enabled: true };
       const made = { id: job, schedule, storage, vmid, ...fixed, pruneBackups: parseRetention(keep), comment: marker };
-      call.agent.world.state.backupJobs.set(job, made);
+      call.program.world.state.backupJobs.set(job, made);
       return answer;
     },
     probe({ job, marker }, call) {
@@ -104,7 +104,7 @@ export const backupJobVerbs = {
       if (!existing) return { job, changed: false };
       if (!hasMarker(existing.comment, marker)) refuse('forbidden', 'it does not carry that marker');
       const answer = beginJobChange(call, job);
-      call.agent.world.state.backupJobs.delete(job);
+      call.program.world.state.backupJobs.delete(job);
       return answer;
     },
     probe({ job }, call) {
@@ -128,4 +128,4 @@ export const backupJobVerbs = {
       return alreadyOrAbsent(current === schedule, `its schedule is ${current}`);
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

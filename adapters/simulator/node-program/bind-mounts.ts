@@ -1,7 +1,7 @@
 import type { SimulatedDisk } from '../disks/index.ts';
 import { lookUpPath } from '../disks/tree.ts';
 import { fault, refuse, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import type { LocalGuestConfig } from './guest.ts';
 import { datasetHolding, isWithin, plainPath, rawMounts } from './node-folders.ts';
 import type { PathPlace, PlaceFiles } from './place.ts';
@@ -18,7 +18,7 @@ export function mustNotBeRaw(vmid: number, config: LocalGuestConfig, path: strin
 
 type PathInContainer = Pick<PathPlace, 'vmid' | 'config' | 'path' | 'point' | 'relative' | 'settings'>;
 
-export function bindPlace(asked: PathInContainer, key: string, call: AgentCall): PathPlace {
+export function bindPlace(asked: PathInContainer, key: string, call: ProgramCall): PathPlace {
   const source = plainPath(asked.settings['volume'] ?? '');
   mustNotBeInChildDataset(asked, key, source, call);
   const where = `${visibleBytes(asked.path, 100)} is in the bind mount ${key} of CT ${asked.vmid}`;
@@ -40,7 +40,7 @@ function mustNotBeInChildDataset(
   { vmid, point, relative }: PathInContainer,
   key: string,
   source: string,
-  call: AgentCall,
+  call: ProgramCall,
 ): void {
   const child = datasetHolding(`${source}/${relative}`, call);
   if (!child || child.point.length <= source.length) return;
@@ -55,7 +55,7 @@ function mustNotBeInChildDataset(
   );
 }
 
-function mustBeAllowed(dataset: string, where: string, { agent: { node }, config }: AgentCall): void {
+function mustBeAllowed(dataset: string, where: string, { program: { node }, config }: ProgramCall): void {
   if (config.binds?.includes(dataset)) return;
   const next = `as root on ${node}, add "${dataset}" to the list binds in /etc/bascule-node.json; or repeat bascule setup node with --binds ${dataset}`;
   fault('forbidden', NOTHING_DONE, `${where}, and ${node} does not allow its data set ${dataset}`, next);

@@ -27,7 +27,7 @@ export interface RestoreRecord {
 }
 
 /** What verbs see of their node. Tests set or read its fields. */
-export interface AgentState {
+export interface ProgramState {
   readonly node: string;
   readonly world: World;
   readonly tasks: SimulatedTasks;
@@ -51,8 +51,8 @@ export interface AgentState {
     keyFingerprint: string;
     files: Record<string, 'missing' | 'writable'>;
   };
-  readonly logins: AgentLogins;
-  readonly log: AgentLogLine[];
+  readonly logins: ProgramLogins;
+  readonly log: ProgramLogLine[];
   /** These addresses answer a ping although their node has left the cluster. */
   readonly answering: Set<string>;
   readonly outside: OutsideNetwork;
@@ -68,7 +68,7 @@ export interface AgentState {
 
 type RootLogin = 'no' | 'command' | 'key' | 'password';
 
-export interface AgentLogins {
+export interface ProgramLogins {
   /** Root can log in this way from outside the cluster. */
   outside: RootLogin;
   /** Root can log in this way from other nodes. */
@@ -78,7 +78,7 @@ export interface AgentLogins {
 }
 
 /** The content of /etc/bascule-node.json. */
-export interface AgentConfig {
+export interface ProgramConfig {
   /** Each entry is a range such as `"100-199"`, or one guest such as `205`. */
   vmids: readonly (string | number)[];
   /** Accounts, keys and files may be touched in these VMs. */
@@ -108,7 +108,7 @@ export interface ScriptResult {
 }
 
 /** Each call writes one such line to the node's syslog. */
-export interface AgentLogLine {
+export interface ProgramLogLine {
   readonly id?: string;
   readonly verb?: string;
   readonly mode?: string;
@@ -117,9 +117,9 @@ export interface AgentLogLine {
 }
 
 /** Every verb gets this beside its arguments. */
-export interface AgentCall {
-  readonly agent: AgentState;
-  readonly config: AgentConfig;
+export interface ProgramCall {
+  readonly program: ProgramState;
+  readonly config: ProgramConfig;
   /** Set if the call is about a VM, which root has allowed. */
   readonly vm?: SimulatedGuest | undefined;
   /** A verb calls this before its first change. A dry run ends there. */
@@ -133,10 +133,10 @@ export interface AgentCall {
 /** With `boot`, and with `bytes`, these verbs answer something else. */
 type SecondAnswers = { 'update.list': NextBoot; 'file.pack': { bytes: number } };
 type Answer<V extends VerbName> = RawVerbAnswer<V> | SecondAnswers[V & keyof SecondAnswers];
-type Work<V extends VerbName, Result> = (args: VerbArgs<V>, call: AgentCall) => Result;
+type Work<V extends VerbName, Result> = (args: VerbArgs<V>, call: ProgramCall) => Result;
 
 /** The twin has every verb that is defined, with its answer, and with a probe if it can be a step. */
-export type AgentVerbs = {
+export type ProgramVerbs = {
   readonly [V in VerbName]: { readonly run: Work<V, Answer<V> | Promise<Answer<V>>> } & (V extends ChangingVerbName
     ? { readonly probe: Work<V, object> }
     : { readonly probe?: never });

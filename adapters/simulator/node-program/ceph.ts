@@ -1,10 +1,10 @@
 import { cephErrorOn, cephOf, setCephFlag } from '../systems/ceph.ts';
 import { alreadyOrAbsent, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 
 /** ceph.noout sets or clears that one flag of the cluster's Ceph. */
 
-function cephHasNoout({ agent: { world, node } }: AgentCall): boolean {
+function cephHasNoout({ program: { world, node } }: ProgramCall): boolean {
   const complaint = cephErrorOn(world, node);
   if (complaint) refuse('unavailable', `pvesh said: ${complaint.trim()} (exit code 255)`);
   return cephOf(world).flags.has('noout');
@@ -15,8 +15,8 @@ export const cephVerbs = {
     run({ on }, call) {
       if (cephHasNoout(call) === on) return { on, changed: false };
       call.beginChange();
-      setCephFlag(call.agent.world, 'noout', on);
-      call.agent.happened('ceph.noout', on ? 'on' : 'off');
+      setCephFlag(call.program.world, 'noout', on);
+      call.program.happened('ceph.noout', on ? 'on' : 'off');
       return { on, changed: true };
     },
     probe({ on }, call) {
@@ -24,4 +24,4 @@ export const cephVerbs = {
       return alreadyOrAbsent(isOn === on, isOn ? 'noout is set' : 'noout is not set');
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

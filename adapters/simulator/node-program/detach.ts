@@ -1,6 +1,6 @@
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { refuse } from './answer.ts';
-import type { AgentVerbs } from './call.ts';
+import type { ProgramVerbs } from './call.ts';
 import { beginClusterChange, type LocalGuestConfig, requireLocalConfig } from './guest.ts';
 
 /** ct.detach removes the hook script and the node's devices from a restored copy. */
@@ -28,4 +28,4 @@ export const detachVerbs = {
       return { state: 'absent', evidence: `it has ${tied.join(', ')}` };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -2,21 +2,21 @@ import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fault, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 
 /** vm.discard removes the VM that a killed create or clone of the bot has left locked. No copy outlives its task here. */
 
-function findLocalVm({ agent }: AgentCall, vmid: number): SimulatedGuest | undefined {
-  const guest = agent.world.guest(vmid);
-  return guest?.kind === 'qemu' && guest.node === agent.node ? guest : undefined;
+function findLocalVm({ program }: ProgramCall, vmid: number): SimulatedGuest | undefined {
+  const guest = program.world.guest(vmid);
+  return guest?.kind === 'qemu' && guest.node === program.node ? guest : undefined;
 }
 
-function mustBeLeftByBot({ vmid, lock, config }: SimulatedGuest, marker: string, { agent }: AgentCall): void {
+function mustBeLeftByBot({ vmid, lock, config }: SimulatedGuest, marker: string, { program }: ProgramCall): void {
   const { description = '', ...settings } = config;
   if (Object.keys(settings).length > 0 && (lock !== 'clone' || !hasMarker(String(description), marker)))
     refuse('forbidden', `it has settings, and is no clone that carries ${marker}`);
-  const task = agent.tasks
-    .of(agent.node)
+  const task = program.tasks
+    .of(program.node)
     .filter(({ id, log }) => id === String(vmid) || log.includes(`creating a clone of VM ${id} with ID ${vmid}`))
     .sort((a, b) => a.pid - b.pid)
     .findLast(({ type }) => /^qm(create|clone|restore)$/.test(type));
@@ -25,8 +25,8 @@ function mustBeLeftByBot({ vmid, lock, config }: SimulatedGuest, marker: string,
     refuse('forbidden', 'no create or clone by a token of bascule@pve has left its lock');
 }
 
-function vmDiscard({ vmid, marker, storage }: VerbArgs<'vm.discard'>, call: AgentCall) {
-  const { node, world } = call.agent;
+function vmDiscard({ vmid, marker, storage }: VerbArgs<'vm.discard'>, call: ProgramCall) {
+  const { node, world } = call.program;
   const vm = findLocalVm(call, vmid);
   const disks = world
     .volumesOn(node, storage)
@@ -45,7 +45,7 @@ function vmDiscard({ vmid, marker, storage }: VerbArgs<'vm.discard'>, call: Agen
   call.beginChange();
   for (const volid of disks) world.dropVolume(volid, node);
   world.state.guests.delete(vmid);
-  call.agent.happened('vm.discard', vmid);
+  call.program.happened('vm.discard', vmid);
   return { vmid, changed: true, evidence: 'it was removed with its disks' };
 }
 
@@ -58,4 +58,4 @@ export const discardVmVerbs = {
       return { state: 'already', evidence: vm ? 'it is not locked' : 'it is not on this node' };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

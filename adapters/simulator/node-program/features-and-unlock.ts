@@ -1,12 +1,12 @@
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange, localConfig, mustNotBeLocked, requireLocalConfig } from './guest.ts';
 
 /** ct.features and ct.unlock change parts of a container's config that only root may change. */
 
-function compareFeatures({ vmid, ...wanted }: VerbArgs<'ct.features'>, call: AgentCall) {
+function compareFeatures({ vmid, ...wanted }: VerbArgs<'ct.features'>, call: ProgramCall) {
   const config = requireLocalConfig(call, vmid);
   const current = config.now['features']?.split(',') ?? [];
   const differing = Object.entries(wanted).filter(([name, isOn]) => current.includes(`${name}=1`) !== isOn);
@@ -15,12 +15,12 @@ function compareFeatures({ vmid, ...wanted }: VerbArgs<'ct.features'>, call: Age
   return { config, toChange: differing.length, asked: asked.length, features: [...others, ...asked].sort().join(',') };
 }
 
-function ctUnlock({ vmid, marker, upid }: VerbArgs<'ct.unlock'>, call: AgentCall) {
+function ctUnlock({ vmid, marker, upid }: VerbArgs<'ct.unlock'>, call: ProgramCall) {
   const { now, description, guest } = requireLocalConfig(call, vmid);
   if (!now['lock']) return { vmid, changed: false, evidence: 'it is not locked' };
   if (now['lock'] !== 'create') refuse('forbidden', `its lock is ${now['lock']}, not that of a create`);
-  const creates = call.agent.tasks
-    .of(call.agent.node)
+  const creates = call.program.tasks
+    .of(call.program.node)
     .filter(({ type, id }) => /^vz(?:create|restore|clone|migrate)$/.test(type) && id === String(vmid));
   if (creates.some(({ status }) => status === 'running')) refuse('conflict', 'a task that creates it is still running');
   const isMarked = hasMarker(description, marker);
@@ -62,4 +62,4 @@ export const configVerbs = {
       return { state: 'already', evidence: 'it is not locked; who unlocked it is not recorded' };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -6,7 +6,7 @@ import type { DiskSnapshot } from '../disks/index.ts';
 import { assignedOwnerOf } from '../disks/owners.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { localConfig } from './guest.ts';
 import { namesVzdumpFile, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
 import { type PathPlace, placeOfPath, requireSnapshot, snapshotFacts, versionName, versionRoot } from './paths.ts';
@@ -16,7 +16,7 @@ import { type GuestDataset, guestDatasets } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
 
-function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall) {
+function zfsSnapshots({ vmid }: { vmid: number }, call: ProgramCall) {
   const config = localConfig(call, vmid);
   const volumes = guestDatasets(call, vmid);
   const snapshots = volumes.flatMap((volume) =>
@@ -140,7 +140,7 @@ function identityOf({ root, relative, stat }: OpenedEntry): string {
 const contentHashOf = ({ root, relative, stat }: OpenedEntry): string | null =>
   stat.isFile() && stat.size <= HASH_FILE_LIMIT ? sha256Of(readFileSync(hostPath(root, relative))) : null;
 
-function fileVersions(args: VerbArgs<'file.versions'>, call: AgentCall) {
+function fileVersions(args: VerbArgs<'file.versions'>, call: ProgramCall) {
   const { from } = args;
   const place = withVzdumpFile(placeOfPath(args, call), from, call);
   if (from !== undefined && from !== 'live') requireSnapshot(place, from);
@@ -154,7 +154,7 @@ function fileVersions(args: VerbArgs<'file.versions'>, call: AgentCall) {
   }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   const { storageType } = place;
-  const opening = namesVzdumpFile(from ?? '') ? call.agent.vzdumpProgress : undefined;
+  const opening = namesVzdumpFile(from ?? '') ? call.program.vzdumpProgress : undefined;
   const opened = snapshots.filter(({ name }) => (from === undefined ? !storageType : name === from && !opening));
   const outOfReach = whyOutOfReach(place);
   if (outOfReach) troubles.push({ from: 'live', why: outOfReach });
@@ -208,7 +208,7 @@ export function measureTree(root: string, relative: string): { entries: number; 
   return sum;
 }
 
-function openVersion(args: VerbArgs<'file.show'>, call: AgentCall, what: string) {
+function openVersion(args: VerbArgs<'file.show'>, call: ProgramCall, what: string) {
   const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
   const entry = mustOpenEntry(place, args.from, what);
   const facts = {
@@ -236,7 +236,7 @@ function listTree(root: string, folder: string, above = ''): { path: string; tar
 const linkTarget = (root: string, relative: string): string =>
   visibleBytes(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
 
-function fileStat(args: VerbArgs<'file.stat'>, call: AgentCall) {
+function fileStat(args: VerbArgs<'file.stat'>, call: ProgramCall) {
   const { entry, facts } = openVersion(args, call, 'nothing was read');
   if (!entry.stat.isDirectory()) return facts;
   if (args.list) return { ...facts, below: listTree(entry.root, entry.relative) };
@@ -244,7 +244,7 @@ function fileStat(args: VerbArgs<'file.stat'>, call: AgentCall) {
   return { ...facts, entries, bytes, complete: true };
 }
 
-function fileShow(args: VerbArgs<'file.show'>, call: AgentCall) {
+function fileShow(args: VerbArgs<'file.show'>, call: ProgramCall) {
   const { entry, facts } = openVersion(args, call, 'nothing was shown');
   if (entry.stat.isFile()) return { ...facts, ...shownFile(entry) };
   if (entry.stat.isDirectory()) return { ...facts, ...shownFolder(entry) };

@@ -3,23 +3,23 @@ import { allowVmsLine } from '../../../src/core/node-program/vm-allowance.ts';
 import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fault, refuse } from './answer.ts';
-import type { AgentConfig, AgentState } from './call.ts';
+import type { ProgramConfig, ProgramState } from './call.ts';
 
 /** The way into a VM: what root allows, and how its guest agent fails. */
 
 /** Returns the VM that a call is about, or undefined if the verb is to look for a container. */
 export function allowedVm(
-  agent: AgentState,
-  config: AgentConfig,
+  program: ProgramState,
+  config: ProgramConfig,
   verb: VerbName,
   vmid: number,
 ): SimulatedGuest | undefined {
   if (!NODE_VERBS[verb].rights.includes('vms')) return undefined;
-  const guest = agent.world.guest(vmid);
-  if (guest?.kind !== 'qemu' || guest.node !== agent.node) return undefined;
+  const guest = program.world.guest(vmid);
+  if (guest?.kind !== 'qemu' || guest.node !== program.node) return undefined;
   if (isAmongGuests(config.vms ?? [], vmid)) return guest;
   const why = `this node does not allow SSH access and files in VM ${vmid}`;
-  return fault('forbidden', 'nothing was done', why, `an admin runs: ${allowVmsLine(vmid, agent.node)}`);
+  return fault('forbidden', 'nothing was done', why, `an admin runs: ${allowVmsLine(vmid, program.node)}`);
 }
 
 /** Ends the call unless the agent would start a command now. */

@@ -2,7 +2,7 @@ import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { AFFINITY_CONFLICT_MESSAGE, hasAffinityConflict, removeFromHaRules } from '../cluster/ha-rules.ts';
 import { alreadyOrAbsent, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange } from './guest.ts';
 import { mustAllowGuests } from './vmid-ranges.ts';
 
@@ -40,13 +40,13 @@ const haDiffers = (current: object, wanted: Settings): string[] =>
     .filter((key) => haNormalized(key, (current as Settings)[key]) !== haNormalized(key, wanted[key]))
     .sort();
 
-const haEntries = ({ agent: { node, world } }: AgentCall, file: HaFile) =>
+const haEntries = ({ program: { node, world } }: ProgramCall, file: HaFile) =>
   world.viewFrom(node).ha[file] as Map<string, object> as Map<string, Settings>;
 
 const prefersNodes = ({ type, affinity = 'positive' }: Settings): boolean =>
   type === 'node-affinity' && affinity === 'positive';
 
-function haProbe({ file, id, wanted }: WantedEntry, call: AgentCall, marker?: string) {
+function haProbe({ file, id, wanted }: WantedEntry, call: ProgramCall, marker?: string) {
   const current = haEntries(call, file).get(id);
   if (!current) return alreadyOrAbsent(!wanted, `HA has no ${id}`);
   if (!wanted) return { state: 'absent', evidence: `HA has ${id}` };
@@ -59,11 +59,11 @@ function haProbe({ file, id, wanted }: WantedEntry, call: AgentCall, marker?: st
 }
 
 /** Stands for ha-manager. `command` names the effect, and `ofNewEntry` is what a new entry has beside its settings. */
-function haChange(call: AgentCall, entry: WantedEntry, command: string, ofNewEntry: Settings = {}) {
+function haChange(call: ProgramCall, entry: WantedEntry, command: string, ofNewEntry: Settings = {}) {
   const { file, id, wanted } = entry;
   if (haProbe(entry, call).state !== 'absent') return { id, changed: false };
   beginClusterChange(call, `ha.${command}`, id);
-  const { ha } = call.agent.world.state;
+  const { ha } = call.program.world.state;
   const entries = ha[file] as Map<string, object>;
   // An empty name takes a guest out of its group.
   const withoutGroup = wanted?.['group'] === '' && { group: undefined };
@@ -73,7 +73,7 @@ function haChange(call: AgentCall, entry: WantedEntry, command: string, ofNewEnt
   return { id, changed: true };
 }
 
-const mustAllowMembers = ({ config }: AgentCall, members: readonly string[]): void =>
+const mustAllowMembers = ({ config }: ProgramCall, members: readonly string[]): void =>
   mustAllowGuests(
     config,
     members.map((sid) => Number(sid.slice(3))),
@@ -99,9 +99,9 @@ function haGroup({ group, nodes, strict = false, failback = true }: VerbArgs<'ha
   return { file: 'groups', id: group, wanted: { nodes, restricted: Number(strict), nofailback: Number(!failback) } };
 }
 
-function setRule(args: VerbArgs<'ha.rule'>, call: AgentCall) {
+function setRule(args: VerbArgs<'ha.rule'>, call: ProgramCall) {
   const { guests, nodes } = args;
-  const { ha } = call.agent.world.state;
+  const { ha } = call.program.world.state;
   const entry = haRule(args);
   const current = haEntries(call, 'rules').get(entry.id);
   if (current && !prefersNodes(current)) refuse('conflict', 'it is not a rule of preferred nodes');
@@ -113,7 +113,7 @@ function setRule(args: VerbArgs<'ha.rule'>, call: AgentCall) {
   return haChange(call, entry, 'rules', rule);
 }
 
-function setGroup(args: VerbArgs<'ha.group'>, call: AgentCall) {
+function setGroup(args: VerbArgs<'ha.group'>, call: ProgramCall) {
   const { group } = args;
   const entry = haGroup(args);
   if (!entry.wanted) return haChange(call, entry, 'groupremove');
@@ -144,4 +144,4 @@ export const haVerbs = {
   },
   'ha.rule': { run: setRule, probe: (args, call) => haProbe(haRule(args), call) },
   'ha.group': { run: setGroup, probe: (args, call) => haProbe(haGroup(args), call) },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -6,23 +6,23 @@ import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
-import { AgentFault, badInput, encodeAnswer, FAULT_EXIT_CODES, fault } from './answer.ts';
+import { badInput, encodeAnswer, FAULT_EXIT_CODES, fault, ProgramFault } from './answer.ts';
 import type {
-  AgentCall,
-  AgentConfig,
-  AgentLogins,
-  AgentLogLine,
-  AgentState,
+  ProgramCall,
+  ProgramConfig,
+  ProgramLogins,
+  ProgramLogLine,
+  ProgramState,
   RestoreRecord,
   ScriptResult,
 } from './call.ts';
 import { checkedArgs } from './fields.ts';
 import { allowedVm } from './guest-agent.ts';
 import { defaultOutsideNetwork, type OutsideNetwork } from './outside-network.ts';
-import { AGENT_VERBS } from './verbs.ts';
+import { PROGRAM_VERBS } from './verbs.ts';
 import { mayTouch } from './vmid-ranges.ts';
 
-export interface AgentAnswer {
+export interface ProgramAnswer {
   readonly stdout: string;
   readonly code: number;
   /** This follows the answer on standard output. */
@@ -41,8 +41,8 @@ const requestSchema = z.strictObject({
 
 class DryRunEnded extends Error {}
 
-/** Simulates bascule-node on one node. `AgentState` describes the fields that verbs see. */
-export class NodeAgent implements AgentState {
+/** Simulates bascule-node on one node. `ProgramState` describes the fields that verbs see. */
+export class SimulatedNodeProgram implements ProgramState {
   readonly node: string;
   readonly world: World;
   readonly tasks: SimulatedTasks;
@@ -51,20 +51,20 @@ export class NodeAgent implements AgentState {
   sha256: string;
   /** `hello` reports this, and no verb depends on it. */
   version = '1.14.0';
-  vzdumpProgress: AgentState['vzdumpProgress'];
+  vzdumpProgress: ProgramState['vzdumpProgress'];
   /** Undefined when /etc/bascule-node.json is missing. */
-  config: AgentConfig | undefined;
+  config: ProgramConfig | undefined;
   /** A test may make the forced command of the bot's key fail: the program is missing, or sudo refuses it. */
   helper: 'there' | 'missing' | 'no-sudo' = 'there';
   readonly known = [...VERB_NAMES];
   readonly jumpKeys = new Map<string, string>();
   readonly records = new Map<string, RestoreRecord>();
-  readonly setup: AgentState['setup'];
-  readonly logins: AgentLogins = { outside: 'no', between: 'key', sudo: [] };
-  readonly log: AgentLogLine[] = [];
+  readonly setup: ProgramState['setup'];
+  readonly logins: ProgramLogins = { outside: 'no', between: 'key', sudo: [] };
+  readonly log: ProgramLogLine[] = [];
   readonly answering = new Set<string>();
   readonly outside: OutsideNetwork;
-  listens: AgentState['listens'] = () => [22, 80];
+  listens: ProgramState['listens'] = () => [22, 80];
   script: (text: string, vmid: number) => ScriptResult;
   /** Calls run one after the other. */
   #lastCall: Promise<unknown> = Promise.resolve();
@@ -76,7 +76,7 @@ export class NodeAgent implements AgentState {
     effects: EffectLog;
     disks: SimulatedDisks;
     sha256: string;
-    script: NodeAgent['script'];
+    script: SimulatedNodeProgram['script'];
     keyFingerprint: string;
   }) {
     this.node = parts.node;
@@ -106,29 +106,32 @@ export class NodeAgent implements AgentState {
   }
 
   /** Answers the bytes of one call's standard input. It never throws. */
-  answer(input: Buffer): Promise<AgentAnswer> {
+  answer(input: Buffer): Promise<ProgramAnswer> {
     this.#lastCall = this.#lastCall.then(() => this.#answer(input));
-    return this.#lastCall as Promise<AgentAnswer>;
+    return this.#lastCall as Promise<ProgramAnswer>;
   }
 
-  async #answer(input: Buffer): Promise<AgentAnswer> {
+  async #answer(input: Buffer): Promise<ProgramAnswer> {
     const { text, archive } = splitRequestAndArchive(input);
     const request = parseRequest(text);
     const { id, verb, mode } = request ?? {};
     const logged = { id, verb, mode, vmid: request?.args.vmid };
     try {
-      const after: AgentCall['after'] = {};
+      const after: ProgramCall['after'] = {};
       const result = await this.#handle(request ?? badInput('it is no request'), { after, archive });
       this.log.push({ ...logged, outcome: 'ok' });
       return { stdout: encodeAnswer({ v: 1, id, ok: true, result }), code: 0, ...after };
     } catch (thrown) {
-      const error = thrown instanceof AgentFault ? thrown.failure : internalFailure(thrown);
+      const error = thrown instanceof ProgramFault ? thrown.failure : internalFailure(thrown);
       this.log.push({ ...logged, outcome: error.kind });
       return { stdout: encodeAnswer({ v: 1, id, ok: false, error }), code: FAULT_EXIT_CODES[error.kind] };
     }
   }
 
-  async #handle(request: z.output<typeof requestSchema>, parts: Pick<AgentCall, 'after' | 'archive'>): Promise<object> {
+  async #handle(
+    request: z.output<typeof requestSchema>,
+    parts: Pick<ProgramCall, 'after' | 'archive'>,
+  ): Promise<object> {
     const { verb: name, mode } = request;
     if (!isVerb(name)) return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
     const args = checkedArgs(name, request.args) as never;
@@ -137,8 +140,8 @@ export class NodeAgent implements AgentState {
     const beginChange = () => {
       if (mode === 'dry-run') throw new DryRunEnded();
     };
-    const call = { ...parts, agent: this, config, beginChange, vm: allowedVm(this, config, name, Number(vmid)) };
-    const verb = AGENT_VERBS[name];
+    const call = { ...parts, program: this, config, beginChange, vm: allowedVm(this, config, name, Number(vmid)) };
+    const verb = PROGRAM_VERBS[name];
     if (mode === 'probe') return verb.probe?.(args, call) ?? badInput(`${name} cannot be probed`);
     // Simulated scripts end at once.
     if (mode === 'stop')
@@ -153,7 +156,7 @@ export class NodeAgent implements AgentState {
     }
   }
 
-  #configThatAllows(verb: VerbName, vmid: number | undefined): AgentConfig {
+  #configThatAllows(verb: VerbName, vmid: number | undefined): ProgramConfig {
     const { config } = this;
     const forbid = (why: string, next: string, reason?: 'verb-not-allowed') =>
       fault('forbidden', 'nothing was done', why, next, reason && { reason });
@@ -166,7 +169,7 @@ export class NodeAgent implements AgentState {
   }
 }
 
-function internalFailure(error: unknown): AgentFault['failure'] {
+function internalFailure(error: unknown): ProgramFault['failure'] {
   console.error('the simulated bascule-node itself failed:', error);
   return { kind: 'internal', what: 'the call failed', why: String(error), next: 'report this with the line in syslog' };
 }

@@ -1,6 +1,6 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { withBorrowedOptions, withoutBorrowedOptions } from './jump-lines.ts';
 import { localizeExpiry } from './key-expiry.ts';
 import {
@@ -16,7 +16,7 @@ import { findAccount } from './users.ts';
 
 /** ct.keys.set writes a user's keys in a container; jump.keys and jump.keys.set handle those of a jump account. */
 
-function keysNow(args: VerbArgs<'ct.keys.set'>, call: AgentCall) {
+function keysNow(args: VerbArgs<'ct.keys.set'>, call: ProgramCall) {
   const { inside, user } = findAccount(args, call);
   if (!user) return refuse('not-found', 'there is no such account');
   const folder = `${user.home}/.ssh`;
@@ -28,7 +28,7 @@ function keysNow(args: VerbArgs<'ct.keys.set'>, call: AgentCall) {
   return { inside, user, folder, file, old: inside.read(file) ?? '', lines: localizeExpiry(inside, args.lines) };
 }
 
-function ctKeysSet(args: VerbArgs<'ct.keys.set'>, call: AgentCall) {
+function ctKeysSet(args: VerbArgs<'ct.keys.set'>, call: ProgramCall) {
   const { vmid, marker, foreign } = args;
   const { inside, user, folder, file, old, lines } = keysNow(args, call);
   const text = foreign ? addOrRemoveMarker(old, marker, foreign, lines) : replaceMarkedLines(old, marker, lines);
@@ -43,22 +43,22 @@ function ctKeysSet(args: VerbArgs<'ct.keys.set'>, call: AgentCall) {
     inside.makeFolder(folder, 0o700);
     inside.write(file, text, 0o600);
   });
-  call.agent.happened('ct.keys.set', `${vmid}/${user.name}`);
+  call.program.happened('ct.keys.set', `${vmid}/${user.name}`);
   return { ...answer, changed: true, replaced: markedLines(old, marker).length };
 }
 
-function jumpText(user: string, { agent, config }: AgentCall): string {
+function jumpText(user: string, { program, config }: ProgramCall): string {
   if (!config.jump.includes(user)) refuse('forbidden', `this node has no jump account named ${user}`);
-  return agent.jumpKeys.get(user) ?? '';
+  return program.jumpKeys.get(user) ?? '';
 }
 
-function jumpKeysSet({ user, marker, lines }: VerbArgs<'jump.keys.set'>, call: AgentCall) {
+function jumpKeysSet({ user, marker, lines }: VerbArgs<'jump.keys.set'>, call: ProgramCall) {
   const old = jumpText(user, call);
   const text = withBorrowedOptions(replaceMarkedLines(old, marker, lines));
   if (text === old) return { user, changed: false, lines: lines.length };
   call.beginChange();
-  call.agent.jumpKeys.set(user, text);
-  call.agent.happened('jump.keys.set', user);
+  call.program.jumpKeys.set(user, text);
+  call.program.happened('jump.keys.set', user);
   return { user, changed: true, lines: lines.length, replaced: markedLines(old, marker).length };
 }
 
@@ -76,4 +76,4 @@ export const keyVerbs = {
     run: jumpKeysSet,
     probe: ({ user, marker, lines }, call) => linesState(withoutBorrowedOptions(jumpText(user, call)), marker, lines),
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

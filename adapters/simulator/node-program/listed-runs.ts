@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fault, refuse, visibleBytes } from './answer.ts';
-import type { AgentCall, AgentState } from './call.ts';
+import type { ProgramCall, ProgramState } from './call.ts';
 import { localConfig, mustRun } from './guest.ts';
 import { assertVmReachable } from './guest-agent.ts';
 
@@ -13,17 +13,17 @@ export interface RunTarget {
   readonly guest?: SimulatedGuest;
 }
 
-export function failNotListed({ agent }: AgentCall, what: string, why: string): never {
-  return fault('forbidden', what, why, `an admin runs: bascule setup node --allow --node ${agent.node}`);
+export function failNotListed({ program }: ProgramCall, what: string, why: string): never {
+  return fault('forbidden', what, why, `an admin runs: bascule setup node --allow --node ${program.node}`);
 }
 
 /** Ends the call unless a script could be started there now. */
 export function reachableTarget(
-  call: AgentCall,
+  call: ProgramCall,
   { vmid, mac }: { vmid?: number; mac?: string },
   what: string,
 ): RunTarget {
-  const { world, node } = call.agent;
+  const { world, node } = call.program;
   if (vmid === undefined) return { name: node };
   if (localConfig(call, vmid)) return { name: `CT ${vmid}`, guest: mustRun(call, vmid, mac).guest };
   const guest = world.guest(vmid);
@@ -41,7 +41,7 @@ export function lastOutput(text: string) {
 }
 
 /** What the probe says of each run that a node has begun. */
-const runsOf = cachePerObject((_: AgentState) => new Map<string, object>());
+const runsOf = cachePerObject((_: ProgramState) => new Map<string, object>());
 
 interface RunKey {
   readonly run: string;
@@ -51,13 +51,13 @@ interface RunKey {
 const keyOf = ({ run, vmid }: RunKey, subject: string): string => `${run}+${vmid ?? 'node'}+${subject}`;
 
 export function onceForRun<Answer>(
-  { agent, beginChange }: AgentCall,
+  { program, beginChange }: ProgramCall,
   args: RunKey,
   subject: string,
   work: () => { readonly worked: boolean; readonly answer: Answer },
 ): Answer {
   beginChange();
-  const runs = runsOf(agent);
+  const runs = runsOf(program);
   const key = keyOf(args, subject);
   if (runs.has(key)) refuse('conflict', 'it was already started under this id');
   // This stays if the work is refused.
@@ -67,6 +67,6 @@ export function onceForRun<Answer>(
   return answer;
 }
 
-export function probeOfRun({ agent }: AgentCall, args: RunKey, subject: string): object {
-  return runsOf(agent).get(keyOf(args, subject)) ?? { state: 'absent', evidence: 'the node has not begun it' };
+export function probeOfRun({ program }: ProgramCall, args: RunKey, subject: string): object {
+  return runsOf(program).get(keyOf(args, subject)) ?? { state: 'absent', evidence: 'the node has not begun it' };
 }

@@ -1,9 +1,9 @@
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 
 /** node.logins reports what a test has set in place of the node's sshd and sudo. */
-function nodeLogins(_args: object, { agent }: AgentCall) {
-  const { outside, between, sudo } = agent.logins;
-  const others = [...agent.world.nodes.values()].filter(({ name }) => name !== agent.node);
+function nodeLogins(_args: object, { program }: ProgramCall) {
+  const { outside, between, sudo } = program.logins;
+  const others = [...program.world.nodes.values()].filter(({ name }) => name !== program.node);
   return {
     outside,
     nodes: others.map(({ name, ip }) => ({ node: name, address: ip, login: between })),

@@ -1,11 +1,11 @@
 import { alreadyOrAbsent } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange } from './guest.ts';
 
 /** node.maintenance switches HA's maintenance mode of this node. */
 
 /** The newest request counts, whether HA's manager has taken it up or not. */
-function maintenanceAsked({ agent: { node, world } }: AgentCall): boolean {
+function maintenanceAsked({ program: { node, world } }: ProgramCall): boolean {
   const { orders, requests } = world.viewFrom(node).ha.manager;
   return orders.findLast((order) => order.node === node)?.maintenance ?? requests[node]?.maintenance === 1;
 }
@@ -13,7 +13,7 @@ function maintenanceAsked({ agent: { node, world } }: AgentCall): boolean {
 export const maintenanceVerbs = {
   'node.maintenance': {
     run({ on }, call) {
-      const { node, world } = call.agent;
+      const { node, world } = call.program;
       if (maintenanceAsked(call) === on) return { node, on, changed: false };
       beginClusterChange(call, 'node.maintenance', `${node} ${on ? 'on' : 'off'}`);
       world.state.ha.manager.orders.push({ node, maintenance: on });
@@ -21,7 +21,7 @@ export const maintenanceVerbs = {
     },
     probe({ on }, call) {
       const isOn = maintenanceAsked(call);
-      return alreadyOrAbsent(isOn === on, `maintenance mode of ${call.agent.node} is ${isOn ? 'on' : 'off'}`);
+      return alreadyOrAbsent(isOn === on, `maintenance mode of ${call.program.node} is ${isOn ? 'on' : 'off'}`);
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { refuse } from './answer.ts';
-import type { AgentConfig, AgentVerbs } from './call.ts';
+import type { ProgramConfig, ProgramVerbs } from './call.ts';
 import { beginClusterChange, type LocalGuestConfig, requireLocalConfig } from './guest.ts';
 import { datasetHolding } from './node-folders.ts';
 
@@ -13,7 +13,7 @@ const checksumOf = (text = ''): string => createHash('sha256').update(text).dige
 const settingOf = ({ source, path, readOnly, shared }: Omit<AllowedMount, 'sha256'>): string =>
   `${source},mp=${path},replicate=0${readOnly ? ',ro=1' : ''}${shared ? ',shared=1' : ''}`;
 
-export const listedMounts = ({ mounts }: AgentConfig): readonly AllowedMount[] | undefined =>
+export const listedMounts = ({ mounts }: ProgramConfig): readonly AllowedMount[] | undefined =>
   mounts?.map((mount) => ({ ...mount, sha256: checksumOf(settingOf(mount)) }));
 
 const keyOfMount = ({ now }: LocalGuestConfig, sha256: string): string | undefined =>
@@ -33,7 +33,7 @@ export const mountVerbs = {
       const key = keyOfMount(config, sha256);
       if (key) return { vmid, key, changed: false };
       if (guest.running || guest.lock) refuse('conflict', 'it is running or locked');
-      const tasks = call.agent.tasks.of(call.agent.node).filter(({ id }) => id === String(vmid));
+      const tasks = call.program.tasks.of(call.program.node).filter(({ id }) => id === String(vmid));
       if (!tasks.sort((a, b) => b.pid - a.pid)[0]?.upid.includes(`:vzcreate:${vmid}:bascule@pve!`))
         refuse('forbidden', 'its last task is not a finished create by a token of bascule@pve');
       if (now['protection'] === '1') refuse('refused', `pct said: can't update CT ${vmid} - protection mode enabled`);
@@ -49,4 +49,4 @@ export const mountVerbs = {
       return { state: 'absent', evidence: `it does not have ${name}` };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { datasetOf } from '../cluster/zfs.ts';
 import type { SimulatedDisk } from '../disks/index.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 
 /**
  * This finds which data set holds a folder of the node, and which folders a container binds. Paths are bytes, and `/`
@@ -19,7 +19,7 @@ export const isWithin = (path: string, folder: string): boolean => `${path}/`.st
 export const plainPath = (written: string): string => posix.resolve('/', written).replace(/^\/$/, '');
 
 /** Lists the ZFS volumes of guests and the node's other data sets. Each is mounted at its name. */
-export function mountedDatasets({ agent: { disks, node, world } }: AgentCall): MountedDataset[] {
+export function mountedDatasets({ program: { disks, node, world } }: ProgramCall): MountedDataset[] {
   const owners = new Set<number>();
   for (const { vmid, content } of world.volumes) {
     if (vmid && content === 'rootdir') owners.add(vmid);
@@ -32,7 +32,7 @@ export function mountedDatasets({ agent: { disks, node, world } }: AgentCall): M
   return [...volumes, ...disks.datasetsOn(node)].map((entry) => ({ ...entry, point: `/${entry.dataset}` }));
 }
 
-export const datasetHolding = (path: string, call: AgentCall): MountedDataset | undefined =>
+export const datasetHolding = (path: string, call: ProgramCall): MountedDataset | undefined =>
   mountedDatasets(call)
     .filter(({ point }) => isWithin(path, point))
     .sort((a, b) => b.point.length - a.point.length)[0];

@@ -1,6 +1,6 @@
 import type { DiskSnapshot } from '../disks/index.ts';
 import { refuse } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import type { PathPlace } from './place.ts';
 
 /** The file verbs also reach volumes that are not on ZFS, and vzdump files. */
@@ -10,8 +10,8 @@ const VZDUMP_FILE = /^[A-Za-z][\w.-]*:backup\/vzdump-lxc-(\d+)-[\d_-]{19}\.(?:tg
 export const namesVzdumpFile = (from: string): boolean => VZDUMP_FILE.test(from);
 
 /** Returns undefined for a volume on ZFS. */
-export function volumeOnOtherStorage(vmid: number, volid: string, call: AgentCall) {
-  const { disks, node, world } = call.agent;
+export function volumeOnOtherStorage(vmid: number, volid: string, call: ProgramCall) {
+  const { disks, node, world } = call.program;
   const storage = world.state.storages.get(volid.replace(/:.*/s, ''));
   if (!storage || storage.type === 'zfspool') return undefined;
   const disk = disks.on(node, vmid).find(({ volume }) => volume.volid === volid);
@@ -30,9 +30,9 @@ export function whyOutOfReach({ config, storage = '', storageType, vmid }: PathP
 }
 
 /** If `from` names a vzdump file, that takes the place of the snapshots. Simulated backups hold only the root disk. */
-export function withVzdumpFile(place: PathPlace, from: string | undefined, call: AgentCall): PathPlace {
+export function withVzdumpFile(place: PathPlace, from: string | undefined, call: ProgramCall): PathPlace {
   if (from === undefined || !namesVzdumpFile(from)) return place;
-  const { disks, node, world } = call.agent;
+  const { disks, node, world } = call.program;
   const backup =
     world.volumes.find(
       (volume) => volume.volid === from && volume.vmid === place.vmid && (volume.node ?? node) === node,

@@ -3,7 +3,7 @@ import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
 import { badInput, fault, refuse, utf8Bytes, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
 import { namesVzdumpFile, volumeOnOtherStorage, whyOutOfReach } from './other-storages.ts';
 import type { PathPlace } from './place.ts';
@@ -62,7 +62,7 @@ function mountOf(config: LocalGuestConfig, path: string) {
 }
 
 /** With `volume` the path is relative to that volume's root, which is how replicas of guests on other nodes are read. */
-export function placeOfPath(args: Omit<VerbArgs<'file.versions'>, 'from'>, call: AgentCall): PathPlace {
+export function placeOfPath(args: Omit<VerbArgs<'file.versions'>, 'from'>, call: ProgramCall): PathPlace {
   const { vmid, volume, pathBase64 = '' } = args;
   const path = args.path === undefined ? Buffer.from(pathBase64, 'base64').toString('latin1') : utf8Bytes(args.path);
   // It names a file on this machine, below the folder of a volume.
@@ -73,7 +73,7 @@ export function placeOfPath(args: Omit<VerbArgs<'file.versions'>, 'from'>, call:
   return volumePlace({ vmid, config, path, point: '', relative: path.slice(1), settings: { volume } }, call);
 }
 
-export function placeOfBytes(vmid: number, path: string, call: AgentCall): PathPlace {
+export function placeOfBytes(vmid: number, path: string, call: ProgramCall): PathPlace {
   if (call.vm) return placeInVm(call.vm, path, call);
   const config = requireLocalConfig(call, vmid);
   const { key, ...mount } = mountOf(config, path);
@@ -85,7 +85,10 @@ export function placeOfBytes(vmid: number, path: string, call: AgentCall): PathP
   return other ? { ...pathInContainer, ...other } : volumePlace(pathInContainer, call);
 }
 
-function volumePlace(asked: Omit<PathPlace, 'dataset' | 'storage' | 'disk' | 'snapshots'>, call: AgentCall): PathPlace {
+function volumePlace(
+  asked: Omit<PathPlace, 'dataset' | 'storage' | 'disk' | 'snapshots'>,
+  call: ProgramCall,
+): PathPlace {
   const volid = asked.settings['volume'] ?? '';
   const wanted = parsedVolume(volid) ?? refuse('unavailable', `it is on ${volid}, which is not a ZFS volume`);
   const [found, namesake] = guestDatasets(call, asked.vmid, wanted.storage).filter(

@@ -1,13 +1,13 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { fault } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { mustRun } from './guest.ts';
 
 /** ct.ports reports the ports that a test has set. Unlike the real program, it does not wait for a slow service. */
 
-function missingPorts({ vmid, wanted = [] }: VerbArgs<'ct.ports'>, call: AgentCall): string {
+function missingPorts({ vmid, wanted = [] }: VerbArgs<'ct.ports'>, call: ProgramCall): string {
   mustRun(call, vmid);
-  return wanted.filter((port) => !call.agent.listens(vmid).includes(port)).join(', ');
+  return wanted.filter((port) => !call.program.listens(vmid).includes(port)).join(', ');
 }
 
 export const portVerbs = {
@@ -15,7 +15,7 @@ export const portVerbs = {
     run(args, call) {
       const { vmid } = args;
       const missing = missingPorts(args, call);
-      if (missing === '') return { vmid, ports: call.agent.listens(vmid).toSorted((a, b) => a - b) };
+      if (missing === '') return { vmid, ports: call.program.listens(vmid).toSorted((a, b) => a - b) };
       const why = `NO program in CT ${vmid} listens on port ${missing}`;
       const next = 'check whether its service starts by itself';
       return fault('refused', `CT ${vmid} does not serve all that it should`, why, next);
@@ -26,4 +26,4 @@ export const portVerbs = {
       return { state: 'absent', evidence: `no program listens on port ${missing}` };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -1,6 +1,6 @@
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import type { World } from '../cluster/world.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 
 /** Lists which peers each of the two corosync links reaches, as corosync-cfgtool -s does. */
 function corosyncLinks(world: World, node: string) {
@@ -17,8 +17,8 @@ function corosyncLinks(world: World, node: string) {
 }
 
 /** quorum.facts answers as corosync-quorumtool -siH would on this node. Node id 0 is the QDevice. */
-function quorumFacts(_args: object, { agent }: AgentCall) {
-  const { world, node } = agent;
+function quorumFacts(_args: object, { program }: ProgramCall) {
+  const { world, node } = program;
   const { expected, present, needed } = world.votes(node);
   const quorate = world.quorate(node);
   const flags: string[] = [];

@@ -1,7 +1,7 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { setDiskSize } from '../api/resize.ts';
 import { alreadyOrAbsent, fault, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange, mustNotBeLocked, requireLocalConfig } from './guest.ts';
 import { diskSettings, guestDatasets, parsedVolume } from './volumes.ts';
 
@@ -9,7 +9,7 @@ import { diskSettings, guestDatasets, parsedVolume } from './volumes.ts';
 
 const MIB = 1024 ** 2;
 
-function volumeOf({ vmid, disk, mac }: VerbArgs<'ct.quota'>, call: AgentCall) {
+function volumeOf({ vmid, disk, mac }: VerbArgs<'ct.quota'>, call: ProgramCall) {
   const config = requireLocalConfig(call, vmid, mac);
   const storage = parsedVolume(diskSettings(config.now[disk]).volume)?.storage;
   const found = guestDatasets(call, vmid, storage).find(({ role }) => role === disk);
@@ -30,7 +30,7 @@ export const quotaVerbs = {
       const next = `ask for ${least} MiB or more, or delete files in it first`;
       if (mib < least) fault('refused', what, `it uses ${used} MiB, so it needs at least ${least} MiB`, next);
       beginClusterChange(call, 'ct.quota', vmid);
-      setDiskSize(call.agent, config.guest, disk, mib * MIB);
+      setDiskSize(call.program, config.guest, disk, mib * MIB);
       return { vmid, disk, mib, changed: true };
     },
     probe(args, call) {
@@ -38,4 +38,4 @@ export const quotaVerbs = {
       return alreadyOrAbsent(size === args.mib, `${args.disk} has ${Math.floor(size)} MiB`);
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

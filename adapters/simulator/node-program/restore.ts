@@ -4,7 +4,7 @@ import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { copyTree, hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
 import { fault, refuse } from './answer.ts';
-import type { AgentCall, RestoreRecord } from './call.ts';
+import type { ProgramCall, RestoreRecord } from './call.ts';
 import { failAtLink, measureTree, mustOpenEntry } from './file-versions.ts';
 import { withVzdumpFile } from './other-storages.ts';
 import { type PathPlace, placeOfPath, requireSnapshot, versionRoot, visiblePathInContainer } from './paths.ts';
@@ -39,8 +39,8 @@ export function currentEntry(place: PathPlace, relative: string): Stats | undefi
 
 export const restoreKey = ({ vmid, run }: VerbArgs<'file.undo'>): string => `${vmid}-${run}`;
 
-export function probeRestore(args: RestoreArgs, call: AgentCall) {
-  const record = call.agent.records.get(restoreKey(args));
+export function probeRestore(args: RestoreArgs, call: ProgramCall) {
+  const record = call.program.records.get(restoreKey(args));
   if (!record) return { state: 'absent', evidence: 'no restore of this run is recorded on this node' };
   const place = placeOfPath(args, call);
   const { restored } = restorePathsOf(place, args);
@@ -69,15 +69,15 @@ export function stateOfEntry(root: string, relative: string): Pick<RestoreRecord
 }
 
 /** The free bytes are those of the storage, as the rest of the simulator counts them. */
-export function mustFit({ disk }: PathPlace, bytes: number, what: string, { agent }: AgentCall): void {
-  const storage = agent.world.state.storages.get(disk.volume.storage);
+export function mustFit({ disk }: PathPlace, bytes: number, what: string, { program }: ProgramCall): void {
+  const storage = program.world.state.storages.get(disk.volume.storage);
   if (!storage) throw new Error(`there is no storage ${disk.volume.storage}`);
-  const free = storage.total - agent.world.used(agent.node, storage);
+  const free = storage.total - program.world.used(program.node, storage);
   const why = `the volume is full: it takes ${bytes} bytes, ${free} are free`;
   if (bytes > free) fault('conflict', what, why, 'free some space and try again; nothing was changed');
 }
 
-function mustHaveFolder(place: PathPlace, folder: string, call: AgentCall): void {
+function mustHaveFolder(place: PathPlace, folder: string, call: ProgramCall): void {
   if (currentEntry(place, folder)?.isDirectory()) return;
   const shown = visiblePathInContainer(place, folder);
   if (currentEntry(place, folder)) refuse('refused', `${shown} is not a folder now`);
@@ -87,9 +87,9 @@ function mustHaveFolder(place: PathPlace, folder: string, call: AgentCall): void
 }
 
 /** Checks that the restore can be made. `done` is the answer if this run has made it already. */
-export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: number, call: AgentCall) {
+export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: number, call: ProgramCall) {
   const { vmid, from, overwrite, stamp } = args;
-  const { agent } = call;
+  const { program } = call;
   const [, folder = '', name = ''] = /^(?:(.*)\/)?([^/]*)$/.exec(place.relative) ?? [];
   if (name === '') refuse('refused', 'a whole volume is not restored by its files');
   mustBeWritable(place, NOT_RESTORED, call);
@@ -102,7 +102,7 @@ export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: numbe
     restored: visiblePathInContainer(place, restored),
     kept: keeps ? visiblePathInContainer(place, kept) : null,
     changed,
-    undoUntil: agent.now() + DAY,
+    undoUntil: program.now() + DAY,
   });
 
   function putInPlace(sourceRoot: string, source: string) {
@@ -110,9 +110,9 @@ export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: numbe
     copyTree(sourceRoot, source, place.disk.change(), restored);
     if (!overwrite) restrictToRoot(place, restored);
     const keptMode = keeps ? restrictToRoot(place, kept) : undefined;
-    const record = { path: place.path, overwrite, stamp, kept: keeps, keptMode, at: agent.now() };
-    agent.records.set(restoreKey(args), { ...record, ...stateOfEntry(place.disk.live(), restored) });
-    agent.happened('file.restore', restoreKey(args));
+    const record = { path: place.path, overwrite, stamp, kept: keeps, keptMode, at: program.now() };
+    program.records.set(restoreKey(args), { ...record, ...stateOfEntry(place.disk.live(), restored) });
+    program.happened('file.restore', restoreKey(args));
     return answer(true);
   }
 
@@ -133,7 +133,7 @@ export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: numbe
   return { name, putInPlace };
 }
 
-function fileRestore(args: VerbArgs<'file.restore'>, call: AgentCall) {
+function fileRestore(args: VerbArgs<'file.restore'>, call: ProgramCall) {
   const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
   requireSnapshot(place, args.from, args.guid);
   const { root, relative, stat } = mustOpenEntry(place, args.from, NOT_RESTORED);

@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, type Stats, writeFileSync } from 'node:fs';
 import { hostPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { refuse } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { mustRun } from './guest.ts';
 import { assertVmFit, countAgentCommand } from './guest-agent.ts';
 
@@ -12,11 +12,11 @@ export class RunningContainer {
   /** `CT 103`, or `VM 200` for a verb that reaches VMs. */
   readonly label: string;
   readonly noun: 'container' | 'VM';
-  readonly #call: AgentCall;
+  readonly #call: ProgramCall;
   #root: string | undefined;
 
   /** Ends the call unless the container runs on this node, and has this `mac` if one is named. */
-  constructor(call: AgentCall, vmid: number, mac?: string) {
+  constructor(call: ProgramCall, vmid: number, mac?: string) {
     this.vmid = vmid;
     this.#call = call;
     this.label = `${call.vm ? 'VM' : 'CT'} ${vmid}`;
@@ -28,7 +28,7 @@ export class RunningContainer {
   /** This folder on this machine is the container's `/`. */
   get root(): string {
     if (this.#root !== undefined) return this.#root;
-    const { disks, world } = this.#call.agent;
+    const { disks, world } = this.#call.program;
     const guest = world.guest(this.vmid);
     if (!guest) throw new Error(`there is no guest ${this.vmid}`);
     // The disk is opened for changes at once, since a call that reads accounts is about to change them.

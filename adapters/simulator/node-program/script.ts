@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { refuse, utf8Bytes } from './answer.ts';
-import type { AgentCall, ScriptResult } from './call.ts';
+import type { ProgramCall, ScriptResult } from './call.ts';
 import { failNotListed, lastOutput } from './listed-runs.ts';
 import { RunningContainer } from './running-container.ts';
 
@@ -27,7 +27,7 @@ export function simulateScript(text: string): ScriptResult {
 
 const scriptFolder = (args: ScriptArgs): string => `/var/lib/bascule/scripts/${args.run}`;
 
-function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
+function ctScriptProbe(args: ScriptArgs, call: ProgramCall): object {
   const inside = new RunningContainer(call, args.vmid);
   const folder = scriptFolder(args);
   const exit = inside.read(`${folder}/exit`)?.trim();
@@ -36,14 +36,14 @@ function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
 }
 
 /** A node's config may restrict scripts and site templates to those with certain hashes. */
-export function allowedHash(call: AgentCall, kind: 'script' | 'template', text: string, what: string): string {
+export function allowedHash(call: ProgramCall, kind: 'script' | 'template', text: string, what: string): string {
   const sha256 = hash('sha256', text);
   if (call.config.scripts && !call.config.scripts.includes(sha256))
     failNotListed(call, what, `this node does not allow the ${kind} with SHA-256 ${sha256}`);
   return sha256;
 }
 
-function ctScript(args: ScriptArgs, call: AgentCall) {
+function ctScript(args: ScriptArgs, call: ProgramCall) {
   const { vmid, script } = args;
   const folder = scriptFolder(args);
   const sha256 = allowedHash(call, 'script', script, `the script was not run in CT ${vmid}`);
@@ -52,8 +52,8 @@ function ctScript(args: ScriptArgs, call: AgentCall) {
   if (inside.stat(folder)) refuse('conflict', 'it was already started under this id');
   inside.makeFolder(folder, 0o700);
   inside.write(`${folder}/script`, utf8Bytes(script), 0o700);
-  call.agent.happened('ct.script', `${vmid}/${args.run}`);
-  const { exit, unready = null, stdout, stderr } = call.agent.script(script, vmid);
+  call.program.happened('ct.script', `${vmid}/${args.run}`);
+  const { exit, unready = null, stdout, stderr } = call.program.script(script, vmid);
   inside.write(`${folder}/exit`, `${exit}\n`, 0o600);
   return { vmid, sha256, exit, unready, stdout: lastOutput(stdout), stderr: lastOutput(stderr) };
 }

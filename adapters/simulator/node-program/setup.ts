@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 
 /** setup.facts describes a node as `bascule setup node` leaves it, apart from what a test has changed. */
 
 /** sshd runs this for the bot's key, whatever command the client asks for. */
 const FORCED_COMMAND = 'env LC_ALL=C timeout -k 10 3600 sudo -n /usr/local/sbin/bascule-node';
 
-function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCall) {
-  const { setup } = agent;
+function setupFacts(args: { account: string; jump?: string }, { program }: ProgramCall) {
+  const { setup } = program;
   const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
-  const fileFact = (name: string, path: string, mode = '0644', sum = sha256(`${agent.node} ${path}`)) => {
+  const fileFact = (name: string, path: string, mode = '0644', sum = sha256(`${program.node} ${path}`)) => {
     const defect = setup.files[name];
     if (defect === 'missing') return { name, path, there: false };
     if (defect === 'writable') return { name, path, there: true, sound: false, mode: '0666', sha256: sum };
@@ -31,7 +31,7 @@ function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCa
   };
   return {
     files: [
-      fileFact('helper', '/usr/local/sbin/bascule-node', '0755', agent.sha256),
+      fileFact('helper', '/usr/local/sbin/bascule-node', '0755', program.sha256),
       fileFact('config', '/etc/bascule-node.json'),
       fileFact('sudoers', '/etc/sudoers.d/bascule', '0440'),
       fileFact('sshd', '/etc/ssh/sshd_config.d/50-bascule.conf'),

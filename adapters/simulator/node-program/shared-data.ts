@@ -1,6 +1,6 @@
 import { datasetOf } from '../cluster/zfs.ts';
 import { compareBytes, fault, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { localConfig, mustNotBeLocked } from './guest.ts';
 import { type ContainerMount, isWithin, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
 import { mountPoints, type PathPlace } from './paths.ts';
@@ -9,17 +9,17 @@ import { diskSettings, parsedVolume } from './volumes.ts';
 
 /** Other containers can have the same data: through a bind mount, or by binding one of this container's volumes. */
 
-function sourceOnNode(volid: string, { agent }: AgentCall): string | undefined {
+function sourceOnNode(volid: string, { program }: ProgramCall): string | undefined {
   if (volid.startsWith('/')) return plainPath(volid);
   const parsed = parsedVolume(volid);
-  const storage = agent.world.state.storages.get(parsed?.storage ?? '');
+  const storage = program.world.state.storages.get(parsed?.storage ?? '');
   if (!parsed || storage?.type !== 'zfspool') return undefined;
   return `/${datasetOf(storage)}/${parsed.volume}`;
 }
 
 /** Lists the mounts of each container of this node, sorted by vmid. */
-function allMounts(call: AgentCall): { vmid: number; mounts: ContainerMount[] }[] {
-  const vmids = [...call.agent.world.state.guests.keys()].sort((a, b) => a - b);
+function allMounts(call: ProgramCall): { vmid: number; mounts: ContainerMount[] }[] {
+  const vmids = [...call.program.world.state.guests.keys()].sort((a, b) => a - b);
   return vmids.flatMap((vmid) => {
     const config = localConfig(call, vmid);
     if (!config) return [];
@@ -36,7 +36,7 @@ function allMounts(call: AgentCall): { vmid: number; mounts: ContainerMount[] }[
 const pathOnNode = (place: PathPlace, relative = place.relative): string =>
   plainPath(`${place.source ?? `/${place.dataset}`}/${relative}`);
 
-function sharersOf(place: PathPlace, call: AgentCall): { vmid: number; path: string }[] {
+function sharersOf(place: PathPlace, call: ProgramCall): { vmid: number; path: string }[] {
   const path = pathOnNode(place);
   return allMounts(call).flatMap(({ vmid, mounts }) =>
     mounts.flatMap(({ point, source, isRecursive }) => {
@@ -54,7 +54,7 @@ function sharersOf(place: PathPlace, call: AgentCall): { vmid: number; path: str
 }
 
 /** Returns the `sharers` and `bind` of an answer. A guest outside `vmids` is reported without its number. */
-export function sharedFacts(place: PathPlace, call: AgentCall): object {
+export function sharedFacts(place: PathPlace, call: ProgramCall): object {
   if (!place.config) return {};
   const sharers = sharersOf(place, call).map(({ vmid, path }) => {
     const shown = { path: visibleBytes(path, 12_000) };
@@ -68,7 +68,7 @@ export function sharedFacts(place: PathPlace, call: AgentCall): object {
   return facts;
 }
 
-export function mustBeWritable(place: PathPlace, what: string, call: AgentCall): void {
+export function mustBeWritable(place: PathPlace, what: string, call: ProgramCall): void {
   if (place.config) mustNotBeLocked(place.config, what, `CT ${place.vmid}`);
   const mount = `${visibleBytes(place.point || '/', 200)} of CT ${place.vmid}`;
   if (/^(?:1|on|yes|true)$/i.test(place.settings['ro'] ?? ''))
@@ -78,12 +78,18 @@ export function mustBeWritable(place: PathPlace, what: string, call: AgentCall):
     fault('refused', what, `${mount} has an id map of its own (idmap), so owners would be wrong`, next);
   }
   if (sharersOf(place, call).every(({ vmid }) => mayTouch(call.config, vmid))) return;
-  const next = `as root on ${call.agent.node}, find it by its mounts in /etc/pve/lxc, and add it to vmids in /etc/bascule-node.json`;
+  const next = `as root on ${call.program.node}, find it by its mounts in /etc/pve/lxc, and add it to vmids in /etc/bascule-node.json`;
   fault('forbidden', what, 'another container has the same data, and this node does not allow that one', next);
 }
 
 /** Moving a folder aside takes along the mounts in it, and it stays the source of mounts that were bound from it. */
-export function mustHoldNoMount(place: PathPlace, relative: string, what: string, next: string, call: AgentCall): void {
+export function mustHoldNoMount(
+  place: PathPlace,
+  relative: string,
+  what: string,
+  next: string,
+  call: ProgramCall,
+): void {
   for (const [point, key] of place.config ? mountPoints(place.config) : [])
     if (point.startsWith(`${place.point}/${relative}/`))
       fault('refused', what, `${point} is mounted below it (${key}) and would be moved away with it`, next);

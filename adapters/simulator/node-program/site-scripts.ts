@@ -5,7 +5,7 @@ import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { fault } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
 import { simulateScript } from './script.ts';
 
@@ -43,7 +43,7 @@ function playText(text: string, values: readonly string[]): SimulatedScriptEnd {
 
 type RunArgs = VerbArgs<'script.run'>;
 
-function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, call: AgentCall, what: string): void {
+function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, call: ProgramCall, what: string): void {
   const refuse = (why: string) => failNotListed(call, what, why);
   const entry =
     call.config.siteScripts?.find((one) => one.name === name) ?? refuse(`this node does not list the script ${name}`);
@@ -62,17 +62,17 @@ function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, 
   }
 }
 
-function runScript(args: RunArgs, call: AgentCall) {
+function runScript(args: RunArgs, call: ProgramCall) {
   const { name, values } = args;
-  const { agent } = call;
+  const { program } = call;
   const what = `the script ${name} was not run`;
   const sha256 = hash('sha256', args.script);
   mustBeListed(args, sha256, call, what);
   const { guest } = reachableTarget(call, args, what);
   return onceForRun(call, args, `script+${name}`, () => {
-    agent.happened('script.run', `${args.vmid ?? agent.node}/${name}/${args.run}`);
-    const run = { world: agent.world, node: agent.node, guest, values };
-    const ended = simulatedScriptsOf(agent.world).get(name)?.(run) ?? playText(args.script, values);
+    program.happened('script.run', `${args.vmid ?? program.node}/${name}/${args.run}`);
+    const run = { world: program.world, node: program.node, guest, values };
+    const ended = simulatedScriptsOf(program.world).get(name)?.(run) ?? playText(args.script, values);
     const { end = 'exit', output } = ended;
     const exit = end === 'exit' ? (ended.exit ?? 0) : null;
     const seconds = end === 'late' ? args.seconds : 0;
@@ -82,4 +82,4 @@ function runScript(args: RunArgs, call: AgentCall) {
 
 export const siteScriptVerbs = {
   'script.run': { run: runScript, probe: (args, call) => probeOfRun(call, args, `script+${args.name}`) },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

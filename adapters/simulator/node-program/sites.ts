@@ -1,7 +1,7 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { webStateOf } from '../systems/web.ts';
 import { alreadyOrAbsent, fault, refuse, visibleBytes } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { mustRun } from './guest.ts';
 import { configError, nginxFiles, serverNames } from './nginx.ts';
 import { RunningContainer } from './running-container.ts';
@@ -10,7 +10,7 @@ import { certificateFolder, namesOfSite, siteFacts, siteFile, siteText } from '.
 
 /** The proxy.* verbs manage web sites behind the nginx of a container. */
 
-function proxySites({ vmid }: VerbArgs<'proxy.sites'>, call: AgentCall) {
+function proxySites({ vmid }: VerbArgs<'proxy.sites'>, call: ProgramCall) {
   const files = nginxFiles(new RunningContainer(call, vmid));
   const ownSites = [];
   const names = [];
@@ -27,20 +27,20 @@ function proxySites({ vmid }: VerbArgs<'proxy.sites'>, call: AgentCall) {
       if (/[a-z0-9]/.test(name)) names.push({ name: visibleBytes(name, 300), file: visibleBytes(path, 300) });
     }
   }
-  const byHand = webStateOf(call.agent.world).byHand.map(({ name }) => ({
+  const byHand = webStateOf(call.program.world).byHand.map(({ name }) => ({
     name,
     file: `/etc/nginx/sites-enabled/${name}`,
   }));
   return { vmid, sites: ownSites, names: [...names, ...byHand] };
 }
 
-function proxyReach({ vmid, domain, address, port }: VerbArgs<'proxy.reach'>, call: AgentCall) {
+function proxyReach({ vmid, domain, address, port }: VerbArgs<'proxy.reach'>, call: ProgramCall) {
   mustRun(call, vmid);
-  const { outside } = call.agent;
+  const { outside } = call.program;
   return { vmid, addresses: outside.addresses(domain).toSorted(), open: outside.open(address, port) };
 }
 
-function openSite({ vmid, mac, domain }: VerbArgs<'proxy.remove'>, call: AgentCall) {
+function openSite({ vmid, mac, domain }: VerbArgs<'proxy.remove'>, call: ProgramCall) {
   const inside = new RunningContainer(call, vmid, mac);
   const file = siteFile(domain);
   const text = inside.read(file);
@@ -48,10 +48,10 @@ function openSite({ vmid, mac, domain }: VerbArgs<'proxy.remove'>, call: AgentCa
   return { inside, file, text, facts: siteFacts(text), hasCertificate };
 }
 
-function proxySite(args: VerbArgs<'proxy.site'>, call: AgentCall) {
+function proxySite(args: VerbArgs<'proxy.site'>, call: ProgramCall) {
   const { vmid, domain, https, address } = args;
   allowedHash(call, 'template', args.template, `${domain} was not published`);
-  if ([...call.agent.world.nodes.values()].some(({ ip }) => ip === address))
+  if ([...call.program.world.nodes.values()].some(({ ip }) => ip === address))
     refuse('forbidden', `${address} belongs to a node`);
   const { inside, file, text: before, facts } = openSite(args, call);
   if (before !== undefined && facts?.marker !== args.marker) refuse('conflict', 'it is published already');
@@ -63,18 +63,18 @@ function proxySite(args: VerbArgs<'proxy.site'>, call: AgentCall) {
   const error = configError(inside, file, text);
   if (error) refuse('refused', `nginx refuses the site: ${error}`);
   inside.write(file, text);
-  if (text !== before) call.agent.happened('proxy.site', domain);
+  if (text !== before) call.program.happened('proxy.site', domain);
   return { vmid, domain, https, changed: true };
 }
 
-function proxySiteProbe(args: VerbArgs<'proxy.site'>, call: AgentCall): object {
+function proxySiteProbe(args: VerbArgs<'proxy.site'>, call: ProgramCall): object {
   const { text, facts } = openSite(args, call);
   if (facts?.marker !== args.marker) return { state: 'absent', evidence: 'it has no file of this request' };
   if (args.https && text !== siteText(args)) return { state: 'absent', evidence: 'its file is there, without https' };
   return { state: 'partial', evidence: 'its file is there; whether nginx has read it is not recorded' };
 }
 
-function proxyCertificate(args: VerbArgs<'proxy.certificate'>, call: AgentCall) {
+function proxyCertificate(args: VerbArgs<'proxy.certificate'>, call: ProgramCall) {
   const { vmid, domain } = args;
   const names = namesOfSite(args).join(' ');
   if (names.includes('*')) refuse('refused', "Let's Encrypt checks a wildcard only through DNS");
@@ -82,16 +82,16 @@ function proxyCertificate(args: VerbArgs<'proxy.certificate'>, call: AgentCall) 
   if (!inside.stat('/usr/bin/certbot') && !inside.stat('/usr/local/bin/certbot'))
     refuse('unavailable', `CT ${vmid} has no certbot`);
   call.beginChange();
-  const trouble = call.agent.outside.certbot(domain);
+  const trouble = call.program.outside.certbot(domain);
   if (trouble) fault('refused', `${domain} got no certificate`, trouble.why, trouble.next);
   const live = certificateFolder(domain);
   inside.makeFolder(live, 0o755);
   for (const part of ['fullchain', 'privkey']) inside.write(`${live}/${part}.pem`, `${part} of ${names}\n`);
-  if (!hasCertificate) call.agent.happened('proxy.certificate', domain);
+  if (!hasCertificate) call.program.happened('proxy.certificate', domain);
   return { vmid, domain, changed: !hasCertificate };
 }
 
-function proxyRemove(args: VerbArgs<'proxy.remove'>, call: AgentCall) {
+function proxyRemove(args: VerbArgs<'proxy.remove'>, call: ProgramCall) {
   const { vmid, domain, marker } = args;
   const { inside, file, text, facts, hasCertificate } = openSite(args, call);
   if (text !== undefined && !facts) refuse('forbidden', `${file} was not made by Bascule`);
@@ -100,7 +100,7 @@ function proxyRemove(args: VerbArgs<'proxy.remove'>, call: AgentCall) {
   call.beginChange();
   inside.remove(file);
   inside.remove(certificateFolder(domain));
-  if (facts) call.agent.happened('proxy.remove', domain);
+  if (facts) call.program.happened('proxy.remove', domain);
   return { vmid, domain, changed: true };
 }
 
@@ -127,4 +127,4 @@ export const siteVerbs = {
       };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

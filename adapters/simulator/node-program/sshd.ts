@@ -1,7 +1,7 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { ContainerAccount } from './accounts.ts';
 import { alreadyOrAbsent, fault, refuse } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { chooseHome, hasUseradd } from './homes.ts';
 import { RunningContainer } from './running-container.ts';
 import { sudoersVerdict } from './sudoers.ts';
@@ -64,11 +64,16 @@ export function loginFacts(inside: RunningContainer, name: string, users: readon
 
 type PrepareArgs = VerbArgs<'ct.ssh.prepare'>;
 
-function installNeeds(inside: RunningContainer, needs: readonly Need[], what: string, { agent }: AgentCall): string[] {
+function installNeeds(
+  inside: RunningContainer,
+  needs: readonly Need[],
+  what: string,
+  { program }: ProgramCall,
+): string[] {
   const manager = readSshd(inside, []).manager ?? refuse('conflict', 'it has none of apt, dnf and apk');
   const packages = needs.map((need) => manager[need]);
   inside.run(() => {
-    const trouble = agent.world.guest(inside.vmid)?.installTrouble;
+    const trouble = program.world.guest(inside.vmid)?.installTrouble;
     if (trouble) {
       const [why, next] = TROUBLES[trouble];
       fault(
@@ -86,7 +91,7 @@ function installNeeds(inside: RunningContainer, needs: readonly Need[], what: st
   return packages;
 }
 
-function prepare(args: PrepareArgs, call: AgentCall) {
+function prepare(args: PrepareArgs, call: ProgramCall) {
   const { vmid, install } = args;
   if (install.includes('sudo') && !call.config.sudo) refuse('forbidden', 'this node does not allow sudo for people');
   const inside = new RunningContainer(call, vmid, args.mac);
@@ -97,14 +102,14 @@ function prepare(args: PrepareArgs, call: AgentCall) {
   if (!runs && !install.includes('sshd')) fault('conflict', what, 'its sshd does not run', 'ask for the access again');
   if (!runs) inside.run(() => inside.remove(SWITCHED_OFF));
   const changed = installed.length > 0 || !runs;
-  if (changed) call.agent.happened('ct.ssh.prepare', vmid);
+  if (changed) call.program.happened('ct.ssh.prepare', vmid);
   if (args.port !== undefined && args.port !== port)
     refuse('conflict', `its sshd listens on port ${port}, and port ${args.port} was approved`);
   for (const { why, next } of obstacles) fault('conflict', what, why, `inside the ${inside.noun}, ${next}`);
   return { vmid, installed, started: !runs, changed, port, doubts: [] };
 }
 
-function prepareProbe({ vmid, mac, install }: PrepareArgs, call: AgentCall): object {
+function prepareProbe({ vmid, mac, install }: PrepareArgs, call: ProgramCall): object {
   const { missing, runs } = readSshd(new RunningContainer(call, vmid, mac), []);
   const isReady = runs && !missing.some((need) => install.includes(need));
   return alreadyOrAbsent(isReady, isReady ? 'nothing is missing, and sshd listens' : 'it is not ready');

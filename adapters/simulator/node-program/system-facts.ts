@@ -14,7 +14,7 @@ import { copiesQuestions } from '../systems/syncoid.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
 import { badInput } from './answer.ts';
-import type { AgentVerbs } from './call.ts';
+import type { ProgramVerbs } from './call.ts';
 
 /** system.facts: each simulated system answers its own questions. */
 const questions: FactsQuestions = {
@@ -36,12 +36,12 @@ const questions: FactsQuestions = {
 
 export const systemFactsVerbs = {
   'system.facts': {
-    run({ ask }, { agent, config }) {
+    run({ ask }, { program, config }) {
       const answers = Object.entries(ask).map(([name, fields]) => {
-        if (Object.hasOwn(questions, name)) return [name, questions[name]?.answer(agent, fields, config)];
+        if (Object.hasOwn(questions, name)) return [name, questions[name]?.answer(program, fields, config)];
         return badInput(`there is no question ${name}`, { reason: 'unknown-question', about: name });
       });
       return { answers: Object.fromEntries(answers) };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

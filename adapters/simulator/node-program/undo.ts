@@ -3,7 +3,7 @@ import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { hostPath } from '../disks/tree.ts';
 import { fault, refuse } from './answer.ts';
-import type { AgentCall, AgentVerbs, RestoreRecord } from './call.ts';
+import type { ProgramCall, ProgramVerbs, RestoreRecord } from './call.ts';
 import { placeOfBytes, visiblePathInContainer } from './paths.ts';
 import {
   currentEntry,
@@ -20,11 +20,11 @@ import { mustBeWritable, mustHoldNoMount } from './shared-data.ts';
 
 const NOT_UNDONE = 'nothing was undone';
 
-const requireRecord = (args: VerbArgs<'file.undo'>, { agent }: AgentCall): RestoreRecord =>
-  agent.records.get(restoreKey(args)) ?? refuse('not-found', 'no restore of this run is recorded on this node');
+const requireRecord = (args: VerbArgs<'file.undo'>, { program }: ProgramCall): RestoreRecord =>
+  program.records.get(restoreKey(args)) ?? refuse('not-found', 'no restore of this run is recorded on this node');
 
 /** Nothing that changed since is touched, and nothing is deleted. */
-function fileUndo(args: VerbArgs<'file.undo'>, call: AgentCall) {
+function fileUndo(args: VerbArgs<'file.undo'>, call: ProgramCall) {
   const { vmid } = args;
   const record = requireRecord(args, call);
   if (record.isUndone) return { vmid, changed: false, evidence: 'it was undone before' };
@@ -32,7 +32,7 @@ function fileUndo(args: VerbArgs<'file.undo'>, call: AgentCall) {
   const { restored, kept, undone } = restorePathsOf(place, record);
   const shown = (relative: string) => visiblePathInContainer(place, relative);
   const changed = (why: string, next = 'check it inside the container') => fault('changed', NOT_UNDONE, why, next);
-  if (call.agent.now() - record.at > DAY) refuse('conflict', 'more than 24 hours have passed');
+  if (call.program.now() - record.at > DAY) refuse('conflict', 'more than 24 hours have passed');
   mustBeWritable(place, NOT_UNDONE, call);
   mustHoldNoMount(place, restored, NOT_UNDONE, 'move the files by hand', call);
   const now = currentEntry(place, restored) && stateOfEntry(place.disk.live(), restored);
@@ -49,7 +49,7 @@ function fileUndo(args: VerbArgs<'file.undo'>, call: AgentCall) {
   if (record.keptMode !== undefined) chmodSync(hostPath(place.disk.change(), place.relative), record.keptMode);
   restrictToRoot(place, undone);
   record.isUndone = true;
-  call.agent.happened('file.undo', restoreKey(args));
+  call.program.happened('file.undo', restoreKey(args));
   return { vmid, changed: true, back: record.kept ? shown(place.relative) : null, aside: shown(undone) };
 }
 
@@ -61,4 +61,4 @@ export const undoVerbs = {
       return { state: 'absent', evidence: 'recorded as done' };
     },
   },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

@@ -5,7 +5,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import { containerServicesOf } from '../systems/services.ts';
 import { reviveSitesOf } from '../systems/web.ts';
 import { fault } from './answer.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
 
 /** `unit.restart` and `unit.log`. A restart mends a unit that has failed or was stopped, but not one that loops. */
@@ -18,7 +18,7 @@ function stateOf(guest: SimulatedGuest, unit: string) {
   return units.get(shortUnitName(unit)) ?? units.get(`${shortUnitName(unit)}.service`) ?? 'running';
 }
 
-function reachUnit(args: VerbArgs<'unit.restart' | 'unit.log'>, use: UnitUse, call: AgentCall, what: string) {
+function reachUnit(args: VerbArgs<'unit.restart' | 'unit.log'>, use: UnitUse, call: ProgramCall, what: string) {
   const { vmid, unit } = args;
   if (!unitsAllowedIn({ units: call.config.units ?? [] }, vmid, use).includes(shortUnitName(unit)))
     failNotListed(call, what, `this node does not list the unit ${unit} under ${use} for guest ${vmid}`);
@@ -32,11 +32,11 @@ function reachUnit(args: VerbArgs<'unit.restart' | 'unit.log'>, use: UnitUse, ca
   return { guest, mustHaveUnit };
 }
 
-function journalLine({ agent }: AgentCall, text: string): string {
-  return `${new Date(agent.world.clock.now()).toISOString().slice(0, 19)}+0000 systemd[1]: ${text}`;
+function journalLine({ program }: ProgramCall, text: string): string {
+  return `${new Date(program.world.clock.now()).toISOString().slice(0, 19)}+0000 systemd[1]: ${text}`;
 }
 
-function journalOf(call: AgentCall, guest: SimulatedGuest, unit: string): string[] {
+function journalOf(call: ProgramCall, guest: SimulatedGuest, unit: string): string[] {
   const service = `${shortUnitName(unit)}.service`;
   const written = unitJournalsOf(guest).get(shortUnitName(unit)) ?? [journalLine(call, `Started ${service}.`)];
   if (!['failed', 'looping'].includes(stateOf(guest, unit))) return written;
@@ -47,13 +47,13 @@ function journalOf(call: AgentCall, guest: SimulatedGuest, unit: string): string
   ];
 }
 
-function restartUnit(args: VerbArgs<'unit.restart'>, call: AgentCall) {
+function restartUnit(args: VerbArgs<'unit.restart'>, call: ProgramCall) {
   const { vmid, unit } = args;
   const short = shortUnitName(unit);
   const { guest, mustHaveUnit } = reachUnit(args, 'restart', call, `${unit} was not restarted`);
   return onceForRun<RawVerbAnswer<'unit.restart'>>(call, args, `unit+${unit}`, () => {
     mustHaveUnit();
-    call.agent.happened('unit.restart', `${vmid}/${unit}/${args.run}`);
+    call.program.happened('unit.restart', `${vmid}/${unit}/${args.run}`);
     const started = journalLine(call, `Started ${short}.service.`);
     unitJournalsOf(guest).set(short, [...journalOf(call, guest, unit), started]);
     if (stateOf(guest, unit) === 'looping') {
@@ -61,12 +61,12 @@ function restartUnit(args: VerbArgs<'unit.restart'>, call: AgentCall) {
       return { worked: false, answer: { unit, active: false, why } };
     }
     for (const key of [short, `${short}.service`]) containerServicesOf(guest).units.delete(key);
-    reviveSitesOf(call.agent, guest, short);
+    reviveSitesOf(call.program, guest, short);
     return { worked: true, answer: { unit, active: true, why: null } };
   });
 }
 
-function readUnitLog(args: VerbArgs<'unit.log'>, call: AgentCall) {
+function readUnitLog(args: VerbArgs<'unit.log'>, call: ProgramCall) {
   const { unit, lines } = args;
   const { guest, mustHaveUnit } = reachUnit(args, 'log', call, `the log of ${unit} was not read`);
   mustHaveUnit();
@@ -77,4 +77,4 @@ function readUnitLog(args: VerbArgs<'unit.log'>, call: AgentCall) {
 export const unitVerbs = {
   'unit.restart': { run: restartUnit, probe: (args, call) => probeOfRun(call, args, `unit+${args.unit}`) },
   'unit.log': { run: readUnitLog },
-} satisfies Partial<AgentVerbs>;
+} satisfies Partial<ProgramVerbs>;

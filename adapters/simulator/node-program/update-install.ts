@@ -2,7 +2,7 @@ import type { UpdateStatus } from '../../../src/core/node-program/node-updates.t
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { kernelsIn, packagesOf, type SimulatedInstallation } from '../systems/packages.ts';
 import { fault, refuse } from './answer.ts';
-import type { AgentCall, AgentState, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramState, ProgramVerbs } from './call.ts';
 import { bootFactsOf, listNodeUpdates } from './update-list.ts';
 
 /** update.install starts apt and answers at once. Its probe and update.status tell how that goes on. */
@@ -12,9 +12,9 @@ type InstallArgs = VerbArgs<'update.install'>;
 const NOT_INSTALLED = 'nothing was installed';
 const logFileOf = (run: string): string => `/var/lib/bascule-updates/runs/${run}.log`;
 
-function install({ digest, run }: InstallArgs, call: AgentCall) {
-  const { agent } = call;
-  const packages = packagesOf(agent.world, agent.node);
+function install({ digest, run }: InstallArgs, call: ProgramCall) {
+  const { program } = call;
+  const packages = packagesOf(program.world, program.node);
   const answer = ({ upgrade }: SimulatedInstallation) => ({
     installs: upgrade.install.length,
     removes: upgrade.remove.length,
@@ -23,7 +23,7 @@ function install({ digest, run }: InstallArgs, call: AgentCall) {
   const earlier = packages.installations.get(run);
   if (earlier?.digest === digest) return answer(earlier);
   if (earlier) refuse('conflict', 'this run has begun another upgrade');
-  const updates = listNodeUpdates(agent);
+  const updates = listNodeUpdates(program);
   const [obstacle] = updates.obstacles;
   if (obstacle) fault('conflict', NOT_INSTALLED, obstacle.why, obstacle.next);
   if (updates.digest !== digest)
@@ -40,12 +40,12 @@ function install({ digest, run }: InstallArgs, call: AgentCall) {
   };
   call.beginChange();
   packages.installations.set(run, installation);
-  agent.happened('update.install', agent.node);
-  agent.world.clock.after(packages.installMs ?? 3 * agent.tasks.usualMs, () => finish(agent, installation));
+  program.happened('update.install', program.node);
+  program.world.clock.after(packages.installMs ?? 3 * program.tasks.usualMs, () => finish(program, installation));
   return answer(installation);
 }
 
-function finish({ world, node }: AgentState, installation: SimulatedInstallation): void {
+function finish({ world, node }: ProgramState, installation: SimulatedInstallation): void {
   const packages = packagesOf(world, node);
   // One that lost its power counts as cut off once the node is back.
   if (!world.node(node).powered || installation.state !== 'running') return;
@@ -75,10 +75,10 @@ function finish({ world, node }: AgentState, installation: SimulatedInstallation
   installation.why = `${first}: installed ${first} package post-installation script subprocess returned error exit status 1`;
 }
 
-function statusOf(run: string, agent: AgentState): UpdateStatus & { readonly log: readonly string[] } {
-  const packages = packagesOf(agent.world, agent.node);
+function statusOf(run: string, program: ProgramState): UpdateStatus & { readonly log: readonly string[] } {
+  const packages = packagesOf(program.world, program.node);
   const installation = packages.installations.get(run);
-  const boot = bootFactsOf(agent);
+  const boot = bootFactsOf(program);
   if (!installation) {
     const nothing = { why: null, touched: false, installs: 0, removes: 0, keptConfigs: [], unfinished: [] };
     return { state: 'absent', ...nothing, logFile: null, log: [], ...boot };
@@ -112,8 +112,8 @@ function describeInstallation(
   return `${why ?? ''}. ${left}. The log is ${logFileOf(run)}`;
 }
 
-function probe({ run }: InstallArgs, { agent }: AgentCall): object {
-  const status = statusOf(run, agent);
+function probe({ run }: InstallArgs, { program }: ProgramCall): object {
+  const status = statusOf(run, program);
   const { touched, rebootDue, keptConfigs, needrestart } = status;
   const state = status.state === 'failed' ? 'partial' : status.state;
   return { state, evidence: describeInstallation(run, status), touched, rebootDue, keptConfigs, needrestart };
@@ -121,5 +121,5 @@ function probe({ run }: InstallArgs, { agent }: AgentCall): object {
 
 export const updateInstallVerbs = {
   'update.install': { run: install, probe },
-  'update.status': { run: ({ run }, { agent }) => statusOf(run, agent) },
-} satisfies Partial<AgentVerbs>;
+  'update.status': { run: ({ run }, { program }) => statusOf(run, program) },
+} satisfies Partial<ProgramVerbs>;

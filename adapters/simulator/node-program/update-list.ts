@@ -17,7 +17,7 @@ import {
   type SimulatedUpgrade,
 } from '../systems/packages.ts';
 import { compareBytes } from './answer.ts';
-import type { AgentState, AgentVerbs } from './call.ts';
+import type { ProgramState, ProgramVerbs } from './call.ts';
 
 /** update.list, update.refresh and update.check tell what waits on the node. */
 
@@ -33,7 +33,7 @@ function digestOf({ install, remove }: SimulatedUpgrade): string {
   return sha256(lines.join(''));
 }
 
-export function bootFactsOf({ world, node }: AgentState) {
+export function bootFactsOf({ world, node }: ProgramState) {
   const packages = packagesOf(world, node);
   const boots = kernelThatBoots(packages);
   const rebootDue = boots !== packages.runningKernel;
@@ -116,8 +116,8 @@ function spaceObstacles(space: NodeUpdates['space']): UpdateObstacle[] {
     }));
 }
 
-export function listNodeUpdates(agent: AgentState): NodeUpdates {
-  const packages = packagesOf(agent.world, agent.node);
+export function listNodeUpdates(program: ProgramState): NodeUpdates {
+  const packages = packagesOf(program.world, program.node);
   const { lists, held, runningKernel } = packages;
   const waiting = lists?.upgrade.install.toSorted(byName) ?? [];
   const install = waiting.filter(({ name }) => !held.includes(name));
@@ -134,7 +134,7 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
       needed: perPackage * (80 + 95 * kernels.length) * MiB,
     },
   ];
-  const boot = bootFactsOf(agent);
+  const boot = bootFactsOf(program);
   const bootsAfter = kernelThatBoots(packages, kernels);
   const rebootAfter = bootsAfter !== runningKernel;
   const unread = listObstacles(packages);
@@ -168,9 +168,9 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
   };
 }
 
-function nextBoot(agent: AgentState, upgraded: boolean): NextBoot {
-  const { missingModule, loaderWarning, installations, kernels } = packagesOf(agent.world, agent.node);
-  const { boots, bootsAfter } = listNodeUpdates(agent).kernel;
+function nextBoot(program: ProgramState, upgraded: boolean): NextBoot {
+  const { missingModule, loaderWarning, installations, kernels } = packagesOf(program.world, program.node);
+  const { boots, bootsAfter } = listNodeUpdates(program).kernel;
   const kernel = upgraded ? bootsAfter : boots;
   const lacksHeaders = missingModule?.because === 'no-headers';
   // That a build fails shows only once the kernel is installed.
@@ -195,10 +195,10 @@ function proxmoxRepository({ repositoryFault }: SimulatedPackages, suite: string
   return { name, state: 'ok', why: null };
 }
 
-function refresh(agent: AgentState): NodeUpdates {
-  const packages = packagesOf(agent.world, agent.node);
-  if (isInstalling(packages)) return listNodeUpdates(agent);
-  const { suite } = SIMULATED_RELEASES[agent.world.pve];
+function refresh(program: ProgramState): NodeUpdates {
+  const packages = packagesOf(program.world, program.node);
+  if (isInstalling(packages)) return listNodeUpdates(program);
+  const { suite } = SIMULATED_RELEASES[program.world.pve];
   const repositories: RepositoryState[] = [
     { name: `http://deb.debian.org/debian ${suite}`, state: 'ok', why: null },
     proxmoxRepository(packages, suite),
@@ -213,11 +213,11 @@ function refresh(agent: AgentState): NodeUpdates {
   }
   if (packages.repositoryFault)
     upgrade.install = upgrade.install.filter(({ name }) => !/^(proxmox|pve|qemu)-/.test(name));
-  packages.lists = { at: agent.now(), upgrade, repositories, missingSuites };
-  return listNodeUpdates(agent);
+  packages.lists = { at: program.now(), upgrade, repositories, missingSuites };
+  return listNodeUpdates(program);
 }
 
-function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
+function checkMajorUpgrade({ world, node }: ProgramState): MajorUpgradeCheck {
   if (world.pve !== '8.4')
     return { checker: null, failures: [], warnings: [], notices: [], passed: 0, skipped: 0, unfinished: null };
   return {
@@ -232,8 +232,8 @@ function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
 
 export const updateListVerbs = {
   'update.list': {
-    run: ({ boot, upgraded }, { agent }) => (boot ? nextBoot(agent, upgraded ?? false) : listNodeUpdates(agent)),
+    run: ({ boot, upgraded }, { program }) => (boot ? nextBoot(program, upgraded ?? false) : listNodeUpdates(program)),
   },
-  'update.refresh': { run: (_, { agent }) => refresh(agent) },
-  'update.check': { run: (_, { agent }) => checkMajorUpgrade(agent) },
-} satisfies Partial<AgentVerbs>;
+  'update.refresh': { run: (_, { program }) => refresh(program) },
+  'update.check': { run: (_, { program }) => checkMajorUpgrade(program) },
+} satisfies Partial<ProgramVerbs>;

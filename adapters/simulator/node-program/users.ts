@@ -1,7 +1,7 @@
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
 import { refuse, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { addAccountWithHome, isPlaceholder, reserveUid, strayHomes } from './homes.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
@@ -18,9 +18,9 @@ const isPerson = ({ uid }: ContainerAccount): boolean => uid >= 1000 && uid < 65
 const isOurs = ({ gecos }: ContainerAccount): boolean => gecos.startsWith('bascule=');
 const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
-function ctUsers({ vmid, homes, login }: VerbArgs<'ct.users'>, call: AgentCall) {
+function ctUsers({ vmid, homes, login }: VerbArgs<'ct.users'>, call: ProgramCall) {
   const inside = new RunningContainer(call, vmid);
-  const users = usersOf(inside, call.agent.now());
+  const users = usersOf(inside, call.program.now());
   const reported = users.flatMap((user) => {
     const files = ['authorized_keys', 'authorized_keys2']
       .map((name) => `${user.home}/.ssh/${name}`)
@@ -71,9 +71,9 @@ function keyFactsInUtc(inside: RunningContainer, text: string) {
 
 type AccountArgs = Pick<VerbArgs<'ct.user.ensure'>, 'vmid' | 'mac' | 'user' | 'adopt'>;
 
-export function findAccount({ vmid, mac, user: name }: AccountArgs, call: AgentCall) {
+export function findAccount({ vmid, mac, user: name }: AccountArgs, call: ProgramCall) {
   const inside = new RunningContainer(call, vmid, mac);
-  const users = usersOf(inside, call.agent.now());
+  const users = usersOf(inside, call.program.now());
   return { inside, users, user: users.find((account) => account.name === name) };
 }
 
@@ -82,7 +82,7 @@ function mustBeOursOrAdopted(user: ContainerAccount | undefined, { adopt }: Acco
   if (user && !isOurs(user) && !adopt) refuse('conflict', `the account ${user.name} was not made by Bascule`);
 }
 
-function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: AgentCall): object {
+function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall): object {
   const { inside, user } = findAccount(args, call);
   const hasSudo = inside.stat(sudoFile(args.user)) !== undefined;
   if (!user) return { state: 'absent', evidence: `no account ${args.user}` };
@@ -95,7 +95,7 @@ function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: AgentCall): o
   return { state: 'already', evidence };
 }
 
-function ctUserEnsure(args: VerbArgs<'ct.user.ensure'>, call: AgentCall) {
+function ctUserEnsure(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall) {
   const { vmid, user: name, marker, sudo } = args;
   if (sudo && !call.config.sudo) refuse('forbidden', 'this node does not allow sudo for people');
   const { inside, users, user } = findAccount(args, call);
@@ -104,11 +104,11 @@ function ctUserEnsure(args: VerbArgs<'ct.user.ensure'>, call: AgentCall) {
   if (!user) {
     mustSupportExpiry(inside);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
-    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, users, call.agent.now());
+    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, users, call.program.now());
   }
   const changedSudo = setSudo(inside, name, sudo);
   const changed = !user || changedSudo;
-  if (changed) call.agent.happened('ct.user.ensure', `${vmid}/${name}`);
+  if (changed) call.program.happened('ct.user.ensure', `${vmid}/${name}`);
   return { vmid, user: name, made: !user, sudo, changed };
 }
 
@@ -121,7 +121,7 @@ function setSudo(inside: RunningContainer, name: string, wanted: boolean): boole
   return true;
 }
 
-function ctUserRemoveProbe(args: AccountArgs, call: AgentCall): object {
+function ctUserRemoveProbe(args: AccountArgs, call: ProgramCall): object {
   const { inside, user } = findAccount(args, call);
   if (user) return { state: 'absent', evidence: `account ${args.user}, uid ${user.uid}, is there` };
   if (inside.stat(sudoFile(args.user)))
@@ -129,17 +129,17 @@ function ctUserRemoveProbe(args: AccountArgs, call: AgentCall): object {
   return { state: 'already', evidence: `no account ${args.user}; who removed it is not recorded` };
 }
 
-function ctUserRemove(args: VerbArgs<'ct.user.remove'>, call: AgentCall) {
+function ctUserRemove(args: VerbArgs<'ct.user.remove'>, call: ProgramCall) {
   const { vmid, user: name, home } = args;
   const { inside, user } = findAccount(args, call);
   mustBeOursOrAdopted(user, args);
   const removedSudo = setSudo(inside, name, false);
   if (user) {
     inside.run(() => removeAccount(inside, user, home === 'remove'));
-    reserveUid(inside, user, call.agent.now());
+    reserveUid(inside, user, call.program.now());
   }
   const changed = user !== undefined || removedSudo;
-  if (changed) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
+  if (changed) call.program.happened('ct.user.remove', `${vmid}/${name}`);
   return { vmid, user: name, removed: user !== undefined, home, changed };
 }
 

@@ -1,6 +1,6 @@
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
-import type { AgentCall, AgentVerbs } from './call.ts';
+import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { detachVerbs } from './detach.ts';
 import { discardVmVerbs } from './discard-vm.ts';
@@ -32,15 +32,15 @@ import { parseVmidRange } from './vmid-ranges.ts';
 
 /** This registers every verb that the simulated bascule-node knows. */
 
-function hello(_args: object, { agent, config }: AgentCall) {
+function hello(_args: object, { program, config }: ProgramCall) {
   const siteScripts = (config.siteScripts ?? []).map((entry) => ({
     ...entry,
     args: entry.args.map((argument) => ({ optional: false, ...argument })),
   }));
   return {
-    version: agent.version,
-    sha256: agent.sha256,
-    known: agent.known,
+    version: program.version,
+    sha256: program.sha256,
+    known: program.known,
     verbs: [...config.verbs].sort(),
     vmids: config.vmids.map(parseVmidRange).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
     vms: config.vms ?? [],
@@ -59,7 +59,7 @@ function hello(_args: object, { agent, config }: AgentCall) {
   };
 }
 
-export const AGENT_VERBS: AgentVerbs = {
+export const PROGRAM_VERBS: ProgramVerbs = {
   hello: { run: hello },
   ...userVerbs,
   ...keyVerbs,

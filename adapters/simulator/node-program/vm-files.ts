@@ -2,12 +2,12 @@ import type { VmMount } from '../../../src/core/backups/vm-backups.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { FILE_SYSTEM_BYTES, mountedFileSystemOf } from '../disks/vm-file-systems.ts';
 import { fault, visibleBytes } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { assertVmFit, countDownToSilence } from './guest-agent.ts';
 import type { PathPlace } from './place.ts';
 
 /** The file verbs treat a VM like a container with one volume and no snapshots. */
-export function placeInVm(guest: SimulatedGuest, path: string, { agent }: AgentCall): PathPlace {
+export function placeInVm(guest: SimulatedGuest, path: string, { program }: ProgramCall): PathPlace {
   assertVmFit(guest, undefined);
   return {
     vmid: guest.vmid,
@@ -17,7 +17,7 @@ export function placeInVm(guest: SimulatedGuest, path: string, { agent }: AgentC
     relative: path.slice(1),
     dataset: 'vm',
     storage: undefined,
-    disk: agent.disks.root(guest),
+    disk: program.disks.root(guest),
     settings: {},
     snapshots: [],
   };

@@ -1,5 +1,5 @@
 import { refuse } from './answer.ts';
-import type { AgentConfig } from './call.ts';
+import type { ProgramConfig } from './call.ts';
 
 /** Returns the first and the last guest of an entry in /etc/bascule-node.json, such as `"100-199"` or `205`. */
 export function parseVmidRange(range: string | number): readonly [number, number] {
@@ -7,9 +7,9 @@ export function parseVmidRange(range: string | number): readonly [number, number
   return [Number(first), Number(last)];
 }
 
-export const mayTouch = (config: AgentConfig, vmid: number): boolean =>
+export const mayTouch = (config: ProgramConfig, vmid: number): boolean =>
   config.vmids.map(parseVmidRange).some(([from, to]) => vmid >= from && vmid <= to);
 
-export function mustAllowGuests(config: AgentConfig, vmids: readonly number[]): void {
+export function mustAllowGuests(config: ProgramConfig, vmids: readonly number[]): void {
   for (const vmid of vmids) if (!mayTouch(config, vmid)) refuse('forbidden', `this node does not allow guest ${vmid}`);
 }

@@ -1,7 +1,7 @@
 import { datasetOf } from '../cluster/zfs.ts';
 import type { SimulatedDisk } from '../disks/index.ts';
 import { compareBytes, refuse } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import type { ProgramCall } from './call.ts';
 import { localConfig } from './guest.ts';
 
 /** This finds the volumes of a guest among a node's ZFS data sets. */
@@ -32,7 +32,7 @@ export function diskSettings(value = ''): Readonly<Record<string, string>> & { r
 }
 
 /** Ends the call if the storage's pool cannot be read, since nothing on it is then known to be absent. */
-function mustBeReadable({ agent: { node, world } }: AgentCall, id: string): void {
+function mustBeReadable({ program: { node, world } }: ProgramCall, id: string): void {
   const storage = world.state.storages.get(id);
   if (!storage || world.node(node).pools?.get(id) !== 'SUSPENDED') return;
   const pool = datasetOf(storage).replace(/\/.*/s, '');
@@ -40,8 +40,8 @@ function mustBeReadable({ agent: { node, world } }: AgentCall, id: string): void
 }
 
 /** Lists the volumes of a guest on this node, replicas included: all of them, or those of one storage. */
-export function guestDatasets(call: AgentCall, vmid: number, onlyOn?: string): GuestDataset[] {
-  const { disks, node, world } = call.agent;
+export function guestDatasets(call: ProgramCall, vmid: number, onlyOn?: string): GuestDataset[] {
+  const { disks, node, world } = call.program;
   const settings = Object.entries(localConfig(call, vmid)?.now ?? {}).filter(([key]) => !key.startsWith('unused'));
   const configured = settings.map(([, line]) => parsedVolume(diskSettings(line).volume)?.storage ?? '');
   const holding = disks.on(node, vmid).map(({ volume }) => volume.storage);

@@ -2,7 +2,7 @@ import { MIB } from '../../../src/core/basics/byte-units.ts';
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import type { AgentConfig, AgentState } from '../node-program/call.ts';
+import type { ProgramConfig, ProgramState } from '../node-program/call.ts';
 import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
@@ -40,7 +40,7 @@ interface UnitsRequest {
   readonly units: readonly string[];
 }
 
-function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, config: AgentConfig) {
+function unitsOf({ vmid, units }: UnitsRequest, { world, node }: ProgramState, config: ProgramConfig) {
   const guest = world.guest(vmid);
   if (!mayTouch(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
   if (guest?.kind !== 'lxc' || guest.node !== node) return { state: 'absent', why: 'it is not on this node' };

@@ -6,7 +6,7 @@ import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
-import type { AgentConfig, AgentState } from '../node-program/call.ts';
+import type { ProgramConfig, ProgramState } from '../node-program/call.ts';
 import { directiveValues, serverNames } from '../node-program/nginx.ts';
 import { mayTouch } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
@@ -61,7 +61,7 @@ export function addSites(world: World): void {
 
 const SITES_FOLDER = 'etc/nginx/conf.d';
 
-function publishedSites({ disks }: AgentState, proxy: SimulatedGuest): SimulatedSite[] {
+function publishedSites({ disks }: ProgramState, proxy: SimulatedGuest): SimulatedSite[] {
   const root = disks.root(proxy).live();
   if (!lstatOf(root, SITES_FOLDER)?.isDirectory()) return [];
   const files = readdirSync(hostPath(root, SITES_FOLDER), { withFileTypes: true });
@@ -85,7 +85,7 @@ const guestsAt = (world: World, address: string): SimulatedGuest[] =>
   );
 
 /** A restart in a guest ends the hang of its sites. That of nginx in a guest which serves no site is the proxy's. */
-export function reviveSitesOf(agent: AgentState, guest: SimulatedGuest, unit: string): void {
+export function reviveSitesOf(agent: ProgramState, guest: SimulatedGuest, unit: string): void {
   const { world } = agent;
   const containers = [...world.state.guests.values()].filter(({ kind }) => kind === 'lxc');
   const sites = [...webStateOf(world).byHand];
@@ -98,7 +98,7 @@ export function reviveSitesOf(agent: AgentState, guest: SimulatedGuest, unit: st
   if (unit === 'nginx' && own.length === 0) webStateOf(world).nginxRuns = true;
 }
 
-function siteFacts(agent: AgentState, { name, address, port, tls, hasPassword }: SimulatedSite): object {
+function siteFacts(agent: ProgramState, { name, address, port, tls, hasPassword }: SimulatedSite): object {
   const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
   const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
@@ -115,7 +115,7 @@ function siteFacts(agent: AgentState, { name, address, port, tls, hasPassword }:
   return { ...served, status: 200, upstream: { address, port } };
 }
 
-function reachOf({ world, node, outside }: AgentState, address: string, port: number): string {
+function reachOf({ world, node, outside }: ProgramState, address: string, port: number): string {
   const isReachable = (guest: SimulatedGuest) =>
     world.node(guest.node).powered && world.node(guest.node).side === world.node(node).side;
   const guests = guestsAt(world, address);
@@ -125,7 +125,7 @@ function reachOf({ world, node, outside }: AgentState, address: string, port: nu
   return outside.open(address, port) ? 'open' : 'refused';
 }
 
-function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer {
+function answer(agent: ProgramState, fields: Readonly<Record<string, unknown>>, config: ProgramConfig): NodeAnswer {
   const { world } = agent;
   const vmid = Number(fields['vmid']);
   const isAllowed = (id: number) => mayTouch(config, id);
@@ -156,9 +156,9 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
 }
 
 function vmAddresses(
-  { world, node }: AgentState,
+  { world, node }: ProgramState,
   fields: Readonly<Record<string, unknown>>,
-  config: AgentConfig,
+  config: ProgramConfig,
 ): NodeAnswer {
   const vmid = Number(fields['vmid']);
   if (!mayTouch(config, vmid))

@@ -1,4 +1,4 @@
-// These are the kinds of alerts about what Proxmox itself runs. The figures are the defaults of src/monitoring.
+// The kinds of alerts about what Proxmox itself runs. The figures are the defaults of src/monitoring.
 import { AFTER_A_DAY, type KindDescriptions } from './description.ts';
 
 const NODE_IS_BACK = 'The node is back.';

@@ -1,4 +1,4 @@
-// These are the kinds of alerts about what the guests depend on. The figures are the defaults of src/monitoring/systems.
+// The kinds of alerts about what the guests depend on. The figures are the defaults of src/monitoring/systems.
 import type { KindDescriptions } from './description.ts';
 
 const HAS_ROOM = 'It is below 87 %.';

@@ -233,7 +233,7 @@ const hasNone = ({ backups, unread }: GuestBackups): boolean =>
   backups.every(isOfAnotherCluster) && unread.length === 0;
 
 function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
-  // Where there is no backup, a risk says so already.
+  // Where there is no backup, a danger says so already.
   if ('value' in backups && hasNone(backups.value)) return [];
   return [{ ...lastBackupFact('Last successful backup', backups, now), stands: 'in-summary' }];
 }

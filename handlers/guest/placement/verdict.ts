@@ -33,7 +33,7 @@ export const dangerVerdict = (code: PlanDangerCode, says: string): PlacementVerd
 
 export const obstacleKind = ({ code }: PlacementObstacle): string => code.split(':', 1)[0]!;
 
-/** Of obstacles with one code the first stays. A plan has each risk once, so those with one code become one. */
+/** Of obstacles with one code the first stays. A plan has each danger once, so those with one code become one. */
 export function mergeVerdicts(verdicts: readonly PlacementVerdict[]): PlacementVerdict {
   // Lists ask this for every guest and node, and mostly nothing speaks against either.
   const found = verdicts.filter(({ against, risks }) => against.length + risks.length > 0);
@@ -49,7 +49,7 @@ export function mergeVerdicts(verdicts: readonly PlacementVerdict[]): PlacementV
   };
 }
 
-/** Obstacles become one risk where a guest is put on a node in spite of them. */
+/** Obstacles become one danger where a guest is put on a node in spite of them. */
 export function obstaclesAsDanger(against: readonly PlacementObstacle[], node: string): PlacementVerdict {
   if (against.length === 0) return NO_OBJECTION;
   const reasons = against.map(({ why }) => `${why}.`).join(' ');

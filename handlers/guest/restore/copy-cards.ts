@@ -18,7 +18,7 @@ export function restoredGuestType({ steps }: Pick<Plan, 'steps'>): GuestType {
 
 const isVm = (plan: CopyPlan): boolean => restoredGuestType(plan) === 'qemu';
 
-/** Shows the raw lines themselves, below the risk that names their keys. */
+/** Shows the raw lines themselves, below the danger that names their keys. */
 export function rawLinesBlock(lines: readonly string[] = []): Pick<Card, 'code'> {
   if (lines.length === 0) return {};
   return { code: [lines.join('\n')] };
@@ -41,7 +41,7 @@ export function restoredCopyPreview(plan: CopyPlan): PlanPreview {
   };
 }
 
-/** A connected copy has a risk that says so, and this line does not repeat it. */
+/** A connected copy has a danger that says so, and this line does not repeat it. */
 function startLine(start: boolean, network: boolean | undefined): string {
   if (network) return start ? 'The copy is started.' : 'The copy is not started.';
   return start ? 'The copy is started, without network.' : 'The copy is not started and has no network.';

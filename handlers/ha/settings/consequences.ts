@@ -64,7 +64,7 @@ const OTHER_MOVERS = [
   ['on-start', 'HA may still move it when it is next started'],
 ] as const;
 
-/** HA may move the guest as soon as it has the new settings. This returns that move as a risk and as a change. */
+/** HA may move the guest as soon as it has the new settings. This returns that move as a danger and as a change. */
 export function predictHaMove(
   guest: GuestDetail,
   after: HaView,

@@ -109,7 +109,7 @@ export function assertAccountNotTaken(before: Grant | undefined, person: string,
 }
 
 /**
- * Finds the account of that name, with the risks of using it. Throws conflict when somebody else made it and it was not
+ * Finds the account of that name, with the dangers of using it. Throws conflict when somebody else made it and it was not
  * imported, or when it cannot be used.
  */
 export function checkExistingAccount(

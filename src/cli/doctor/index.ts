@@ -3,7 +3,7 @@ import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges
 import { isBackupPrivilege } from '../../../adapters/proxmox/reading-token.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
-import { automations, commands } from '../../../handlers/index.ts';
+import { commands, schedules } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
@@ -106,7 +106,7 @@ export async function runDoctor(
 
 /** Lists the faults of a valid config that still keep the bot from starting. */
 function startObstacleFindings(config: Config): DoctorFinding[] {
-  assertSchedulesExist(config, automations);
+  assertSchedulesExist(config, schedules);
   return obstaclesToStart(config).map(({ why, next }) => failedFinding('config', why, next));
 }
 

@@ -113,7 +113,7 @@ export interface Silence {
   readonly by: string;
 }
 
-/** The collection of silences, by id. One for all clusters has several records, whose keys begin with its id. */
+/** The shelf of silences, by id. One for all clusters has several records, whose keys begin with its id. */
 export const SILENCE_RECORDS = 'silences';
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */

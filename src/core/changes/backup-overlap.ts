@@ -20,7 +20,7 @@ const JOB_LASTS = 60 * MINUTE;
 type Context = Pick<PlanContext, 'everything' | 'at' | 'clock' | 'zone'>;
 
 /**
- * Says which backup jobs a plan for nodes, several guests or a set time would run into. This is a fact and no risk,
+ * Says which backup jobs a plan for nodes, several guests or a set time would run into. This is a fact and no danger,
  * since otherwise the mere passing of time would void an approval or stop a run.
  */
 export async function backupOverlapFacts(

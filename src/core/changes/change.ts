@@ -187,7 +187,7 @@ type OtherChange =
   | { readonly kind: 'download-template'; readonly node: string }
   /** The keys of the jump account change. The guest that they lead to has a change of its own. */
   | { readonly kind: 'jump-keys'; readonly node: string }
-  /** One of the bot's own records changes. `shelf` is the name of its collection. A link to GitHub has `givenTo`. */
+  /** One of the bot's own records changes. A link to GitHub has `givenTo`. */
   | { readonly kind: 'record'; readonly shelf: string; readonly givenTo?: string }
   /** The step only reads. */
   | { readonly kind: 'look' };

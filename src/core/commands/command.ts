@@ -279,8 +279,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
 
 /** Checks again and again whether the result of a run is still true. */
 export interface ResultRecheck<I extends Intent = AnyIntent> {
-  /** The result is checked for as long as the run has a kept record in this collection. */
-  readonly collection: string;
+  /** The result is checked for as long as the run has a kept record on this shelf. */
+  readonly shelf: string;
   findLapse(plan: Plan<I>, context: LapseContext): Promise<ResultLapse | undefined>;
 }
 

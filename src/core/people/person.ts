@@ -20,5 +20,5 @@ export interface Person {
    * The name of a schedule (`key-drift`), if that asks instead of a person. The id is then `automation:key-drift`, and
    * policies see `Automation::"key-drift"`.
    */
-  readonly automation?: string;
+  readonly schedule?: string;
 }

@@ -5,7 +5,7 @@ import { countOf } from '../text/format.ts';
 
 /** What policies are asked: may this person take this action on this resource, in these circumstances? */
 export interface PolicyQuestion {
-  readonly person: { readonly id: string; readonly roles: readonly string[]; readonly automation?: string };
+  readonly person: { readonly id: string; readonly roles: readonly string[]; readonly schedule?: string };
   /** The action of a command, such as `ct.create`, or a built-in one: `guest.see`, `approve`, `deny`, `withdraw` … */
   readonly action: string;
   readonly resource: PolicyResource;

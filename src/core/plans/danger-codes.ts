@@ -5,13 +5,13 @@
  * - `grave`: data is lost or damaged, or the whole cluster stops.
  * - `serious`: something goes down, somebody gains access, or a safeguard ends.
  * - `caution`: a side effect or a doubt that people should know of.
- * - `note`: it cannot hurt, and is a risk only so that policies can ask for it.
+ * - `note`: it cannot hurt, and is a danger only so that policies can ask for it.
  */
 export const DANGER_RANKS = ['grave', 'serious', 'caution', 'note'] as const;
 export type DangerRank = (typeof DANGER_RANKS)[number];
 
 /**
- * The risks of plans, which policies read in `context.riskCodes`. A released code is never renamed or removed. The
+ * The dangers of plans, which policies read in `context.riskCodes`. A released code is never renamed or removed. The
  * capitals after a colon stand for a name, as in `memory:ovh1`.
  */
 // biome-ignore format: this is a table
@@ -242,7 +242,7 @@ export const PLAN_DANGER_CODES = {
   'script-destructive': ['grave', 'The script is declared as destructive.'],
 } as const satisfies Record<string, readonly [rank: DangerRank, meaning: string]>;
 
-/** These only rank a line of a card. No plan stores them as a risk, so policies never see them. */
+/** These only rank a line of a card. No plan stores them, so policies never see them. */
 export const CARD_ONLY_CODES = {
   'destroys-data': 'grave',
   interrupts: 'serious',

@@ -5,7 +5,7 @@ import { CARD_ONLY_CODES, DANGER_RANKS, type DangerCode, type DangerRank, PLAN_D
 
 /** This file looks up the codes of dangers. A danger's rank decides its place on the card, and the colour. */
 
-/** A risk of a plan, or a danger that a command's preview names. */
+/** A danger that a plan stores, or one that a command's preview names. */
 export interface Danger {
   /** What follows a colon, such as the node in `memory:ovh1`, does not matter for the rank. */
   readonly code: DangerCode;

@@ -39,7 +39,7 @@ export type NodeCall<V extends ChangingVerbName = ChangingVerbName> = {
  * a plan too, so that nobody is linked and nothing is granted without approval, journal and audit.
  */
 export interface RecordWrite {
-  /** The collection that the record belongs to, such as `grants`. */
+  /** The kind of record, such as `grants`. */
   readonly shelf: string;
   readonly key: string;
   readonly value: Json;

@@ -7,17 +7,17 @@ import type { RequestRecord } from '../plans/request.ts';
 export const endStampSchema = z.string().refine((text) => !Number.isNaN(parseStamp(text)), 'is not a time');
 
 /**
- * Reads the records that the bot keeps besides its requests, such as grants and silences, each kind in a collection of
+ * Reads the records that the bot keeps besides its requests, such as grants and silences, each kind on a shelf of
  * its own. Only the steps of plans and `readonly` write them.
  *
  * People in the values have their current ids: somebody who got access as `slack:U1` and was listed in the config later
  * has the id from the config. Keys stay as they were written.
  */
 export interface KeptRecords {
-  entries(collection: string): Promise<readonly KeptRecord[]>;
-  entry(collection: string, key: string): Promise<KeptRecord | undefined>;
-  /** All that runs ever wrote into a collection, oldest first. A removal has the value null. */
-  history?(collection: string): Promise<readonly KeptRecord[]>;
+  entries(shelf: string): Promise<readonly KeptRecord[]>;
+  entry(shelf: string, key: string): Promise<KeptRecord | undefined>;
+  /** All that runs ever wrote onto a shelf, oldest first. A removal has the value null. */
+  history?(shelf: string): Promise<readonly KeptRecord[]>;
   /** What the open requests of all clusters would give to people, whoever may see them. */
   requested?(): Promise<readonly RequestedAccess[]>;
 }
@@ -26,7 +26,7 @@ export interface KeptRecords {
 export type RequestedAccess = Readonly<{ request: RequestRecord; person: string; cluster: string; vmid?: number }>;
 
 export interface KeptRecord {
-  /** The collection that the record belongs to, such as `grants`. */
+  /** The kind of record, such as `grants`. */
   readonly shelf: string;
   readonly key: string;
   readonly value: Json;
@@ -98,18 +98,18 @@ export const drainSchema = z.strictObject({ cluster: z.string(), node: z.string(
 
 export const grantKey = (cluster: string, vmid: number, user: string): string => `${cluster}/${vmid}/${user}`;
 
-/** Reads every record of a collection. It throws `internal` if one is not as this version of Bascule writes it. */
+/** Reads every record of a shelf. It throws `internal` if one is not as this version of Bascule writes it. */
 export async function readRecords<T>(
   kept: Pick<KeptRecords, 'entries'>,
-  collection: string,
+  shelf: string,
   schema: z.ZodType<T>,
 ): Promise<readonly T[]> {
-  const records = await kept.entries(collection);
+  const records = await kept.entries(shelf);
   return records.map(({ key, value }) => {
     const parsed = schema.safeParse(value);
     if (parsed.success) return parsed.data;
     return fail('internal', {
-      what: `The records of ${collection} cannot be read`,
+      what: `The records of ${shelf} cannot be read`,
       why: `This version of Bascule does not understand the entry ${key}`,
       next: 'ask an admin: if a newer version wrote it, start that version again',
     });

@@ -122,10 +122,10 @@ export interface Store extends IncidentStore, MonitoringStore {
   /** `version` is the one that was read before sending, so that a newer card stays undelivered. */
   markDelivered(key: string, posted: PostedMessage, version: number): Promise<void>;
 
-  /** All that runs ever wrote into a collection, oldest first. A removal has the value null. */
-  recordHistory(collection: string): Promise<readonly KeptRecord[]>;
-  keptRecords(collection: string): Promise<readonly KeptRecord[]>;
-  keptRecord(collection: string, key: string): Promise<KeptRecord | undefined>;
+  /** All that runs ever wrote onto a shelf, oldest first. A removal has the value null. */
+  recordHistory(shelf: string): Promise<readonly KeptRecord[]>;
+  keptRecords(shelf: string): Promise<readonly KeptRecord[]>;
+  keptRecord(shelf: string, key: string): Promise<KeptRecord | undefined>;
   /** (leader) Replaces a record, or removes it if its value is null. */
   writeRecord(entry: KeptRecord, audit: readonly NewAuditEntry[]): Promise<void>;
 

@@ -266,7 +266,7 @@ export const CREDENTIAL_RULES: readonly SecretRule[] = [
 
 /** Where a rule needs what follows a secret, the `…` of a line that was cut short stands for it. */
 const LINE_RULES: readonly SecretRule[] = [
-  // These are hashes of passwords: crypt(3), bcrypt, Argon2, Django, LDAP, and htpasswd's DES and digest lines.
+  // Hashes of passwords: crypt(3), bcrypt, Argon2, Django, LDAP, and htpasswd's DES and digest lines.
   { pattern: /(?<secret>\$(?:1|2[abxy]?|5|6|7|y|gy|sha1|apr1|md5|argon2(?:id|i|d)|scrypt|P|H|S)\$[^\s:"',;]+)/g },
   { pattern: /(?<secret>\b(?:pbkdf2_sha\d+|bcrypt(?:_sha256)?|argon2|scrypt)\$[^\s:"',;]+)/g },
   { pattern: /(?<secret>\{(?:S?SHA(?:256|384|512)?|S?MD5|CRYPT|PBKDF2[\w-]*)\}[A-Za-z0-9+/=.$]{8,})/g },

@@ -82,7 +82,7 @@ function withFiguresByGuest(variants: readonly GuestText[][]): string {
   return `${sentence} (${figures.join('; ')})`;
 }
 
-/** Words some risks of a plan. Those of several guests say whom they concern. */
+/** Words some dangers of a plan. Those of several guests say whom they concern. */
 export function describeDangers(plan: Plan, risks: readonly PlanDanger[]): readonly string[] {
   if (!plan.members) return risks.map(({ says }) => says);
   const texts = plan.members.flatMap(({ target, risks: own }) =>

@@ -162,7 +162,7 @@ const SHELL_RULES: readonly SecretRule[] = [
     String.raw` --(?<!\b(?:psql|pg_|mysql|mariadb|[a-z]+db |(?:drop|create)user).{0,300})(?<name>password|passphrase|token|api-key) +`,
     WORD,
   ),
-  // These are lines of a config file in a here-document, HTTP headers, and directives of nginx.
+  // Lines of a config file in a here-document, HTTP headers, and directives of nginx.
   assignmentRule(String.raw`^[ \t]*${NAME}(?::| =) +`, String.raw`\S+$`),
   assignmentRule(`(?:-H|--header) +["']${NAME}: *`, WORD),
   assignmentRule(String.raw`^[ \t]*(?:\w+_(?:header|param) +|set +\$)${NAME} +`, WORD),

@@ -164,7 +164,7 @@ export class DailyReport {
     const notes = await this.#loadNotes(cluster, now);
     const open = await store.incidents({ cluster, states: ['open'] });
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
-    const silences = await readActiveSilences({ entries: (collection) => store.keptRecords(collection) }, cluster, now);
+    const silences = await readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, now);
     return {
       cluster,
       zone,

@@ -107,7 +107,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     showProgress: asking.showProgress,
     previous: asking.previous,
     at,
-    heldBack: asking.person.automation ? views.heldBack(asking.person, asking.place, asking.cluster) : undefined,
+    heldBack: asking.person.schedule ? views.heldBack(asking.person, asking.place, asking.cluster) : undefined,
     nodes: views.nodes(asking.cluster),
     copies: findZfsCopyReport(parts.systems?.(asking.cluster)),
     outage: (node) => readNodeOutage(store, asking.cluster, node),

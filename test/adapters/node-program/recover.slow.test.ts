@@ -80,7 +80,7 @@ async function off(): Promise<void> {
 async function both(verb: string, args: object, mode = 'run') {
   const request = { v: 1, id: 'run-1', verb, mode, args: { vmid: 103, type: 'lxc', ...args } };
   const [stand, real] = [
-    JSON.parse((await simulator.agent('ovh1').answer(Buffer.from(JSON.stringify(request)))).stdout),
+    JSON.parse((await simulator.nodeProgram('ovh1').answer(Buffer.from(JSON.stringify(request)))).stdout),
     (await node.call(request)).answer,
   ];
   if (stand.error?.next === UNWORDED_NEXT) expect(stand.error.kind).toBe(real.error?.kind);
@@ -118,8 +118,8 @@ describe('the guest of a node that is off', () => {
       ['10.1.0.103', '10.1.0.103 still answers, the address of guest 103'],
       ['fd00::103', 'fd00::103 still answers, the address of guest 103'],
     ] as const) {
-      simulator.agent('ovh1').answering.clear();
-      simulator.agent('ovh1').answering.add(address);
+      simulator.nodeProgram('ovh1').answering.clear();
+      simulator.nodeProgram('ovh1').answering.add(address);
       node.write('answering', `${address}\n`);
       expect((await both('guest.adopt', from)).why).toBe(why);
     }

@@ -179,7 +179,7 @@ test('only templates that the node allows are used, and no field can end a direc
 test('where a name leads and whether a port is open, as the proxy sees it', async () => {
   put('etc/hosts', '203.0.113.10 wiki.example.org \n2001:db8::1 wiki.example.org \n');
   put('etc/open', '10.1.0.117:8080\n');
-  const { outside } = simulator.agent('ovh1');
+  const { outside } = simulator.nodeProgram('ovh1');
   outside.addresses = (domain) => (domain === about.domain ? ['203.0.113.10', '2001:db8::1'] : []);
   outside.open = (_address, port) => port === 8080;
   const ask = { ...about, address: '10.1.0.117', port: 8080 };

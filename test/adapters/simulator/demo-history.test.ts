@@ -156,7 +156,7 @@ test('a past is snapshots that the GUI hides and accounts that somebody made by 
   });
   const ask = async (verb: string, args: object) => {
     const { stdout } = await simulator!
-      .agent('ovh1')
+      .nodeProgram('ovh1')
       .answer(Buffer.from(JSON.stringify({ v: 1, id: 'a', verb, args })));
     return JSON.parse(stdout).result;
   };

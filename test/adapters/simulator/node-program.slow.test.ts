@@ -252,7 +252,7 @@ describe('both agree on keys', () => {
     const other = { user: 'bascule-jump', marker: 'bascule:run-2' };
     const soon = [`${open('20980101', 23)} ${mine} bascule:run-2`, `${open('20970101', 23)} ${key()} bascule:run-2`];
     await modes('jump.keys.set', { ...other, lines: soon }, 'run', 'probe', 'run');
-    expect(simulator.agent('ovh1').jumpKeys.get('bascule-jump')).toBe(real.read('jump/bascule-jump'));
+    expect(simulator.nodeProgram('ovh1').jumpKeys.get('bascule-jump')).toBe(real.read('jump/bascule-jump'));
     await both('jump.keys.set', { ...jump, lines }, 'probe');
     expect((await both('jump.keys', { user: 'bascule-jump' })).keys).toHaveLength(3);
     expect(await both('jump.keys', { user: 'root' })).toMatchObject({ kind: 'forbidden' });
@@ -266,7 +266,7 @@ describe('both agree on keys', () => {
     for (const { kind } of refused) expect(kind).toBe('bad-input');
     expect(await both('jump.keys.set', { ...jump, user: 'root', lines: [] })).toMatchObject({ kind: 'forbidden' });
     await both('jump.keys.set', { ...jump, lines: [] });
-    expect(simulator.agent('ovh1').jumpKeys.get('bascule-jump')).toBe(real.read('jump/bascule-jump'));
+    expect(simulator.nodeProgram('ovh1').jumpKeys.get('bascule-jump')).toBe(real.read('jump/bascule-jump'));
   });
 });
 

@@ -119,8 +119,8 @@ describe('a node', () => {
     const expected = { account: 'bascule', jump: 'bascule-jump', sudo: true };
     const wrong = async () => (await checkNodeSetup('ovh1', shell, expected)).filter(({ state }) => state !== 'ok');
     expect(await wrong()).toEqual([]);
-    simulator.agent('ovh1').setup.files['sudoers'] = 'writable';
-    simulator.agent('ovh1').setup.permitRootLogin = 'yes';
+    simulator.nodeProgram('ovh1').setup.files['sudoers'] = 'writable';
+    simulator.nodeProgram('ovh1').setup.permitRootLogin = 'yes';
     expect((await wrong()).map(({ about }) => about)).toEqual(['node ovh1: sudoers', 'node ovh1: root login']);
   });
 
@@ -128,7 +128,7 @@ describe('a node', () => {
     await shell.hello('ovh1');
     expect(simulator.sshCalls[0]).toMatchObject({ node: 'ovh1', request: { verb: 'hello' }, code: 0 });
     expect(simulator.sshCalls[0]!.original).toContain('sudo -n');
-    expect(simulator.agent('ovh1').log).toEqual([{ id: 'hello', verb: 'hello', mode: 'run', outcome: 'ok' }]);
+    expect(simulator.nodeProgram('ovh1').log).toEqual([{ id: 'hello', verb: 'hello', mode: 'run', outcome: 'ok' }]);
   });
 });
 
@@ -154,16 +154,16 @@ describe('accounts and keys', () => {
   test('of a jump account are kept on the node', async () => {
     const line = `restrict,port-forwarding,permitopen="10.1.0.103:22",expiry-time="20991231Z" ${key()} ${marker}`;
     await ask('jump.keys.set', { user: 'bascule-jump', marker, lines: [line] });
-    expect(simulator.agent('ovh2').jumpKeys.get('bascule-jump')).toBe(`${line}\n`);
-    expect(simulator.agent('ovh1').jumpKeys.get('bascule-jump')).toBeUndefined();
+    expect(simulator.nodeProgram('ovh2').jumpKeys.get('bascule-jump')).toBe(`${line}\n`);
+    expect(simulator.nodeProgram('ovh1').jumpKeys.get('bascule-jump')).toBeUndefined();
   });
 
   test('are refused where the guest is stopped, elsewhere, or not allowed', async () => {
     expect(await failureOf(ask('ct.users', { vmid: 115 }, 'run', 'ovh3'))).toMatchObject({ kind: 'conflict' });
     expect(await failureOf(ask('ct.users', { vmid: 103 }, 'run', 'ovh1'))).toMatchObject({ kind: 'not-found' });
-    simulator.agent('ovh2').config!.vmids = ['104-110'];
+    simulator.nodeProgram('ovh2').config!.vmids = ['104-110'];
     expect(await failureOf(ask('ct.users', { vmid: 103 }))).toMatchObject({ kind: 'forbidden' });
-    simulator.agent('ovh2').config = undefined;
+    simulator.nodeProgram('ovh2').config = undefined;
     expect((await failureOf(ask('ct.users', { vmid: 104 }))).why).toContain('is missing');
   });
 });
@@ -266,7 +266,7 @@ describe('what can go wrong', () => {
     const failure = { kind: 'in-doubt', what: 'x', why: 'y', next: 'z' };
     simulator.onSsh({ verb: 'ct.users' }, { kind: 'fail', failure });
     expect((await failureOf(ask('ct.users', { vmid: 103 }))).kind).toBe('in-doubt');
-    const agent = simulator.agent('ovh1');
+    const agent = simulator.nodeProgram('ovh1');
     agent.helper = 'missing';
     expect((await failureOf(shell.hello('ovh1'))).why).toContain('cannot be started');
     agent.helper = 'no-sudo';

@@ -65,7 +65,7 @@ test('a bot that ends while the node works finds its job when it is back', async
 test('a node that does not allow the verb refuses before anybody approves, with the line to type', async () => {
   await openWithoutJobs({ ssh: true });
   for (const node of ['ovh1', 'ovh2', 'ovh3', 'ovh4']) {
-    const config = world.simulator.agent(node).config!;
+    const config = world.simulator.nodeProgram(node).config!;
     config.verbs = config.verbs.filter((verb) => verb !== 'backup.add');
   }
   await world.oscar.says('backup add vmid:110');

@@ -66,7 +66,7 @@ describe('backup test', () => {
   test('fails when a service fails in the copy, and names it', async () => {
     const stderr = 'Service FAILED in the copy: postgresql.service\n';
     const before = await asks({ ssh: true }, ({ simulator }) => {
-      simulator.agent('ovh3').script = () => ({ exit: 1, stdout: '', stderr });
+      simulator.nodeProgram('ovh3').script = () => ({ exit: 1, stdout: '', stderr });
     });
     await world.becomes('failed', 'backup test');
     expect(await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED')).toContain('postgresql.service');
@@ -90,7 +90,7 @@ describe('backup test', () => {
         .replace(/,gw=[^,]+/, '')
         .replace(/ip=[^,]+/, 'ip=dhcp');
       containerServicesOf(guest(110)!).units.set('modules.service', 'failed');
-      simulator.agent('ovh3').script = () => {
+      simulator.nodeProgram('ovh3').script = () => {
         card = guest(100)?.config['net0'];
         return { exit: 1, stdout: '', stderr: `Service FAILED in the copy: modules.service\n${more}\n` };
       };
@@ -104,7 +104,7 @@ describe('backup test', () => {
   test('fails when nothing listens in the copy on a port that the original has open', async () => {
     const before = await asks({ ssh: true }, ({ guest, simulator }) => {
       guest(110)!.running = true;
-      simulator.agent('ovh3').listens = (vmid) => (vmid === 110 ? [22, 5432] : [22]);
+      simulator.nodeProgram('ovh3').listens = (vmid) => (vmid === 110 ? [22, 5432] : [22]);
     });
     await world.becomes('failed', 'backup test');
     const card = await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED');
@@ -122,7 +122,7 @@ describe('backup test', () => {
 
   test('neither stops nor deletes a guest of somebody else who has got the number meanwhile', async () => {
     await asks({ ssh: true }, ({ simulator }) => {
-      simulator.agent('ovh3').script = () => {
+      simulator.nodeProgram('ovh3').script = () => {
         Object.assign(world.guest(100)!.config, { hostname: 'payroll', description: 'new' });
         return { exit: 0, stdout: '', stderr: '' };
       };
@@ -137,7 +137,7 @@ describe('backup test', () => {
   test('waits for a backup job that has taken the copy, and then removes it', async () => {
     const job = Promise.withResolvers<void>();
     const before = await asks({ ssh: true }, ({ simulator }) => {
-      simulator.agent('ovh3').script = () => {
+      simulator.nodeProgram('ovh3').script = () => {
         const copy = world.guest(100)!;
         copy.lock = 'backup';
         simulator.tasks.start({ node: copy.node, type: 'vzdump', id: '100' }, async () => {

@@ -217,7 +217,7 @@ describe('ct recover', () => {
       await world.oscar.says(`ct recover 104 ${SEEN}`);
       expect(await world.oscar.reads('ovh2 is still running')).toContain('it is cut off from the cluster');
       await world.simulator.silence('ovh2');
-      world.simulator.agent('ovh1').answering.add(world.simulator.world.node('ovh2').ip);
+      world.simulator.nodeProgram('ovh1').answering.add(world.simulator.world.node('ovh2').ip);
       await world.oscar.says(`ct recover 104 ${SEEN}`);
       await world.oscar.reads('ovh2 still answers at');
       expect(place()).toEqual({ node: 'ovh2', running: true });

@@ -136,7 +136,7 @@ test.runIf(hasHistory)(
   async () => {
     await open();
     for (const node of ['ovh1', 'ovh2', 'ovh3']) {
-      const agent = world.simulator.agent(node);
+      const agent = world.simulator.nodeProgram(node);
       installReleased('1.8.0', agent);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
     }

@@ -42,7 +42,7 @@ test.each(['proxy.site', 'proxy.certificate'])('a bot that ends during %s: the n
 });
 
 test('a site that failed is taken away, even if the answer to that is lost', async () => {
-  world.simulator.agent('ovh1').outside.certbot = () => ({ why: 'certbot said: no luck', next: 'read its log' });
+  world.simulator.nodeProgram('ovh1').outside.certbot = () => ({ why: 'certbot said: no luck', next: 'read its log' });
   world.simulator.onSsh({ verb: 'proxy.remove', mode: 'run' }, { kind: 'lose-answer' });
   await publish();
   await world.becomes('failed', 'proxy add');

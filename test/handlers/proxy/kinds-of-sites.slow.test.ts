@@ -57,7 +57,7 @@ test('the address of a VM without cloud-init comes from its agent, or is typed',
 });
 
 test('a plain address is published and listed', async () => {
-  world.simulator.agent('ovh1').outside.open = (address) => address === '10.9.0.5';
+  world.simulator.nodeProgram('ovh1').outside.open = (address) => address === '10.9.0.5';
   await answerTo('proxy add wiki.example.org 10.9.0.5:5000', 'Proxmox does not know which machine has it');
   await world.oscar.clicks('Approve', 'wiki.example.org');
   await world.alice.reads('Published: https://wiki.example.org is 10.9.0.5');
@@ -67,7 +67,7 @@ test('a plain address is published and listed', async () => {
 
 test('what must not be opened is refused with its cause, before anything connects to it', async () => {
   const tried: string[] = [];
-  world.simulator.agent('ovh1').outside.open = (address) => tried.push(address) > 0;
+  world.simulator.nodeProgram('ovh1').outside.open = (address) => tried.push(address) > 0;
   const refusals = {
     '10.0.0.2 8006': '10.0.0.2 belongs to a node',
     '200 8006 address:10.0.0.3': '10.0.0.3 belongs to a node',
@@ -89,7 +89,7 @@ test('what must not be opened is refused with its cause, before anything connect
 test.runIf(hasHistory)(
   'a node with an older program still takes one name of a guest, and says what it lacks',
   async () => {
-    installReleased('1.2.0', world.simulator.agent('ovh1'));
+    installReleased('1.2.0', world.simulator.nodeProgram('ovh1'));
     await answerTo('proxy add a.example.org,b.example.org 117 80', 'The program on ovh1 is too old');
     await answerTo('proxy add wiki.example.org 117 80', 'nginx may show this site for names that no site lists');
   },

@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(() => world.close());
 
 const file = () => join(world.simulator.files(101), SITE);
-const agent = () => world.simulator.agent('ovh1');
+const agent = () => world.simulator.nodeProgram('ovh1');
 
 test('a web site is published with a certificate, listed, and taken off again', async () => {
   await world.alice.says('proxy add https://wiki.example.org/ 117 80');

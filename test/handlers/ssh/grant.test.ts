@@ -185,13 +185,13 @@ describe('ssh grant', () => {
 });
 
 describe('a container that does not run', () => {
-  const automation = {
+  const schedule = {
     asker: {
       id: 'automation:queued-grants',
       name: 'queued-grants',
       roles: [],
       accounts: {},
-      automation: 'queued-grants',
+      schedule: 'queued-grants',
     },
   };
 
@@ -209,7 +209,7 @@ describe('a container that does not run', () => {
     const there = access();
     there.github['alice-hub'] = seen('Alice-Hub', 7, ['alice', 'brand-new']);
     there.kept = [queueEntry('grant', granted({ id: 'r9', sudo: true }))];
-    const plan = await grant(there, {}, fourNodes(), automation);
+    const plan = await grant(there, {}, fourNodes(), schedule);
     expect(codes(plan)).toEqual(['queued']);
     expect(verbs(plan)).toEqual(['ovh1 ct.user.ensure', 'ovh1 ct.keys.set', 'ovh1 jump.keys.set']);
     expect(lines(plan, 'ct.keys.set')).toEqual([`expiry-time="20261115180211Z" ${keyOf('alice').line} bascule:r9`]);
@@ -220,14 +220,14 @@ describe('a container that does not run', () => {
     const there = access();
     there.kept = [queueEntry('grant', granted())];
     there.people[0] = { id: 'alice', name: 'Alice', github: 'somebody-else' };
-    const moot = async (now = NOW) => (await grant(there, {}, fourNodes(), { ...automation, now })).intent['moot'];
+    const moot = async (now = NOW) => (await grant(there, {}, fourNodes(), { ...schedule, now })).intent['moot'];
     expect(await moot()).toContain('no longer linked to that login');
     expect(await moot(NOW + 86_400_000)).toContain('the time ran out');
   });
 
   test('a person cannot carry out the queue under another name, nor the schedule anything that does not wait', async () => {
     const there = access();
-    const refusal = await refusalOf('ssh grant', ask, fourNodes(), around(there, automation));
+    const refusal = await refusalOf('ssh grant', ask, fourNodes(), around(there, schedule));
     expect(refusal.kind).toBe('not-found');
     there.kept = [queueEntry('grant', granted({ sudo: true }))];
     const own = await grant(there);

@@ -8,8 +8,8 @@ test('a program that would mount stopped containers is not asked to check, and a
   world = await openWorld({ ssh: true });
   const checked = () =>
     world.simulator.sshCalls.filter(({ request }) => request?.verb === 'update.check').map(({ node }) => node);
-  world.simulator.agent('ovh1').version = '1.7.0';
-  world.simulator.agent('ovh3').version = 'unknown';
+  world.simulator.nodeProgram('ovh1').version = '1.7.0';
+  world.simulator.nodeProgram('ovh3').version = 'unknown';
 
   await world.alice.says('update check ovh1');
   await world.alice.reads('ovh1 was not checked', 'mounts stopped containers', 'bascule node update ovh1');
@@ -21,7 +21,7 @@ test('a program that would mount stopped containers is not asked to check, and a
   await world.alice.reads('5 updates', 'for ovh1');
   expect(checked()).toEqual(['ovh2']);
 
-  world.simulator.agent('ovh1').version = '1.8.0';
+  world.simulator.nodeProgram('ovh1').version = '1.8.0';
   await world.alice.says('update check ovh1');
   await expect.poll(checked).toEqual(['ovh2', 'ovh1']);
 });

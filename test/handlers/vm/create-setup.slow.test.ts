@@ -36,7 +36,7 @@ async function approve() {
 const runs = () => world.simulator.effects.all.filter(({ kind }) => kind === 'script.run');
 
 function silenceAgent(calls: number) {
-  const node = world.simulator.agent('ovh4');
+  const node = world.simulator.nodeProgram('ovh4');
   const answer = node.answer.bind(node);
   let asked = 0;
   node.answer = (input) => {

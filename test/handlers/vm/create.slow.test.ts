@@ -238,7 +238,7 @@ describe('a vm create that fails', () => {
 
   test('by a killed clone says what to type where the node does not allow removing it', async () => {
     await open({ ssh: true });
-    const agent = world.simulator.agent('ovh4');
+    const agent = world.simulator.nodeProgram('ovh4');
     agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'vm.discard') };
     world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
     expect((await create('vm create builder image:docker')).state).toBe('failed');

@@ -142,7 +142,7 @@ export class Month {
       clock,
       polls: 'by hand',
       log,
-      automations: [],
+      schedules: [],
       onBroken: (error) => this.logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
     });
     await this.#bot.start();

@@ -10,7 +10,9 @@ export function nodePrograms(simulator: Simulator, isCutOff = () => false): Node
       fail('unavailable', { what: `${node} was not asked`, why, next: 'wait', sent: 'no' });
     if (!simulator.world.node(node).powered) notAsked('it is off');
     if (isCutOff()) notAsked('no answer in time');
-    const { code, stdout } = await simulator.agent(node).answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
+    const { code, stdout } = await simulator
+      .nodeProgram(node)
+      .answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
     const { verb, id } = request;
     return readNodeResult(
       { stdout: Buffer.from(stdout), stderr: '', end: 'closed', code },

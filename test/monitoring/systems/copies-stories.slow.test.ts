@@ -65,7 +65,7 @@ test('the card of a lost node says where the copy of its guest is', async () => 
 
 test.runIf(hasHistory)('a node with an older program may hold copies', async () => {
   await opens();
-  installReleased('1.2.0', world.simulator.agent('ovh3'));
+  installReleased('1.2.0', world.simulator.nodeProgram('ovh3'));
   await minutes(2);
   expect(await answer('replication missing', 'zfs send are unknown on ovh3')).not.toContain('no copy');
   await answer('system show copies', 'Snapshots on ovh3: the program on the node is too old');

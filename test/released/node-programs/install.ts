@@ -5,7 +5,7 @@ import { datasetOf } from '../../../adapters/simulator/cluster/zfs.ts';
 import { copyTree, listFolderNames } from '../../../adapters/simulator/disks/tree.ts';
 import { HOME_OWNERS } from '../../../adapters/simulator/node-program/accounts.ts';
 import { FAULT_EXIT_CODES } from '../../../adapters/simulator/node-program/answer.ts';
-import { type NodeAgent, splitRequestAndArchive } from '../../../adapters/simulator/node-program/index.ts';
+import { type SimulatedNodeProgram, splitRequestAndArchive } from '../../../adapters/simulator/node-program/index.ts';
 import { type AskProgram, keepRunning } from '../../bascule-node/running-program.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 import { type ReleasedVersion, releasedFile, releasedProgram } from './programs.ts';
@@ -64,7 +64,7 @@ export function releaseOf(version: ReleasedVersion): Release {
   return { node, ask, known };
 }
 
-function copyVolumes({ disks, world, node: name }: NodeAgent, vmid: number, node: NodeWorld): void {
+function copyVolumes({ disks, world, node: name }: SimulatedNodeProgram, vmid: number, node: NodeWorld): void {
   const volumes = disks.on(name, vmid).flatMap((disk) => {
     const storage = world.state.storages.get(disk.volume.storage);
     // `zfs list` leaves out a suspended pool.
@@ -91,7 +91,7 @@ function copyVolumes({ disks, world, node: name }: NodeAgent, vmid: number, node
   for (const [file, text] of Object.entries(rows)) node.write(file, text);
 }
 
-function copyConfig({ world, node: name }: NodeAgent, vmid: number, node: NodeWorld): void {
+function copyConfig({ world, node: name }: SimulatedNodeProgram, vmid: number, node: NodeWorld): void {
   const guest = world.guest(vmid);
   rmSync(join(node.folder, `guests/${vmid}.conf`), { force: true });
   if (guest?.kind !== 'lxc' || guest.node !== name) return;
@@ -102,7 +102,7 @@ function copyConfig({ world, node: name }: NodeAgent, vmid: number, node: NodeWo
 }
 
 /** The program changes the simulator's own files of the container. */
-function linkRoot({ disks, world }: NodeAgent, vmid: number, node: NodeWorld): void {
+function linkRoot({ disks, world }: SimulatedNodeProgram, vmid: number, node: NodeWorld): void {
   const guest = world.guest(vmid);
   rmSync(join(node.folder, 'root'), { recursive: true, force: true });
   if (guest?.kind === 'lxc') symlinkSync(disks.root(guest).change(), join(node.folder, 'root'));
@@ -118,7 +118,7 @@ function noteOwnerOfHome(user: string, node: NodeWorld): void {
 }
 
 /** Returns what updates the program again. That also happens when the test ends. */
-export function installReleased(version: ReleasedVersion, ...agents: NodeAgent[]): () => void {
+export function installReleased(version: ReleasedVersion, ...agents: SimulatedNodeProgram[]): () => void {
   const { node, ask, known } = releaseOf(version);
   for (const agent of agents)
     agent.answer = async (input) => {

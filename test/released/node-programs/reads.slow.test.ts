@@ -28,7 +28,7 @@ const failureOf = (reading: Promise<unknown>) =>
 
 describe.runIf(hasHistory).for(RELEASED_VERSIONS)('the program %s', (version) => {
   function connect() {
-    installReleased(version, simulator.agent(NODE));
+    installReleased(version, simulator.nodeProgram(NODE));
     const { host, port, hostKey } = simulator.ssh(NODE);
     const ssh = openSsh({
       nodes: { [NODE]: { host, port, hostKeys: [hostKey] } },
@@ -69,7 +69,7 @@ describe.runIf(hasHistory).for(RELEASED_VERSIONS)('the program %s', (version) =>
     chmodSync(home, 0o777);
     expect((await nodes.accounts(NODE, 103, 'alice')).users[0]).toMatchObject({ name: 'root', reason: 'strict-modes' });
 
-    const config = simulator.agent(NODE).config!;
+    const config = simulator.nodeProgram(NODE).config!;
     const { verbs } = config;
     onTestFinished(() => void Object.assign(config, { verbs }));
     config.verbs = ['hello'];

@@ -106,7 +106,7 @@ export interface World extends Readonly<Record<Name, Somebody>> {
   /** Resolves when no schedule and no run is under way and nothing is on its way to Slack. */
   settled(): Promise<void>;
   /** Runs a schedule now, whenever it is due, and waits until all that came of it is done and told. */
-  runs(automation: string): Promise<void>;
+  runs(schedule: string): Promise<void>;
   /** One round of the watch over whatever is due by the bot's clock, its news told; nothing is polled otherwise. */
   polls(): Promise<void>;
   /** Where Slack delivers in HTTP mode. */
@@ -296,9 +296,9 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       open = await openBot(parts);
     },
     settled,
-    async runs(automation) {
+    async runs(schedule) {
       await open.bot.schedules.settled();
-      await open.bot.schedules.run('off', automation);
+      await open.bot.schedules.run('off', schedule);
       await settled();
     },
     async polls() {
@@ -523,7 +523,7 @@ async function openBot({ config, simulator, slack, logged, clock, standstill, op
     pbs: options.backupServer && connectBackupServers(config, clock),
     // What the network may take is real time, also while a story lets hours pass.
     ssh: connectSsh(config, clock, log, systemClock),
-    ...(options.automations ? { automations: options.automations } : {}),
+    ...(options.automations ? { schedules: options.automations } : {}),
     clock,
     wires: systemClock,
     polls: options.polls ?? 'by hand',

@@ -119,7 +119,7 @@ export async function openFleetWorld(options: FleetWorldOptions) {
           clock,
         ),
       ),
-      automations: options.automations,
+      schedules: options.automations,
       clock,
       wires: systemClock,
       polls: 'by hand',

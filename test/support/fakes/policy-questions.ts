@@ -82,12 +82,12 @@ export function ask(
 
 /** A question by one of the bot's own schedules. */
 export function asksItself(
-  automation: string,
+  schedule: string,
   action: string,
   resource: PolicyResource = robotoff,
   over: Partial<PolicyCircumstances> = {},
 ): PolicyQuestion {
-  const person = { id: `automation:${automation}`, roles: [], automation };
+  const person = { id: `automation:${schedule}`, roles: [], schedule };
   return { person, action, resource, context: { ...tuesday, ...over } };
 }
 

@@ -10,7 +10,7 @@ import { quoted, vmidAndName } from '../../../core/text/parts.ts';
  */
 
 /**
- * For each vmid, when that backup ended, or is `true` where the time is not known. A guest stays in it until a
+ * For each vmid, when that backup ended, or `true` where the time is not known. A guest stays in it until a
  * later backup freezes and thaws it.
  */
 export type FrozenGuests = Record<number, number | true>;

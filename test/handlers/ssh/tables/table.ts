@@ -67,7 +67,7 @@ export function contextOf(scene: Scene, dryRuns: string[] = []): PlanContext {
       containerInterfaces: async ({ vmid }) =>
         vmid === 103 && scene.leased ? [{ name: 'eth0', addresses: [scene.leased] }] : [],
     },
-    asker: scene.schedule ? { ...alice, id: scene.schedule, automation: scene.schedule } : alice,
+    asker: scene.schedule ? { ...alice, id: scene.schedule, schedule: scene.schedule } : alice,
     defaults: { ...defaults, ssh: { ...defaults.ssh, ...scene.config } },
     kept: { ...context.kept, history: async () => [...past, ...current] },
     storeDoubt: gapUntil === undefined ? undefined : { from: 0, until: gapUntil, isProven: false },
