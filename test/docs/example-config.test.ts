@@ -79,7 +79,7 @@ describe('bascule.example.yaml', () => {
     const [, lines] = /^# automations:\n((?:# {3}.*\n)+)/m.exec(EXAMPLE)!;
     const named = [...lines!.matchAll(/^# {3}([\w-]+):/gm)].map(([, name]) => name!);
     expect(named.length).toBeGreaterThan(1);
-    expect(named.filter((name) => !automations.some((one) => one.name === name))).toEqual([]);
+    expect(named.filter((name) => !schedules.some((one) => one.name === name))).toEqual([]);
   });
 
   test('holds no address of a real machine', () => {
