@@ -15,7 +15,8 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { quoted } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeNewsSubject, problemLabel } from './cards/group-card.ts';
-import { openMembers, worstKindAndSeverity } from './grouping/grouping.ts';
+import { worstKindAndSeverity } from './grouping/grouping.ts';
+import { openMembers } from './grouping/members.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** This file trims an alert for a person who may see only some guests. Everybody may see problems of a node or storage. */

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { incidentCard } from '../../src/incidents/cards/card.ts';
-import { groupNews, openMembers } from '../../src/incidents/grouping/grouping.ts';
+import { groupNews } from '../../src/incidents/grouping/grouping.ts';
+import { openMembers } from '../../src/incidents/grouping/members.ts';
 import { silencedReason } from '../../src/incidents/muting/silences.ts';
 import { withWording } from '../support/fakes/wording.ts';
 

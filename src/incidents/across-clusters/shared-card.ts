@@ -5,7 +5,7 @@ import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { countOf, formatDuration, listAtMost } from '../../core/text/format.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from '../grouping/ending.ts';
-import { newestPerMember, openMembers } from '../grouping/grouping.ts';
+import { newestPerMember, openMembers } from '../grouping/members.ts';
 import { returnedProblem } from '../muting/mutes.ts';
 import { isClusterSilence } from './shared-causes.ts';
 

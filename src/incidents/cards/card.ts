@@ -1,60 +1,26 @@
 import { adviceOf } from '../../core/alerts/advice.ts';
-import { ACKNOWLEDGE_LABEL, alertSince, type Incident, withoutAge } from '../../core/alerts/incident.ts';
-import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../core/alerts/keep-off.ts';
+import { alertSince, type Incident, withoutAge } from '../../core/alerts/incident.ts';
+import { applyOrdersToCard, applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
-import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
+import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
-import type { Card, CardText, CommandOffer, Table, Tone } from '../../core/chat/card.ts';
-import type { BackupClaim } from '../../core/chat/claims.ts';
+import type { Card, CardText, Table, Tone } from '../../core/chat/card.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../../core/text/card-text.ts';
 import { formatDayNear, isSameDay } from '../../core/text/format.ts';
 import { isQuote, quoted, vmidAndName, vmidsIn } from '../../core/text/parts.ts';
-import { stated } from '../../core/text/stated.ts';
-import type { JudgeOffer } from '../../messages/offer-checks.ts';
-import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
-import { failedJobLines, withoutBackedUpGuests } from '../backups/failed-backups.ts';
-import { copiesOfAlert } from '../failover/alert-copies.ts';
-import {
-  failoverCard,
-  failoversOf,
-  recoveredGuestsOf,
-  unmanagedDowntimeLines,
-  unmanagedGuests,
-} from '../failover/card.ts';
-import {
-  describeEndedOutage,
-  describeLostChanges,
-  observedCopyLines,
-  workLeftOfAlert,
-} from '../failover/lost-changes.ts';
-import { nodeSiteLines } from '../failover/node-sites.ts';
-import { failoverPicture } from '../failover/picture.ts';
-import { recoveredGuestsCard } from '../failover/recovered-card.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from '../grouping/ending.ts';
-import { newestPerMember, openMembers } from '../grouping/grouping.ts';
+import { newestPerMember, openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
-import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from '../kinds.ts';
+import { guestsWithProblem } from '../kinds.ts';
 import { isAboutLinks, isFlapping, returnedProblem } from '../muting/mutes.ts';
+import { ALERT_SUBJECTS } from '../subjects/index.ts';
+import type { AlertBody, AlertCardContext, BodyOfProblem } from '../subjects/subject.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
-import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
-import { systemOffers, systemsCard } from './systems-card.ts';
+import { systemsCard } from './systems-card.ts';
 import { ordersFromOtherAlerts } from './thread-lines.ts';
 
-/** An incident has one card, whatever state it is in. This file builds that card and its buttons. */
-
-export interface AlertCardContext {
-  readonly zone: string;
-  readonly nameOf: (person: string) => string;
-  readonly now: number;
-  /** These nodes must stay off, whatever this card would advise. */
-  readonly orders?: NodeOrders;
-  /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
-  readonly lastBackupAt?: (vmid: number) => number | undefined;
-  readonly nodeOfGuest?: (vmid: number) => string | undefined;
-  /** Returns the buttons that the site's config gives these open problems. */
-  readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];
-}
+/** An incident has one card, whatever state it is in. What only some alerts show is in `ALERT_SUBJECTS`. */
 
 /** A table names this many guests and counts the rest. */
 const MAX_GUEST_ROWS = 40;
@@ -87,9 +53,7 @@ function withAgesAsTimes(incident: Incident, { now, zone }: AlertCardContext): I
 
 function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
   const hasWorkLeft =
-    incident.state === 'resolved' &&
-    nodeOfAlertKey(incident.key) !== undefined &&
-    workLeftOfAlert(incident) !== undefined;
+    incident.state === 'resolved' && ALERT_SUBJECTS.some((subject) => subject.hasWorkLeft?.(incident));
   const back = returnedProblem(incident);
   if (back && !hasWorkLeft) {
     const lines = [
@@ -105,9 +69,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     tone: hasWorkLeft ? 'warning' : incidentTone(incident),
     lines: uniqueLines([
       ...lines.slice(0, meaningEnd),
-      ...nodeSiteLines(incident),
-      ...(incident.state === 'open' ? failedJobLines(openMembers(incident)) : []),
-      ...lastBackupLines(incident, scene),
+      ...ALERT_SUBJECTS.flatMap((subject) => subject.linesBeforeAdvice?.(incident, scene) ?? []),
       ...lines.slice(meaningEnd),
       ...stateLines(incident, scene),
     ]),
@@ -133,18 +95,12 @@ export function incidentTone(incident: Pick<Incident, 'state' | 'severity' | 'ne
   return hasEndedWithoutProof(incident) ? 'plain' : 'good';
 }
 
-type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'picture'>;
+function cardBody(incident: Incident, scene: AlertCardContext): AlertBody {
+  const [own] = ALERT_SUBJECTS.flatMap((subject) => subject.ownBody?.(incident, scene) ?? []);
+  if (own) return own;
 
-function cardBody(incident: Incident, scene: AlertCardContext): Body {
-  const { zone } = scene;
-  if (failoversOf(incident).length > 0) {
-    return { ...failoverCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
-  }
-  if (recoveredGuestsOf(incident).length > 0) {
-    return { ...recoveredGuestsCard(incident, zone, scene.orders), picture: failoverPicture(incident, zone) };
-  }
-
-  const members = withoutBackedUpGuests(mainMembers(incident), incident.news);
+  let members = mainMembers(incident);
+  for (const subject of ALERT_SUBJECTS) members = subject.shownMembers?.(members, incident) ?? members;
   if (members.length > 1)
     return members.some(isSystemNews)
       ? systemsCard(members)
@@ -155,10 +111,11 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
 
   const news = members[0] ?? incident.news[0];
   if (!news) throw new Error(`alert ${incident.id} has no news`);
-  const node = nodeOfAlertKey(incident.key);
-  if (node && copiesOfAlert(incident).length > 0) return bodyWithLostChanges(incident, node, news, scene);
-  if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
-  return openBody(incident, withAdviceOfOutage(incident, news), scene);
+  let bodyOfProblem: BodyOfProblem = (shown, lines = shown.lines) =>
+    incident.state === 'open' ? openBody(incident, shown, lines, scene) : resolvedBody(incident, shown, scene);
+  for (const subject of ALERT_SUBJECTS)
+    bodyOfProblem = subject.wrapBody?.(bodyOfProblem, incident, scene) ?? bodyOfProblem;
+  return bodyOfProblem(news);
 }
 
 /** An end need not repeat what it is about, and its row would then show the key of the alert. */
@@ -169,36 +126,14 @@ function withSubject(news: News, incident: Incident): News {
   return { ...news, facts: { storage, pool, datastore, work, jobName, ...news.facts } };
 }
 
-/** Proxmox's notice of a fencing has no advice, and must not take the order to keep the node off from its card. */
-function withAdviceOfOutage(incident: Incident, news: News): News {
-  if (news.advice || !isKind(news.kind, 'node-fencing-started', 'node-fenced')) return news;
-  return { ...news, advice: incident.news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.advice };
-}
-
-/** A node may hold lost changes although no failover was seen. Their state then decides the next step. */
-function bodyWithLostChanges(incident: Incident, node: string, news: News, scene: AlertCardContext): Body {
-  const isOpen = incident.state === 'open';
-  const body = (isOpen ? openBody : resolvedBody)(incident, { ...news, advice: undefined }, scene);
-  const workLeft = isOpen ? undefined : workLeftOfAlert(incident);
-  const { lines, details } = describeLostChanges(incident, scene.zone, scene.orders);
-  return {
-    ...body,
-    title: workLeft ? `${describeEndedOutage(incident, node)}, ${workLeft}` : body.title,
-    lines: [...(body.lines ?? []), ...lines],
-    details: [...details, ...(body.details ?? [])],
-  };
-}
-
-/** A replication that waits for a lost node is a side effect, and so is a failed backup that grows old. */
+/** A replication that waits for a lost node is a side effect, for example. */
 const isSideEffect = ({ kind }: News): boolean => hasTrait(kind, 'sideEffect');
 
 /** Returns the members that a card is about. Side effects are among them only when nothing else is left. */
 function mainMembers({ news }: Incident): readonly News[] {
   const isOpen = ({ phase }: News) => phase !== 'ends';
   const all = newestPerMember(news);
-  // An old backup is no side effect of another guest's missing job.
-  if (news.some(({ kind }) => kind === 'backup-not-covered')) return all;
-  // The end of a hanging backup has the kind that also ends an old one.
+  // A main problem may end with a kind of news that also ends side effects.
   const mainKeys = new Set(news.filter((item) => !isSideEffect(item)).map(({ incident }) => incident));
   const isMain = (item: News) => !isSideEffect(item) || (!isOpen(item) && mainKeys.has(item.incident));
   const main = newestPerMember(news.filter(isMain));
@@ -214,14 +149,12 @@ function previousProblem(incident: Incident, news: News): News | undefined {
   return problems.findLast((problem) => !isSideEffect(problem)) ?? problems.at(-1);
 }
 
-function openBody(incident: Incident, news: News, scene: AlertCardContext): Body {
+function openBody(incident: Incident, news: News, lines: News['lines'], scene: AlertCardContext): AlertBody {
   const guestErrors = guestsWithUnmentionedError(incident, news);
-  // Monitoring knows no time zone, so its own words do not say when a copy will be overwritten.
-  const lines = news.facts?.oldCopies ? observedCopyLines(incident, scene.zone) : news.lines;
   const jobLines = news.jobId ? [`Job: ${news.jobId}`] : [];
   return {
     title: titleOf(news),
-    lines: [...unmanagedGuestLines(incident, news), ...gapLines(news, scene), ...bodyOf({ ...news, lines })],
+    lines: [...gapLines(news, scene), ...bodyOf({ ...news, lines })],
     code: shellBlock([news]),
     details: [...jobLines, ...earlierHeadlines(incident, news)],
     table: guestErrors.length > 0 ? guestTable(guestErrors) : undefined,
@@ -242,15 +175,6 @@ function guestsWithUnmentionedError(incident: Incident, news: News): AffectedGue
   return guests.filter(({ vmid, error }) => error !== undefined && !explained.has(vmid));
 }
 
-function unmanagedGuestLines(incident: Incident, news: News): readonly string[] {
-  // The news of a reboot or a shutdown says by itself which guests wait for the node.
-  if (isKind(news.kind, 'node-reboot', 'node-shutdown')) return [];
-  const guests = unmanagedGuests(incident);
-  const named = new Set([news.title, ...news.lines].flatMap(vmidsIn));
-  if (guests.every(({ vmid }) => named.has(vmid))) return [];
-  return [`HA does not manage these guests, so they are not started elsewhere: ${listVmidsAndNames(guests)}`];
-}
-
 const GAP_LABELS: Partial<Record<News['kind'], string>> = {
   'guest-restarted': 'Down',
   'cluster-seen': 'Not monitored',
@@ -266,14 +190,13 @@ function gapLines({ kind, startedAt, endedAt }: News, { now, zone }: AlertCardCo
   return [cardText`${label} from about ${from} to ${to}.`];
 }
 
-function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): Body {
+function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): AlertBody {
   const problem = previousProblem(incident, news);
   const ending = incidentEnding(incident) ?? 'resolved';
 
   const lines = [...gapLines(news, scene), ...bodyOf(news)];
   if (ending === 'unseen' && problem)
     lines.push(`There is no proof that the problem is fixed. The last report was: ${newsHeadline(problem)}`);
-  lines.push(...unmanagedDowntimeLines(incident));
 
   const details = [...earlierHeadlines(incident, news)];
   for (const guest of guestsWithProblem(problem ?? news)) {
@@ -296,22 +219,6 @@ function guestTable(guests: AffectedGuests): Table {
     .map((guest) => [vmidAndName(guest), guest.result ?? '', guest.error ?? '']);
   if (guests.length > MAX_GUEST_ROWS) rows.push([`… ${guests.length - MAX_GUEST_ROWS} more`, '', '']);
   return { columns: ['Guest', 'Result', 'Error'], rows };
-}
-
-/** Says which backup is left of each guest whose backup fails. */
-function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertCardContext): readonly CardText[] {
-  if (incident.state === 'resolved') return [];
-  const failures = withoutBackedUpGuests(openMembers(incident), incident.news).filter(({ kind }) =>
-    isFailedBackup(kind),
-  );
-  const vmids = new Set(failures.flatMap(guestsWithProblem).map(({ vmid }) => vmid));
-  const claims = [...vmids].flatMap((vmid): BackupClaim[] => {
-    const at = lastBackupAt?.(vmid);
-    return at === undefined ? [] : [{ kind: 'usable-backup', vmid, at }];
-  });
-  if (claims.length === 0) return [];
-  const times = stated.backupTimes(claims, { nowMs: now, zone, isForAll: claims.length === vmids.size });
-  return [cardText`Last successful backup: ${times}`];
 }
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {
@@ -347,40 +254,4 @@ function footerText(incident: Incident, { now, zone }: AlertCardContext): string
     ? ENDING_LABELS[ending].toLowerCase()
     : `since ${formatDayNear(alertSince(incident), now, zone)}`;
   return `Alert ${id} · cluster ${cluster} · ${severity} · ${state}`;
-}
-
-/** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
-export function incidentOffers(
-  incident: Incident,
-  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
-  hasCommand: (command: string) => boolean,
-  judge?: JudgeOffer,
-): readonly CommandOffer[] {
-  const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
-  if (incident.state === 'resolved') {
-    // A move home is never urgent, and a later outage may forbid it. So its button waits for its check.
-    const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
-      (offer) => !judge || judge(offer) === 'stands',
-    );
-    return [...lostChangesOffers(incident), ...movesHome].filter(isAvailable);
-  }
-
-  const { id, acknowledged, snoozed } = incident;
-  const orders = ordersFromOtherAlerts(incident, scene.orders);
-  const open = openMembers(incident).map((news) => applyOrdersToNews(news, orders));
-  const offers = [
-    ...offersFromDetectors(open),
-    ...(scene.siteOffers?.(open) ?? []),
-    ...systemOffers(open),
-    ...offersToFix(incident, judge),
-  ];
-  if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
-  const isSnoozed = snoozed && snoozed.until > scene.now;
-  if (!isSnoozed) {
-    offers.push(
-      { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
-      { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
-    );
-  }
-  return offers.filter(isAvailable);
 }

@@ -5,8 +5,10 @@ import { cardText } from '../../core/text/card-text.ts';
 import { capitalize } from '../../core/text/format.ts';
 import { sharedTitle, withAllAlerts } from '../across-clusters/shared-card.ts';
 import { mayHaveSharedCause } from '../across-clusters/shared-causes.ts';
-import { openMembers, worstKindAndSeverity } from '../grouping/grouping.ts';
-import { type AlertCardContext, incidentCard } from './card.ts';
+import { worstKindAndSeverity } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
+import { incidentCard } from './card.ts';
 import { linkToAlert } from './card-text.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */

@@ -1,4 +1,5 @@
-import type { Incident } from '../../core/alerts/incident.ts';
+import { ACKNOWLEDGE_LABEL, type Incident } from '../../core/alerts/incident.ts';
+import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
@@ -9,12 +10,51 @@ import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-bac
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import { guestsWithProblem, nodeOfAlertKey } from '../kinds.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 import { distinctOffers } from './distinct-offers.ts';
+import { systemOffers } from './systems-card.ts';
+import { ordersFromOtherAlerts } from './thread-lines.ts';
 
 /** More buttons of one kind would push Acknowledge out of sight. */
 const MAX_BUTTONS = 3;
+
+/** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
+export function incidentOffers(
+  incident: Incident,
+  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
+  hasCommand: (command: string) => boolean,
+  judge?: JudgeOffer,
+): readonly CommandOffer[] {
+  const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
+  if (incident.state === 'resolved') {
+    // A move home is never urgent, and a later outage may forbid it. So its button waits for its check.
+    const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
+      (offer) => !judge || judge(offer) === 'stands',
+    );
+    return [...lostChangesOffers(incident), ...movesHome].filter(isAvailable);
+  }
+
+  const { id, acknowledged, snoozed } = incident;
+  const orders = ordersFromOtherAlerts(incident, scene.orders);
+  const open = openMembers(incident).map((news) => applyOrdersToNews(news, orders));
+  const offers = [
+    ...offersFromDetectors(open),
+    ...(scene.siteOffers?.(open) ?? []),
+    ...systemOffers(open),
+    ...offersToFix(incident, judge),
+  ];
+  if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
+  const isSnoozed = snoozed && snoozed.until > scene.now;
+  if (!isSnoozed) {
+    offers.push(
+      { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
+      { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
+    );
+  }
+  return offers.filter(isAvailable);
+}
 
 /** Returns the buttons that detectors have attached to their news. */
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {

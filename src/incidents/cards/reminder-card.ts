@@ -4,7 +4,8 @@ import { cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
 import { sharedTitle } from '../across-clusters/shared-card.ts';
 import { remindersLeft, secondsUnanswered } from '../notifying/reminders.ts';
-import { type AlertCardContext, incidentCard } from './card.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
+import { incidentCard } from './card.ts';
 import { linkToAlert } from './card-text.ts';
 
 /** `alerts` are all those on the card of `incident`. */

@@ -10,7 +10,8 @@ import { newsHeadline } from '../grouping/ending.ts';
 import { isNetworkFault } from '../grouping/system-groups.ts';
 import { groupOfKind } from '../kinds.ts';
 import { isAboutLinks } from '../muting/mutes.ts';
-import { type AlertCardContext, incidentTone } from './card.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
+import { incidentTone } from './card.ts';
 import { bodyOf } from './card-text.ts';
 import { currentThreadLines, showsOnlyTitle, withAdvisingLines } from './thread-lines.ts';
 

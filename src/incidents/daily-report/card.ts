@@ -21,7 +21,7 @@ import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { incidentCard } from '../cards/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
 import type { OldestCopies } from '../parts.ts';
 import { backupWarningLines, type DailyNotes, dailyNoteLines } from './notes.ts';

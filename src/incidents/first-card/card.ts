@@ -9,7 +9,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../cards/card-text.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
 import type { IncidentParts } from '../parts.ts';
 

@@ -6,7 +6,7 @@ import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { placeKey } from '../../messages/places.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from '../kinds.ts';
 import { currentOutcomes } from '../outcomes/current-outcomes.ts';

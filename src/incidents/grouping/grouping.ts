@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
-import { fileNoteOnCopies, isNoteOnCopies } from '../failover/alert-copies.ts';
-import { groupOfKind, isFailedBackup, isForDailyReport, isOneOffEvent, neverOpensIncident } from '../kinds.ts';
-import { followsFromFailedBackups, haveOneCause, haveStatedCause } from './causes.ts';
+import { groupOfKind, isForDailyReport, isOneOffEvent, neverOpensIncident } from '../kinds.ts';
+import { ALERT_SUBJECTS } from '../subjects/index.ts';
+import { haveOneCause, haveStatedCause } from './causes.ts';
+import { hasMember, newestPerMember, openMembers } from './members.ts';
 import { isDataAtRisk, isNetworkFault, mayBeNetworkFault, mayShareNetworkFault } from './system-groups.ts';
 
 /**
@@ -50,9 +50,10 @@ export function* groupNewsInSteps(known: readonly Incident[], all: readonly News
     // News may come by the hundred.
     yield;
     const current = [...incidents.values()];
-    const outcome = isNoteOnCopies(news) ? fileNoteOnCopies(current, news) : assignNews(current, news, at);
+    const own = ALERT_SUBJECTS.find((subject) => subject.notes?.owns(news))?.notes;
+    const outcome = own ? own.file(current, news) : assignNews(current, news, at);
     if (!outcome || outcome === 'duplicate') continue;
-    if (outcome === 'note' || (isForDailyReport(news) && !isNoteOnCopies(news))) notes.push(news);
+    if (outcome === 'note' || (isForDailyReport(news) && !own)) notes.push(news);
     if (outcome === 'note') continue;
     incidents.set(outcome.id, outcome);
     newsById.set(outcome.id, [...(newsById.get(outcome.id) ?? []), news]);
@@ -81,7 +82,8 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
   }
 
-  const group = findByNetworkFault(known, news) ?? findByFailedBackup(known, news) ?? findGroup(known, news, at);
+  const [cause] = ALERT_SUBJECTS.flatMap((subject) => subject.findCause?.(known, news) ?? []);
+  const group = findByNetworkFault(known, news) ?? cause ?? findGroup(known, news, at);
   return group ? appendNews(group, news, at) : openIncident(known, news, at);
 }
 
@@ -99,33 +101,6 @@ export function openIncident(known: readonly Incident[], news: News, at: number)
     reminders: 0,
     flaps: 0,
   };
-}
-
-export const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
-  key === memberKey || news.some(({ incident }) => incident === memberKey);
-
-/** Returns the newest news of each member that has not ended. */
-export function openMembers({ news }: Pick<Incident, 'news'>): readonly News[] {
-  return newestPerMember(news).filter(({ phase }) => phase !== 'ends');
-}
-
-const isOpenBackupFailure = ({ kind, phase }: News): boolean => isFailedBackup(kind) && phase !== 'ends';
-
-/** Returns the newest news of each member, oldest member first. Notes are skipped: they say nothing about its state. */
-export function newestPerMember(history: readonly News[]): readonly News[] {
-  const members = new Map<string, Map<string, News>>();
-  for (const news of history) {
-    if (news.phase === 'note') continue;
-    if (!isOpenBackupFailure(news)) {
-      members.set(news.incident, new Map([['', news]]));
-      continue;
-    }
-    // Each node runs its own part of a backup job, and one that fails says nothing about the others.
-    let byNode = members.get(news.incident);
-    if (!byNode || ![...byNode.values()].every(isOpenBackupFailure)) byNode = new Map<string, News>();
-    members.set(news.incident, byNode.set(news.node ?? '', news));
-  }
-  return [...members.values()].flatMap((byNode) => [...byNode.values()]);
 }
 
 /** A problem with another cause finds no group. It gets a card of its own, which notifies and is acknowledged by itself. */
@@ -175,13 +150,6 @@ function findByNetworkFault(known: readonly Incident[], news: News): Incident | 
   );
 }
 
-function findByFailedBackup(known: readonly Incident[], news: News): Incident | undefined {
-  if (news.kind !== 'backup-too-old') return undefined;
-  return known
-    .filter(({ state, heldFor }) => state === 'open' && heldFor === undefined)
-    .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
-}
-
 /** Later news with the same topic replace the earlier ones. */
 const topicOf = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>
   canonicalJson([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
@@ -192,14 +160,11 @@ const isSameNews = (a: News, b: News): boolean =>
   a.startedAt === b.startedAt &&
   a.endedAt === b.endedAt &&
   topicOf(a) === topicOf(b) &&
-  observationOf(a) === observationOf(b);
+  ALERT_SUBJECTS.every((subject) => subject.observationOf?.(a) === subject.observationOf?.(b));
 
 /** News without a start, such as those of a webhook, differ only in their time when a problem returns. */
 const happensAgain = (earlier: News, news: News): boolean =>
   news.startedAt === undefined && (news.at ?? 0) > (earlier.at ?? Infinity);
-
-/** An endangered copy may return to an earlier state, and that is news. */
-const observationOf = ({ at = 0, facts }: News) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]);
 
 /** The member's last end is included, so that the same end counts once when it arrives twice. */
 function newsSinceLastEnd(history: readonly News[], memberKey: string): readonly News[] {
@@ -254,13 +219,13 @@ export function resolveIfOver(incident: Incident, at: number): Incident {
   return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
 
-/** A long history keeps its oldest and newest news, the newest of every member, and every guest that was moved. */
+/** A long history keeps its oldest and newest news, the newest of every member, and what a subject needs. */
 function trimHistory(history: readonly News[]): readonly News[] {
   if (history.length <= OLDEST_NEWS_KEPT + NEWEST_NEWS_KEPT) return history;
   const members = new Set(newestPerMember(history).slice(-MAX_MEMBERS));
   return history.filter((news, index) => {
     const isOldestOrNewest = index < OLDEST_NEWS_KEPT || index >= history.length - NEWEST_NEWS_KEPT;
-    return isOldestOrNewest || members.has(news) || isNoteOnCopies(news) || hasTrait(news.kind, 'failover');
+    return isOldestOrNewest || members.has(news) || ALERT_SUBJECTS.some((subject) => subject.staysInHistory?.(news));
   });
 }
 

@@ -9,7 +9,7 @@ import type { PlannedStep } from '../../core/plans/plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import type { Store } from '../../core/store/store.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { newestPerMember } from '../grouping/grouping.ts';
+import { newestPerMember } from '../grouping/members.ts';
 import { guestsWithProblem } from '../kinds.ts';
 import { isAtLeastNow } from '../notifying/points.ts';
 

@@ -10,7 +10,7 @@ import type { News } from '../../core/alerts/news.ts';
 import { KINDS } from '../../core/alerts/news-kinds.ts';
 import { toMs } from '../../core/basics/time-units.ts';
 import { inQuotes } from '../../core/text/parts.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
 import { guestsWithProblem, kindWithAliases, nodeOfAlertKey } from '../kinds.ts';
 import type { IncidentParts } from '../parts.ts';

@@ -5,7 +5,7 @@ import { severityRank } from '../../core/alerts/severity.ts';
 import { STORED_ADVICE } from '../../core/alerts/stored-news.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { newsHeadline } from '../grouping/ending.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMutes, isAcknowledgedOrSnoozed, mutesAfterAnswer } from '../muting/mutes.ts';
 import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from './points.ts';

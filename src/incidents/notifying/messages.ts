@@ -10,8 +10,9 @@ import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { placeKey } from '../../messages/places.ts';
 import type { SharedAlerts } from '../across-clusters/shared-alerts.ts';
 import { leadOf, withAllAlerts, withClusterLabels } from '../across-clusters/shared-card.ts';
-import { type AlertCardContext, incidentCard, incidentOffers } from '../cards/card.ts';
+import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
+import { incidentOffers } from '../cards/fix-offers.ts';
 import { reminderCard } from '../cards/reminder-card.ts';
 import { offersFromConfig } from '../cards/site-offers.ts';
 import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
@@ -27,6 +28,7 @@ import {
   routesForIncident,
   withRouteMentions,
 } from '../routes.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 import { CardDeliveries } from './card-deliveries.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';

@@ -1,7 +1,7 @@
 import type { Incident } from '../../core/alerts/incident.ts';
 import { allUnknown, type Outcome, outcomeId, type ShownOutcome } from '../../core/alerts/outcome.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import type { IncidentParts } from '../parts.ts';
 
 /** An older list of the guests proves nothing about now, unless the config has it read more seldom. */

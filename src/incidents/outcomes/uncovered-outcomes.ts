@@ -8,7 +8,7 @@ import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { describeNewsSubject } from '../cards/group-card.ts';
-import { openMembers } from '../grouping/grouping.ts';
+import { openMembers } from '../grouping/members.ts';
 import type { IncidentParts } from '../parts.ts';
 import { alertKeyOf, currentOutcomes } from './current-outcomes.ts';
 

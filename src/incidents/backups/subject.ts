@@ -1,0 +1,41 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import type { BackupClaim } from '../../core/chat/claims.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { stated } from '../../core/text/stated.ts';
+import { followsFromFailedBackups } from '../grouping/causes.ts';
+import { newestPerMember, openMembers } from '../grouping/members.ts';
+import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import type { AlertCardContext, AlertSubject } from '../subjects/subject.ts';
+import { failedJobLines, withoutBackedUpGuests } from './failed-backups.ts';
+
+export const BACKUP_ALERTS: AlertSubject = {
+  findCause(known, news) {
+    if (news.kind !== 'backup-too-old') return undefined;
+    return known
+      .filter(({ state, heldFor }) => state === 'open' && heldFor === undefined)
+      .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
+  },
+  shownMembers(members, { news }) {
+    // An old backup is no side effect of another guest's missing job.
+    const lacksJob = news.some(({ kind }) => kind === 'backup-not-covered');
+    return withoutBackedUpGuests(lacksJob ? newestPerMember(news) : members, news);
+  },
+  linesBeforeAdvice: (incident, scene) =>
+    incident.state === 'open' ? [...failedJobLines(openMembers(incident)), ...lastBackupLines(incident, scene)] : [],
+};
+
+/** Says which backup is left of each guest whose backup fails. */
+function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertCardContext): readonly CardText[] {
+  const failures = withoutBackedUpGuests(openMembers(incident), incident.news).filter(({ kind }) =>
+    isFailedBackup(kind),
+  );
+  const vmids = new Set(failures.flatMap(guestsWithProblem).map(({ vmid }) => vmid));
+  const claims = [...vmids].flatMap((vmid): BackupClaim[] => {
+    const at = lastBackupAt?.(vmid);
+    return at === undefined ? [] : [{ kind: 'usable-backup', vmid, at }];
+  });
+  if (claims.length === 0) return [];
+  const times = stated.backupTimes(claims, { nowMs: now, zone, isForAll: claims.length === vmids.size });
+  return [cardText`Last successful backup: ${times}`];
+}

@@ -1,0 +1,72 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { News } from '../../core/alerts/news.ts';
+import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
+import { canonicalJson } from '../../core/basics/json.ts';
+import { vmidsIn } from '../../core/text/parts.ts';
+import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
+import { nodeOfAlertKey } from '../kinds.ts';
+import type { AlertBody, AlertCardContext, AlertSubject, BodyOfProblem } from '../subjects/subject.ts';
+import { copiesOfAlert, fileNoteOnCopies, isNoteOnCopies } from './alert-copies.ts';
+import { failoverCard, failoversOf, recoveredGuestsOf, unmanagedDowntimeLines, unmanagedGuests } from './card.ts';
+import { describeEndedOutage, describeLostChanges, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
+import { nodeSiteLines } from './node-sites.ts';
+import { failoverPicture } from './picture.ts';
+import { recoveredGuestsCard } from './recovered-card.ts';
+
+export const FAILOVER_ALERTS: AlertSubject = {
+  notes: { owns: isNoteOnCopies, file: fileNoteOnCopies },
+  // An endangered copy may return to an earlier state, and that is news.
+  observationOf: ({ at = 0, facts }) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]),
+  staysInHistory: (news) => isNoteOnCopies(news) || hasTrait(news.kind, 'failover'),
+  ownBody(incident, scene) {
+    const { zone, orders } = scene;
+    const hasFailover = failoversOf(incident).length > 0;
+    if (!hasFailover && recoveredGuestsOf(incident).length === 0) return undefined;
+    const body = hasFailover ? failoverCard(incident, zone, scene) : recoveredGuestsCard(incident, zone, orders);
+    return { ...body, picture: failoverPicture(incident, zone) };
+  },
+  wrapBody: (usual, incident, scene) => (news) =>
+    bodyOfOutage(withGuestsOfNode(usual, incident, scene.zone), incident, news, scene),
+  linesBeforeAdvice: nodeSiteLines,
+  hasWorkLeft: (incident) => nodeOfAlertKey(incident.key) !== undefined && workLeftOfAlert(incident) !== undefined,
+};
+
+/** A node may hold lost changes although no failover was seen. Their state then decides the next step. */
+function bodyOfOutage(usual: BodyOfProblem, incident: Incident, news: News, scene: AlertCardContext): AlertBody {
+  const isOpen = incident.state === 'open';
+  const node = nodeOfAlertKey(incident.key);
+  if (!node || copiesOfAlert(incident).length === 0) return usual(isOpen ? withAdviceOfOutage(incident, news) : news);
+  const body = usual({ ...news, advice: undefined });
+  const workLeft = isOpen ? undefined : workLeftOfAlert(incident);
+  const { lines, details } = describeLostChanges(incident, scene.zone, scene.orders);
+  return {
+    ...body,
+    title: workLeft ? `${describeEndedOutage(incident, node)}, ${workLeft}` : body.title,
+    lines: [...(body.lines ?? []), ...lines],
+    details: [...details, ...(body.details ?? [])],
+  };
+}
+
+function withGuestsOfNode(usual: BodyOfProblem, incident: Incident, zone: string): BodyOfProblem {
+  return (news) => {
+    // Monitoring knows no time zone, so its own words do not say when a copy will be overwritten.
+    const { lines = [], ...body } = usual(news, news.facts?.oldCopies && observedCopyLines(incident, zone));
+    if (incident.state === 'open') return { ...body, lines: [...unmanagedGuestLines(incident, news), ...lines] };
+    return { ...body, lines: [...lines, ...unmanagedDowntimeLines(incident)] };
+  };
+}
+
+/** Proxmox's notice of a fencing has no advice, and must not take the order to keep the node off from its card. */
+function withAdviceOfOutage(incident: Incident, news: News): News {
+  if (news.advice || !isKind(news.kind, 'node-fencing-started', 'node-fenced')) return news;
+  return { ...news, advice: incident.news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.advice };
+}
+
+function unmanagedGuestLines(incident: Incident, news: News): readonly string[] {
+  // The news of a reboot or a shutdown says by itself which guests wait for the node.
+  if (isKind(news.kind, 'node-reboot', 'node-shutdown')) return [];
+  const guests = unmanagedGuests(incident);
+  const named = new Set([news.title, ...news.lines].flatMap(vmidsIn));
+  if (guests.every(({ vmid }) => named.has(vmid))) return [];
+  return [`HA does not manage these guests, so they are not started elsewhere: ${listVmidsAndNames(guests)}`];
+}

@@ -1,0 +1,42 @@
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { NodeOrders } from '../../core/alerts/keep-off.ts';
+import type { News } from '../../core/alerts/news.ts';
+import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
+
+export interface AlertCardContext {
+  readonly zone: string;
+  readonly nameOf: (person: string) => string;
+  readonly now: number;
+  /** These nodes must stay off, whatever this card would advise. */
+  readonly orders?: NodeOrders;
+  /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
+  readonly lastBackupAt?: (vmid: number) => number | undefined;
+  readonly nodeOfGuest?: (vmid: number) => string | undefined;
+  /** Returns the buttons that the site's config gives these open problems. */
+  readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];
+}
+
+export type AlertBody = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'picture'>;
+
+/** What the alerts of one subject add to the general grouping and card. Each function is asked about every alert. */
+export interface AlertSubject {
+  /** Notes that the subject files itself, also in an alert that has ended. `file` returns the alert if it changes. */
+  readonly notes?: { owns(news: News): boolean; file(known: readonly Incident[], note: News): Incident | undefined };
+  /** The alert from which a new problem follows, and which it therefore joins. */
+  findCause?(known: readonly Incident[], news: News): Incident | undefined;
+  /** What tells news apart whose words are the same. */
+  observationOf?(news: News): string | undefined;
+  staysInHistory?(news: News): boolean;
+
+  /** Takes the place of the general body. */
+  ownBody?(incident: Incident, scene: AlertCardContext): AlertBody | undefined;
+  shownMembers?(members: readonly News[], incident: Incident): readonly News[];
+  /** Adapts the body of an alert with a single problem. */
+  wrapBody?(usual: BodyOfProblem, incident: Incident, scene: AlertCardContext): BodyOfProblem;
+  linesBeforeAdvice?(incident: Incident, scene: AlertCardContext): readonly CardText[];
+  /** Keeps a resolved alert from turning green. */
+  hasWorkLeft?(incident: Incident): boolean;
+}
+
+/** While the alert is open, `lines` take the place of those of the news. */
+export type BodyOfProblem = (news: News, lines?: News['lines']) => AlertBody;
