@@ -24,17 +24,17 @@ import type { DoctorFinding } from './core/site/doctor-finding.ts';
 import type { Store } from './core/store/store.ts';
 import type { KubernetesConnection } from './core/systems/kubernetes.ts';
 import type { ProbeAddress } from './core/systems/web-probes.ts';
+import { AuditAnchors } from './health/audit-anchors.ts';
 import { loadKeepOffOrders } from './incidents/keep-off-orders.ts';
-import { ClusterSetups } from './messages/cluster-setups.ts';
+import { ClusterSetups, type ClusterSetupsParts } from './messages/cluster-setups.ts';
 import { Notices } from './messages/notices.ts';
 import { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
-import { Requests } from './requests/requests.ts';
+import { Requests, type RequestsParts } from './requests/requests.ts';
 import { ChangeHold } from './runs/change-hold.ts';
-import { readAbsence } from './runs/downtime.ts';
 import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
@@ -75,9 +75,15 @@ export interface BotParts {
 
 export type RequestPipeline = ReturnType<typeof buildRequestPipeline>;
 
+/** Requests need these parts of the bot, which in turn need requests. So they are reached by functions. */
+type LaterParts = Pick<PlanningParts, 'systems'> &
+  Pick<RequestsParts, 'onApproved' | 'onNotRun'> &
+  Pick<ClusterSetupsParts, 'seenGuest' | 'seenBackupJobs'>;
+
 /** Builds all that a request passes through before it runs: people and their roles, planning, votes and cards. */
-export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
-  const { config, chats, store, clock, log, defaults, github } = parts;
+export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: LaterParts) {
+  const { config, chats, store, clock, log, defaults, github, checks } = parts;
+  const { systems, onApproved, onNotRun, seenGuest, seenBackupJobs } = later;
   const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
   const ssh = new Map(
     parts.ssh.map((connection) => {
@@ -93,12 +99,12 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
   const readOnly = new ReadOnlyMode({ config, store, clock, nameOf: (id) => people.nameOf(id) });
   const judge = withReadOnlyReason(parts.judge, readOnly);
   const orders = (cluster: string) => loadKeepOffOrders({ store }, cluster);
-  const setups = new ClusterSetups({ config, clusters, ssh, commands: registry.commands, clock, log });
+  const { commands } = registry;
+  const setups = new ClusterSetups({ config, clusters, ssh, commands, clock, log, seenGuest, seenBackupJobs });
   const notices = new Notices({ config, store, outbox, clock, orders, setups });
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
   const factor = (person: string) => secondFactor.enrolled(person);
-  const { checks } = parts;
-  const planningParts = {
+  const planning = new Planning({
     readOnly,
     config,
     store,
@@ -111,13 +117,16 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     people,
     clock,
     factor,
-  };
-  const planning = new Planning({ ...planningParts, registry, systems, orders });
+    registry,
+    systems,
+    orders,
+  });
   const plan = planning.rehearse.bind(planning);
-  const offerChecks = new OfferChecks({ commands: registry.commands, setups, plan, clock, log });
+  const offerChecks = new OfferChecks({ commands, setups, plan, clock, log });
   const override = new EmergencyOverride({ config, store, people, planning, outbox, clock });
   const changeHold = new ChangeHold(store, clock);
   const isUnchecked = (id: string) => isRequestUnchecked(store, id);
+  const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
   const messages = new RequestMessages({
     config,
     store,
@@ -130,12 +139,29 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     log,
     setups,
     mayCardBeNewer: (request) => mayCardBeNewer(store, request),
+    onChanged: () => anchors.anchorNow(),
     whyHeld: (held) => changeHold.whyHeld(held),
   });
-  const requests = new Requests({ override, config, store, people, planning, messages, clock, isUnchecked });
+  const requests = new Requests({
+    override,
+    config,
+    store,
+    people,
+    planning,
+    messages,
+    clock,
+    isUnchecked,
+    onApproved,
+    onNotRun,
+  });
   return {
-    ...planningParts,
-    orders,
+    clusters,
+    ssh,
+    people,
+    readOnly,
+    judge,
+    factor,
+    anchors,
     setups,
     offerChecks,
     names,
@@ -148,6 +174,5 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     requests,
     changeHold,
     isUnchecked,
-    absence: () => readAbsence(store),
   };
 }

@@ -1,5 +1,4 @@
 import { examinePeople } from './access/departed-people.ts';
-import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
 import { withNamedOptions } from './commands/named-options.ts';
@@ -8,7 +7,6 @@ import { toMs } from './core/basics/time-units.ts';
 import { PLATFORMS } from './core/chat/platforms.ts';
 import { shortMenuSpelling } from './core/commands/short-menu.ts';
 import type { StoredOffer, StoreFault } from './core/store/store.ts';
-import { AuditAnchors } from './health/audit-anchors.ts';
 import { ChatHealth } from './health/chat-health.ts';
 import { Heartbeat } from './health/heartbeat.ts';
 import { selfChecks } from './health/self-checks.ts';
@@ -17,6 +15,7 @@ import { Incidents } from './incidents/incidents.ts';
 import { postLastMessage } from './incidents/last-message.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
 import { Pagers } from './incidents/pagers.ts';
+import type { AdminLookup } from './incidents/routes.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
 import type { FindCommand } from './messages/commands-as-code.ts';
 import { detailsFolder } from './messages/details.ts';
@@ -39,7 +38,7 @@ import { Reminders } from './requests/reminders.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
 import { closeIfCardIsAhead } from './restart/close-request.ts';
 import { StartCheck } from './restart/start-check.ts';
-import { DowntimeTracker } from './runs/downtime.ts';
+import { DowntimeTracker, readAbsence } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { Schedules } from './schedules/schedules.ts';
@@ -54,21 +53,20 @@ export type WiredBot = ReturnType<typeof wireBot>;
  * other part later.
  */
 export function wireBot(given: BotParts, isConnected: () => boolean) {
-  const findPeople = (): People => side.people;
-  const links = linkFinder(given);
-  const findCommand: FindCommand = (name) => commandNamed(side.registry, name);
-  const outgoing = { names: findPeople, findLink: links, findCommand, fold: detailsFolder(given) };
+  const { config, store, clock, log, onBroken, defaults, github, kubernetes, askAddress } = given;
+  const links = linkFinder({ config, store, chats: given.chats });
+  const findCommand: FindCommand = (name) => commandNamed(registry, name);
+  const fold = detailsFolder({ store, clock, log });
   const chats = given.chats.map((chat) => {
-    const hasShortMenu = PLATFORMS[chat.platform].hasShortMenu(given.config);
+    const hasShortMenu = PLATFORMS[chat.platform].hasShortMenu(config);
     const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
-    const root = commandPrefixAt(chat, given.config);
+    const root = commandPrefixAt(chat, config);
     const nameOptions =
-      PLATFORMS[chat.platform].needsOptionNames &&
-      ((line: string): string => withNamedOptions(line, side.registry, root));
-    return chatWithPrefix(chat, root, { ...outgoing, nameOptions, spell });
+      PLATFORMS[chat.platform].needsOptionNames && ((line: string): string => withNamedOptions(line, registry, root));
+    return chatWithPrefix(chat, root, { names: () => people, findLink: links, findCommand, fold, nameOptions, spell });
   });
   const lostBackups = async (): Promise<readonly LostBackup[]> => {
-    const monitoredBy = [...new Set(Object.values(given.config.pbs).map(({ cluster }) => cluster))];
+    const monitoredBy = [...new Set(Object.values(config.pbs).map(({ cluster }) => cluster))];
     if (!spread) await Promise.all(monitoredBy.map((cluster) => poller.loadMemory(cluster)));
     return monitoredBy.flatMap((cluster) => {
       // Only the leader reads the summaries, so an owner goes by its own memory.
@@ -81,8 +79,13 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     const owned = spread?.memory(cluster);
     return owned ? incompleteBackupsIn(owned) : seen.incompleteBackups(cluster);
   };
-  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) })
-    .map((connection) => withKnownDamage(connection, { servers: given.config.pbs, lostBackups, incompleteBackups }))
+  const connections = withBackupOwners({
+    clusters: given.clusters,
+    store,
+    clock,
+    seen: () => ({ ...seen, backupJobs }),
+  })
+    .map((connection) => withKnownDamage(connection, { servers: config.pbs, lostBackups, incompleteBackups }))
     .map((connection) => ({
       ...connection,
       reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),
@@ -93,8 +96,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     return seen.marks(cluster, vmid)?.name;
   };
   const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
-  const parts: BotParts = { ...given, chats, clusters };
-  const { config, store, clock, log, onBroken } = parts;
+  const parts: BotParts = { ...given, chats, clusters: connections };
   const findAlertFallback = createFallbackFinder(config);
   const outbox = new Outbox({
     store,
@@ -108,20 +110,46 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     waitsForChannel: (key, place) => waitsForChannel(config, key, place),
   });
 
-  const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
-  const { people, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
-  const spellForShortMenu = shortMenuSpelling(side.registry.menu);
+  const pipeline: RequestPipeline = buildRequestPipeline(parts, outbox, {
+    systems: (cluster) => incidents.systems(cluster),
+    onApproved: () => void (spread ?? runner).wake(),
+    onNotRun: (id) => schedules.changed(id),
+    seenGuest(cluster, vmid) {
+      const guest = seen.marks(cluster, vmid);
+      return guest && { ...guest, isNodeUp: seen.nodesUp(cluster)?.includes(guest.node ?? '') };
+    },
+    seenBackupJobs: backupJobs,
+  });
+  const { clusters, ssh, registry, people, names, readOnly, judge, secondFactor, factor, notices, anchors } = pipeline;
+  const { setups, offerChecks, planning, messages, override, requests, changeHold, isUnchecked } = pipeline;
+  const spellForShortMenu = shortMenuSpelling(registry.menu);
   const downtime = new DowntimeTracker(store, clock);
-  const reminders = new Reminders(side);
-  const lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });
+  const reminders = new Reminders({ config, store, people, planning, messages, isUnchecked, clock });
+  const lapses = new ResultRechecks({
+    config,
+    store,
+    registry,
+    people,
+    planning,
+    clusters,
+    messages,
+    outbox,
+    clock,
+    log,
+    onBroken,
+  });
   const recheck = new LastCheck({
-    ...side,
+    people,
+    registry,
+    planning,
+    requests,
+    factor,
     store,
     clock,
     log,
-    closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, { ...parts, messages, outbox }),
+    closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, { config, store, chats, outbox, messages, clock }),
   });
-  const runnerHooks = makeRunnerHooks(side, recheck, (id) => schedules.changed(id));
+  const runnerHooks = makeRunnerHooks(pipeline, recheck, (id) => schedules.changed(id));
   const leader: LeaderSide = {
     ...runnerHooks,
     news: (cluster, news) => incidents.take(cluster, news),
@@ -129,51 +157,54 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     redraw: (cluster) => messages.redraw(cluster),
   };
 
-  const monitoringParts = {
-    ...parts,
-    clusters: side.clusters,
-    pbs: new Map((parts.pbs ?? []).map((connection) => [connection.name, connection])),
-    nodes: new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader])),
-  };
-  const poller: Poller = new Poller({ ...monitoringParts, onNews: leader.news });
-  const ownerParts = {
-    ...monitoringParts,
-    notices,
-    ssh: side.ssh,
-    side: runnerHooks,
-    leader,
-    loadNames: () => names.load(),
-  };
+  const pbs = new Map((given.pbs ?? []).map((connection) => [connection.name, connection]));
+  const nodes = new Map(given.ssh.map(({ cluster, reader }) => [cluster, reader]));
+  const polling = { config, clusters, pbs, nodes, kubernetes, askAddress, store, clock, log, onBroken };
+  const poller: Poller = new Poller({ ...polling, onNews: leader.news });
   // With `spread`, the owner of each cluster has a poller and a runner for it, and `poller` is not started.
-  const spread = config.spread && 'url' in config.store ? new Spread({ ...ownerParts, ...config.store }) : undefined;
+  const url = config.spread && 'url' in config.store ? config.store.url : undefined;
+  const loadNames = () => names.load();
+  const spread =
+    url === undefined
+      ? undefined
+      : new Spread({ ...polling, url, notices, ssh, side: runnerHooks, leader, loadNames, polls: given.polls });
   // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
   const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
   const runner = new Runner({
-    ...side,
+    clusters,
+    ssh,
+    isUnchecked,
+    absence: () => readAbsence(store),
     store,
     clock,
     log,
     side: runnerHooks,
     leaves: isLeftToOwner,
-    whyHeld: async (plan) => side.changeHold.whyHeld(plan),
+    whyHeld: async (plan) => changeHold.whyHeld(plan),
     onBroken,
   });
-  requests.onApproved = () => void (spread ?? runner).wake();
-  requests.onNotRun = (id) => schedules.changed(id);
-  const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
-  messages.onChanged = () => anchors.anchorNow();
   for (const connection of parts.ssh)
     connection.onChangedKey?.((changed) => {
       (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
     });
 
   const seen: MonitoringFacts = spread?.summaries.seen ?? monitoringFactsFrom(poller);
-  side.setups.seenGuest = (cluster, vmid) => {
-    const guest = seen.marks(cluster, vmid);
-    return guest && { ...guest, isNodeUp: seen.nodesUp(cluster)?.includes(guest.node ?? '') };
-  };
-  side.setups.seenBackupJobs = backupJobs;
-  const incidents: Incidents = makeIncidents(parts, side, outbox, seen);
+  const adminsOn: AdminLookup = (platform) => people.mentionsForRole('admin', platform, []);
+  const incidents: Incidents = new Incidents({
+    config,
+    store,
+    outbox,
+    clock,
+    log,
+    known: (command) => registry.commands.has(command),
+    setups,
+    offerChecks,
+    adminsOn,
+    nameOf: (id) => people.nameOf(id),
+    testPagers: (incident) => pagers.test(incident),
+    ...seen,
+  });
+  const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;
   const [firstChat] = chats;
   const pagers = new Pagers({
     config,
@@ -181,35 +212,114 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     notices,
     clock,
     log,
-    ...incidents.forPagers,
+    card,
+    onCardOf,
+    isStale,
+    isUndelivered,
     marks: seen.marks,
     // A reader in no channel of ours gets the first card that has a public address.
     findLink: (alert) => links({ alert }, { platform: 'slack', channel: '' }),
     root: firstChat && commandPrefixAt(firstChat, config),
   });
-  incidents.pagers = pagers;
-  const chatHealth = new ChatHealth({ ...parts, failures: outbox.failures });
-  const kept = { entries: (kind: string) => store.keptRecords(kind) };
-  const checks = selfChecks({ ...parts, chatHealth, examinePeople: () => examinePeople({ ...parts, people, kept }) });
-  const selfMonitor = new SelfMonitor({ ...parts, checks, outbox, onNews: leader.news });
+  const chatHealth = new ChatHealth({ config, chats, clock, failures: outbox.failures });
+  const kept = { entries: (shelf: string) => store.keptRecords(shelf) };
+  const checks = selfChecks({
+    config,
+    chats,
+    clusters: connections,
+    pbs: given.pbs,
+    examineDisk: given.examineDisk,
+    github,
+    store,
+    clock,
+    chatHealth,
+    examinePeople: () => examinePeople({ config, chats, clock, people, kept }),
+  });
+  const selfMonitor = new SelfMonitor({ config, store, clock, log, onBroken, checks, outbox, onNews: leader.news });
   const leading = () => isConnected() && chatHealth.isHeard && !spread?.stalled.length;
   const checkCount = () => countPolls(spread ?? poller);
   const heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
 
-  const chatParts = { ...side, incidents, log };
   const isStillOffered = async (offer: StoredOffer) =>
     (await incidents.showsOffer(offer)) || (await messages.stillShowsOffer(offer)) || notices.stillShows(offer);
-  const selftests = new Selftests({ ...side, log, wished: parts.wished, onBroken });
+  const selftests = new Selftests({
+    github,
+    config,
+    store,
+    judge,
+    registry,
+    clusters,
+    people,
+    planning,
+    requests,
+    clock,
+    log,
+    notices,
+    wished: parts.wished,
+    onBroken,
+  });
   const receiver = new ChatReceiver({
-    ...chatParts,
+    config,
+    store,
+    judge,
+    registry,
+    clusters,
+    defaults,
+    github,
+    people,
+    readOnly,
+    factor,
+    secondFactor,
+    changeHold,
+    setups,
+    offerChecks,
+    planning,
+    requests,
+    messages,
+    override,
+    incidents,
+    clock,
+    log,
     notices: { stillShows: isStillOffered },
     selftests,
     memories: seen,
     aliases: parts.aliases,
     vocabulary: parts.vocabulary,
   });
-  const schedules: Schedules = new Schedules({ ...chatParts, outbox, schedules: parts.schedules, onBroken });
-  const startCheck = new StartCheck({ ...chatParts, chats, outbox, downtime, anchors, onBroken });
+  const schedules: Schedules = new Schedules({
+    config,
+    store,
+    registry,
+    clusters,
+    github,
+    people,
+    planning,
+    requests,
+    incidents,
+    changeHold,
+    clock,
+    log,
+    notices,
+    outbox,
+    schedules: parts.schedules,
+    onBroken,
+  });
+  const startCheck = new StartCheck({
+    config,
+    store,
+    clusters,
+    people,
+    messages,
+    changeHold,
+    incidents,
+    clock,
+    log,
+    chats,
+    outbox,
+    downtime,
+    anchors,
+    onBroken,
+  });
 
   return {
     parts,
@@ -237,8 +347,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     pagers,
     heartbeat,
     selfMonitor,
-    postLastMessage: (fault: StoreFault) =>
-      postLastMessage({ ...parts, adminsOn: (platform) => people.mentionsForRole('admin', platform, []) }, fault),
+    postLastMessage: (fault: StoreFault) => postLastMessage({ config, chats, adminsOn, clock, log }, fault),
     selftests,
     schedules,
   };
@@ -261,27 +370,6 @@ function makeRunnerHooks(
     whyNodeMayBeOn: (cluster, off, unseen) => planning.whyNodeMayBeOn(cluster, off, unseen),
     nameOf: (id) => people.nameOf(id),
   };
-}
-
-function makeIncidents(
-  { config, store, clock, log }: BotParts,
-  { people, registry, setups, offerChecks }: RequestPipeline,
-  outbox: Outbox,
-  seen: MonitoringFacts,
-): Incidents {
-  return new Incidents({
-    config,
-    store,
-    outbox,
-    clock,
-    log,
-    known: (command) => registry.commands.has(command),
-    setups,
-    offerChecks,
-    adminsOn: (platform) => people.mentionsForRole('admin', platform, []),
-    nameOf: (id) => people.nameOf(id),
-    ...seen,
-  });
 }
 
 /** Returns undefined if no cluster is monitored here. */

@@ -129,7 +129,7 @@ export class Bot {
 
   /** Resolves once this process leads and every chat that can be reached is connected. A standby waits here. */
   async start(): Promise<void> {
-    const { clock, log, chats, factors } = this.#parts;
+    const { config, store, clock, log, chats, factors, onBroken } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
     let leads = await this.#tryToLead();
@@ -161,7 +161,7 @@ export class Bot {
     await this.requests.recount();
     if (this.#wired.spread) await this.#wired.spread.lead();
     else
-      await readLeftoverLetters({ ...this.#parts, leader: this.#wired.leader }, (observation) =>
+      await readLeftoverLetters({ store, clock, log, onBroken, leader: this.#wired.leader }, (observation) =>
         this.poller.hear(observation),
       );
     await this.runner.wake();
@@ -173,7 +173,8 @@ export class Bot {
     if (this.#parts.monitorsItself) this.selfMonitor.start();
     this.#wired.anchors.start();
     const { signal } = this.#stopping;
-    await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#wired.notices, signal });
+    const { notices } = this.#wired;
+    await registerMenus({ chats, config, clock, log, onBroken, menu: this.receiver.menu, notices, signal });
   }
 
   async #tryToLead(): Promise<boolean> {

@@ -1,6 +1,5 @@
 import type { SecondFactor } from '../access/second-factor.ts';
 import type { AliasResolver } from '../commands/parse.ts';
-import type { CommandRegistry } from '../commands/registry.ts';
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
 import type { Vocabulary } from '../core/commands/vocabulary.ts';
 import type { Log } from '../core/log.ts';
@@ -14,8 +13,7 @@ import type { Requests } from '../requests/requests.ts';
 import type { ChangeHold } from '../runs/change-hold.ts';
 
 /** The rest of the bot, as the code that handles commands and clicks needs it. */
-export interface ChatParts extends PlanningParts {
-  readonly registry: CommandRegistry;
+export interface ChatParts extends Omit<PlanningParts, 'checks' | 'ssh' | 'systems' | 'orders'> {
   readonly changeHold: ChangeHold;
   readonly log: Log;
   readonly setups: ClusterSetups;

@@ -44,6 +44,8 @@ import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 
+type IncidentsParts = IncidentParts & { readonly testPagers?: Pagers['test'] };
+
 export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
   readonly name?: string;
@@ -54,7 +56,7 @@ export interface KnownGuest extends GuestRoutingFacts {
  * who acknowledged it, which reminders were sent, and when the next daily report is due. Only the leader does this work.
  */
 export class Incidents implements Omit<AlertReader, 'systems'> {
-  readonly #parts: IncidentParts;
+  readonly #parts: IncidentsParts;
   readonly #messages: IncidentMessages;
   readonly #orders: KeepOffOrders;
   /** The changes of one cluster happen one after the other. */
@@ -68,10 +70,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #catchUp: CatchUp;
   readonly #uncovered: UncoveredOutcomes;
 
-  /** A test alert reaches these services as well. */
-  pagers: Pick<Pagers, 'test'> | undefined;
-
-  constructor(parts: IncidentParts) {
+  constructor(parts: IncidentsParts) {
     this.#parts = parts;
     this.#catchUp = new CatchUp(parts);
     this.#uncovered = new UncoveredOutcomes(parts);
@@ -275,7 +274,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   async test(cluster: string, severity: Severity, person: string): Promise<readonly TestAlertResult[]> {
     const incident = testIncident(cluster, severity, this.#parts.nameOf(person), this.#parts.clock.now());
     const results = await postTestAlert(incident, this.#messages, this.#parts);
-    return Promise.all([...results, ...(this.pagers?.test(incident) ?? [])]);
+    return Promise.all([...results, ...(this.#parts.testPagers?.(incident) ?? [])]);
   }
 
   list(filter: Parameters<AlertReader['list']>[0]): Promise<readonly Incident[]> {

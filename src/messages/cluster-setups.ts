@@ -23,6 +23,10 @@ export interface ClusterSetupsParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
   readonly longestWaitMs?: number;
+  /** Gives a guest as monitoring last saw it. */
+  readonly seenGuest?: (cluster: string, vmid: number) => Omit<ByHandGuest, 'vmid'> | undefined;
+  /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has not read them. */
+  readonly seenBackupJobs?: (cluster: string) => ByHandFacts['backupJobs'];
 }
 
 /** Rights, jobs and HA groups seldom change, and an open alert is drawn every few seconds. */
@@ -60,10 +64,6 @@ export class ClusterSetups {
   readonly #facts = new Map<string, ClusterFacts>();
   /** The key is the cluster and the name of the fact. */
   readonly #readings = new Map<string, { dueAt: number; readonly waited: Promise<unknown> }>();
-  /** Gives a guest as monitoring last saw it. */
-  seenGuest: (cluster: string, vmid: number) => Omit<ByHandGuest, 'vmid'> | undefined = () => undefined;
-  /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has not read them. */
-  seenBackupJobs: (cluster: string) => ByHandFacts['backupJobs'] = () => undefined;
 
   constructor(parts: ClusterSetupsParts) {
     this.#parts = parts;
@@ -143,7 +143,7 @@ export class ClusterSetups {
       options[name] ? schema.safeParse(options[name]).data : undefined,
     ]);
     const facts = this.#facts.get(cluster);
-    const backupJobs = this.seenBackupJobs(cluster) ?? facts?.backupJobs;
+    const backupJobs = this.#parts.seenBackupJobs?.(cluster) ?? facts?.backupJobs;
     return { obstacle, byHand: command.byHand?.(Object.fromEntries(values), { ...facts, backupJobs, guest }) };
   }
 
@@ -151,11 +151,11 @@ export class ClusterSetups {
     const [, digits] = /^(\d+)(?:-\d+)?$/.exec(options['vmid'] ?? options['job'] ?? '') ?? [];
     if (digits === undefined) return undefined;
     const vmid = Number(digits);
-    return { ...this.seenGuest(cluster, vmid), vmid };
+    return { ...this.#parts.seenGuest?.(cluster, vmid), vmid };
   }
 
   async #readForLines(cluster: string): Promise<void> {
-    const unseen = FOR_LINES.filter((fact) => fact !== 'backupJobs' || !this.seenBackupJobs(cluster));
+    const unseen = FOR_LINES.filter((fact) => fact !== 'backupJobs' || !this.#parts.seenBackupJobs?.(cluster));
     await Promise.all(unseen.map((fact) => this.#read(cluster, fact)));
   }
 

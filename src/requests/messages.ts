@@ -61,6 +61,8 @@ export interface RequestMessagesParts {
   readonly whyHeld?: (plan: RequestRecord['plan']) => string | undefined;
   readonly clock: Clock;
   readonly log: Log;
+  /** Called when somebody has voted, or a request has another state. */
+  readonly onChanged?: () => void;
 }
 
 /** Keeps the one card of each request in step with the store, and posts the thread below it. */
@@ -71,8 +73,6 @@ export class RequestMessages {
   readonly #drawing = new KeyedQueue();
   /** The ids of the requests whose card says that group roles are unknown, until it is drawn again. */
   readonly withUnknownRoles = new Set<string>();
-  /** It is called when somebody has voted, or a request has another state. */
-  onChanged: () => void = () => undefined;
 
   constructor(parts: RequestMessagesParts) {
     this.#parts = parts;
@@ -80,7 +80,7 @@ export class RequestMessages {
 
   /** Call it after a vote, or once a request has another state. */
   async changed(id: string): Promise<void> {
-    this.onChanged();
+    this.#parts.onChanged?.();
     await this.draw(id);
   }
 

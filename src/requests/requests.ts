@@ -33,6 +33,9 @@ export interface RequestsParts {
   /** Such a request may have ended without the store knowing, so it is neither approved nor expired. */
   readonly isUnchecked?: (id: string) => Promise<boolean>;
   readonly clock: Clock;
+  /** Wakes the runner. */
+  readonly onApproved: () => void;
+  readonly onNotRun?: (id: string) => Promise<void>;
 }
 
 /** A vote as it arrives, by a button or as a proof. */
@@ -57,9 +60,6 @@ const TOO_LATE = 'the request was approved too long ago and needs its approvals 
 /** Takes a change from its plan to its approval: stores the request, counts its votes, cancels it or lets it expire. */
 export class Requests {
   readonly #parts: RequestsParts;
-  /** It wakes the runner. The bot sets it once there is one. */
-  onApproved: () => void = () => undefined;
-  onNotRun?: (id: string) => Promise<void>;
 
   constructor(parts: RequestsParts) {
     this.#parts = parts;
@@ -93,7 +93,7 @@ export class Requests {
     });
     if (taken) throw new ReservationLost(plan, taken);
     await messages.show(record, [], undefined, submitter.reply);
-    if (record.state === 'approved') this.onApproved();
+    if (record.state === 'approved') this.#parts.onApproved();
     return { request: record };
   }
 
@@ -186,7 +186,7 @@ export class Requests {
       ]);
       // A grant that is under way may hold locks for which the removal would wait.
       if (moved && !request.plan.at) await this.cancelFor(request, request.plan);
-      if (moved) this.onApproved();
+      if (moved) this.#parts.onApproved();
     } else {
       await store.changeRequestState(id, ['waiting'], 'denied', { endedAt: at, note: verdict.why }, [
         {
@@ -245,7 +245,7 @@ export class Requests {
     if (await store.changeRequestState(id, ['in-doubt'], 'failed', closed, [entry('outcome', 'closed')])) {
       await this.#parts.messages.changed(id);
       // Its locks are free now, so a run that waited for them may start.
-      this.onApproved();
+      this.#parts.onApproved();
       return 'closed';
     }
     if (await store.askToStop(id, [entry('stop', 'running')])) {
@@ -333,7 +333,7 @@ export class Requests {
       { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'expired', note } },
     ]);
     await this.#parts.messages.changed(request.id);
-    await this.onNotRun?.(request.id);
+    await this.#parts.onNotRun?.(request.id);
   }
 
   /** Sends a request back to waiting, without the votes that no longer count. */

@@ -25,7 +25,22 @@ import { commandPrefixAt } from '../requests/planning.ts';
 import { withHeldLocksOnly } from '../requests/under-way.ts';
 import type { Roundups } from './roundups.ts';
 
-export interface ScheduleRunParts extends Omit<ChatParts, 'aliases' | 'vocabulary' | 'memories'> {
+export interface ScheduleRunParts
+  extends Pick<
+    ChatParts,
+    | 'config'
+    | 'store'
+    | 'registry'
+    | 'clusters'
+    | 'github'
+    | 'people'
+    | 'planning'
+    | 'requests'
+    | 'incidents'
+    | 'changeHold'
+    | 'clock'
+    | 'log'
+  > {
   readonly notices: Notices;
   readonly roundups: Roundups;
 }

@@ -3,7 +3,21 @@ import type { ClusterReader } from '../core/cluster/cluster.ts';
 import { fail } from '../core/failure.ts';
 import type { Notices } from '../messages/notices.ts';
 
-export interface SelftestParts extends Omit<ChatParts, 'aliases' | 'vocabulary' | 'memories' | 'incidents'> {
+export interface SelftestParts
+  extends Pick<
+    ChatParts,
+    | 'config'
+    | 'store'
+    | 'judge'
+    | 'registry'
+    | 'clusters'
+    | 'github'
+    | 'people'
+    | 'planning'
+    | 'requests'
+    | 'clock'
+    | 'log'
+  > {
   readonly notices: Notices;
 }
 

@@ -60,8 +60,22 @@ export class OwnedCluster {
     this.#ownership = ownership;
     this.#parts = parts;
     const clusters = new Map([...parts.clusters].filter(([name]) => name === cluster));
-    const clusterParts = { ...parts, clusters, store: ownership.store };
-    this.poller = new Poller({ ...clusterParts, onNews: (_, news) => this.#sendNews(news) });
+    const { config, pbs, nodes, kubernetes, askAddress, ssh, clock, log, onBroken } = parts;
+    const { store } = ownership;
+    const onNews: PollerParts['onNews'] = (_, news) => this.#sendNews(news);
+    this.poller = new Poller({
+      config,
+      clusters,
+      pbs,
+      nodes,
+      kubernetes,
+      askAddress,
+      store,
+      clock,
+      log,
+      onNews,
+      onBroken,
+    });
     const side: RunnerHooks = {
       whyNodeMayBeOn: async (...args) => {
         // Only incidents show that a node was up again, and the leader writes those from our news.
@@ -75,14 +89,19 @@ export class OwnedCluster {
         this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-THREAD_LOG_LINES) }),
     };
     this.runner = new Runner({
-      ...clusterParts,
+      store,
+      clusters,
+      ssh,
+      clock,
+      log,
+      onBroken,
       side,
       cluster,
       isUnchecked: async (id) => !(await this.#hasHeardLeader()) || isRequestUnchecked(parts.store, id),
       absence: () => readAbsence(parts.store),
       whyHeld: (plan) => readWhyHeld(parts.store, plan),
     });
-    this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#handleLetter(letter));
+    this.inbox = new Inbox({ clock, log, onBroken, store: ownership }, (_, letter) => this.#handleLetter(letter));
   }
 
   /** Bots that have run long enough for one to hang are past their start, and a leader that hangs would never answer. */

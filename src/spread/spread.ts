@@ -63,13 +63,13 @@ export class Spread {
 
   /** From now on this bot also reads the letters to the leader. */
   async lead(): Promise<void> {
-    const { leader, clusters } = this.#parts;
+    const { leader, clusters, store, clock, log, onBroken } = this.#parts;
     const news: LeaderSide['news'] = async (cluster, items) => {
       await this.refresh(cluster);
       await leader.news(cluster, items);
     };
     const send = (cluster: string, letter: LetterToOwner) => this.#membership.send(...addressToOwner(cluster, letter));
-    this.#leaderInbox = leaderInbox({ ...this.#parts, leader: { ...leader, news } }, send);
+    this.#leaderInbox = leaderInbox({ store, clock, log, onBroken, leader: { ...leader, news } }, send);
     for (const cluster of clusters.keys()) await send(cluster, { kind: 'new-leader' });
   }
 

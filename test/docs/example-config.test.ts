@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
+import { schedules } from '../../handlers/index.ts';
 import { parseConfig } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { read } from './pages.ts';

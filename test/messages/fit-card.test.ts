@@ -13,7 +13,7 @@ import { makeLog } from '../../src/core/log.ts';
 import { initStepsFor } from '../../src/core/site/init-steps.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
-import { ClusterSetups } from '../../src/messages/cluster-setups.ts';
+import { ClusterSetups, type ClusterSetupsParts } from '../../src/messages/cluster-setups.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 import { failureCard } from '../../src/requests/failures.ts';
 
@@ -21,7 +21,10 @@ import { failureCard } from '../../src/requests/failures.ts';
 
 const registry = makeRegistry(commands, ['home'], sharedOptions);
 
-function watching(answers = true): ClusterSetups {
+function watching(
+  answers = true,
+  seenGuest: ClusterSetupsParts['seenGuest'] = (_cluster, vmid) => ({ node: 'a', type: vmid < 200 ? 'lxc' : 'qemu' }),
+): ClusterSetups {
   const answer = (value: unknown) => async () => {
     if (answers) return value;
     throw new Failed(failure('unavailable', { what: 'Not read', why: 'no answer', next: '', sent: 'no' }));
@@ -34,16 +37,15 @@ function watching(answers = true): ClusterSetups {
     backupJobs: answer([]),
     haSetup: answer({ kind: 'rules', rules: [] }),
   };
-  const setups = new ClusterSetups({
+  return new ClusterSetups({
     config: { readonly: true, clusters: {} },
     clusters: new Map([['home', { reader: () => reader as never }]]),
     ssh: new Map(),
     commands: registry.commands,
     clock: Date,
     log: makeLog('silent'),
+    seenGuest,
   });
-  setups.seenGuest = (_cluster, vmid) => ({ node: 'a', type: vmid < 200 ? 'lxc' : 'qemu' });
-  return setups;
 }
 
 const fit = (more: Partial<CardWithOffers>, setups = watching()) =>
@@ -150,10 +152,9 @@ test.each(['Next: /pve ct destroy 103', 'Then {root}ct destroy vmid:103', 'Snooz
 );
 
 test('a card that cannot be rewritten is shown as it is', async () => {
-  const setups = watching();
-  setups.seenGuest = () => {
+  const setups = watching(undefined, () => {
     throw new Error('broken');
-  };
+  });
   const offers = [buttonFor('ct start 103')];
   expect((await fit({ offers }, setups)).offers).toEqual(offers);
 });

@@ -46,8 +46,8 @@ function deskOf(answer: string, more: Partial<RequestRecord> = {}, answers: obje
         from.includes(request.state) && audit(entries),
       ...answers,
     },
+    onApproved: () => desk.events.push('wakes'),
   } as never);
-  requests.onApproved = () => desk.events.push('wakes');
   const command = { name: 'ct start', action: 'ct.start', risk: 'routine' } as never;
   const submitter = { person: { id: 'alice' } as never, actor: actorOf('alice'), place: PLACE };
   const submit = (plan: Plan = PLAN, extra = {}) =>

@@ -24,14 +24,25 @@ interface Scene {
   readonly stored?: Record<string, object>;
   readonly commands?: Record<string, object>;
   readonly store?: object;
+  readonly onChanged?: () => void;
 }
 
-function deskOf({ request: more, others = [], cluster, verdict = needsClick, stored = {}, commands, store }: Scene) {
+function deskOf({
+  request: more,
+  others = [],
+  cluster,
+  verdict = needsClick,
+  stored = {},
+  commands,
+  store,
+  onChanged,
+}: Scene) {
   const request = sample(more);
   const all = [request, ...others];
   const seen = { verdict, shown: new Map<string, Card>(), keys: [] as string[], places: [] as ChatPlace[] };
   const [clock, offers, errors] = [new JumpingClock(), [] as StoredOffer[], [] as object[]];
   const messages = new RequestMessages({
+    onChanged,
     clock,
     config: { clusters: { off: { zone: 'Asia/Tokyo', alerts, approvals: {}, ...cluster } } },
     registry: { commands: new Map(Object.entries(commands ?? {})) },
@@ -150,11 +161,10 @@ test.each([
 });
 
 test('a request is remembered for as long as its card says that roles are unknown', async () => {
-  const desk = await drawn({ verdict: { ...needsClick, doubt: 'silent' } });
+  let changes = 0;
+  const desk = await drawn({ verdict: { ...needsClick, doubt: 'silent' }, onChanged: () => void changes++ });
   expect([...desk.messages.withUnknownRoles]).toEqual(['r1']);
   desk.verdict = needsClick;
-  let changes = 0;
-  desk.messages.onChanged = () => void changes++;
   await desk.messages.changed('r1');
   expect([desk.messages.withUnknownRoles.size, changes]).toEqual([0, 1]);
 });

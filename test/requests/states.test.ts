@@ -49,8 +49,8 @@ function deskOf({ request, answer = 'allowed', doubtAbout, isReadOnly, wasSentBa
       nameOf: (id: string) => id,
       identify: ({ id }: { id: string }) => ({ doubt: id === doubtAbout ? 'silent' : undefined }),
     },
+    onApproved: () => desk.events.push('wakes'),
   } as never);
-  requests.onApproved = () => desk.events.push('wakes');
   return Object.assign(desk, { requests });
 }
 
