@@ -38,3 +38,8 @@
   no-known-copy, notes-replaced, other-template, password-ends, script-destructive, script-disruptive, shared-number,
   sites-left, sites-unread, starts-at-boot, starts-sshd, stays-off
   ]
+
+0.5.0: [
+  copy-may-not-fit, ha-all-down, ha-arming-unknown, ha-balancer, ha-disarmed, ha-unknown, linked-clone,
+  misses-backup, node-folder, privileged-root, terraform-managed
+  ]

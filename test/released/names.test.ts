@@ -29,7 +29,7 @@ import { makeSqlite } from './opened.ts';
 const released = (file: string) => readFileSync(join(import.meta.dirname, file), 'utf8');
 const names = parse(released('names.yaml'));
 const typed = parse(released('commands.yaml'));
-const later = parse(released('names-0.3.0.yaml'));
+const later = ['0.3.0', '0.5.0'].map((version) => parse(released(`names-${version}.yaml`)));
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-released-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -44,19 +44,22 @@ describe('chat commands', () => {
   const registry = makeRegistry(commands, ['off', 'par'], sharedOptions);
   const read = (text: string) => parseCommandText(text, registry, translateShellHabit, '/pve ');
 
-  test.each([typed.options, later.options].flatMap(Object.entries<string>))('%s takes %s', (name, listed) => {
-    const { options } = registry.commands.get(name)!;
-    const before = listed.split(' ').map((word) => /^(\w*)(!?)=?(.*)$/.exec(word)!.slice(1));
-    for (const [option = '', needed, choices = ''] of before.filter(([option]) => option)) {
-      expect(Object.keys(options)).toContain(option);
-      if (choices) expect(options[option]!.choices).toEqual(expect.arrayContaining(choices.split('|')));
-      if (!needed) expect(isOptionRequired(options[option]!), option).toBe(false);
-    }
-    const needed = before.flatMap(([option, mark]) => (mark ? [option] : []));
-    expect(needed).toEqual(
-      expect.arrayContaining(Object.keys(options).filter((option) => isOptionRequired(options[option]!))),
-    );
-  });
+  test.each([typed.options, ...later.map(({ options }) => options)].flatMap(Object.entries<string>))(
+    '%s takes %s',
+    (name, listed) => {
+      const { options } = registry.commands.get(name)!;
+      const before = listed.split(' ').map((word) => /^(\w*)(!?)=?(.*)$/.exec(word)!.slice(1));
+      for (const [option = '', needed, choices = ''] of before.filter(([option]) => option)) {
+        expect(Object.keys(options)).toContain(option);
+        if (choices) expect(options[option]!.choices).toEqual(expect.arrayContaining(choices.split('|')));
+        if (!needed) expect(isOptionRequired(options[option]!), option).toBe(false);
+      }
+      const needed = before.flatMap(([option, mark]) => (mark ? [option] : []));
+      expect(needed).toEqual(
+        expect.arrayContaining(Object.keys(options).filter((option) => isOptionRequired(options[option]!))),
+      );
+    },
+  );
 
   test.each(Object.entries<string>(typed.typed))('%s means %s', (text, meant) => {
     const parsed = read(text);
@@ -85,7 +88,9 @@ describe('the config', () => {
 
   test('has every setting, of the same type and with the same default', () => {
     const today = settingsOf(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }));
-    for (const [path, text] of [parse(released('settings.yaml')), later.settings].flatMap(Object.entries<string>)) {
+    for (const [path, text] of [parse(released('settings.yaml')), ...later.map(({ settings }) => settings)].flatMap(
+      Object.entries<string>,
+    )) {
       const [types = '', otherwise] = text.split(' = ');
       expect(today.get(path)?.types, path).toEqual(expect.arrayContaining(types.split('|')));
       expect(today.get(path)?.otherwise, path).toBe(otherwise);
