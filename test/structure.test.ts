@@ -29,6 +29,8 @@ const FLOORS: Readonly<Record<string, number>> = {
 };
 /** These join the parts: they alone import adapters, handlers and policies. */
 const KNOWS_ALL = ['main.ts', 'app.ts', 'cli'];
+/** Others import only the files at the top of these, and the formats of pagers, which `init` tries out. */
+const ENGINES = ['chat', 'requests', 'runs', 'incidents'];
 /** These folders of `handlers/` hold what commands share, and no command. */
 const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options', 'vocabulary'];
 
@@ -73,6 +75,8 @@ function objection(file: string, target: string): string | undefined {
     const [from, to] = [FLOORS[room], FLOORS[toRoom]];
     if (from === undefined || to === undefined) return 'has no floor';
     if (isDetector(file) && !isDetector(target) && toRoom !== 'core') return 'leaves the detectors';
+    const isInside = ENGINES.includes(toRoom) && toRest.length > 1 && !target.includes('/pagers/services/');
+    if (isInside && room !== toRoom) return 'passes the entrance';
     return room === toRoom || from > to ? undefined : 'goes up';
   }
   if (top === 'src') return KNOWS_ALL.includes(room) ? undefined : 'leaves src';
