@@ -546,6 +546,8 @@ const discordOf = (
 
 export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*…\nThe answer follows here\./.test(text);
 
+const BUTTONS_OF_REQUESTS = ['Approve', 'Deny', RUN_IT, `${RUN_IT}…`, CANCEL_REQUEST];
+
 export function somebody(
   slack: FakeSlack,
   id: string,
@@ -559,8 +561,13 @@ export function somebody(
   const sees = () => texts().filter((text) => !isWaitingNote(text));
   const withButton = (wanted: string | RegExp, holds = ''): Promise<SlackMessage> => {
     const fits = (label: string) => (typeof wanted === 'string' ? label === wanted : wanted.test(label));
+    const find = () => messages().findLast((one) => labels(one).some(fits) && slack.visibleText(one).includes(holds));
+    const ifHopeless = BUTTONS_OF_REQUESTS.some(fits) ? giveUp?.() : undefined;
+    const explain = ({ message }: Error) => {
+      throw new Error(`${name} never got a button ${wanted} (${message}), but:\n${sees().join('\n----\n')}`);
+    };
     return slack.waitFor(
-      () => messages().findLast((one) => labels(one).some(fits) && slack.visibleText(one).includes(holds)),
+      () => find() ?? ifHopeless?.().then(() => undefined, explain),
       `a button ${wanted} for ${name}`,
     );
   };
@@ -595,7 +602,7 @@ export function somebody(
       .filter(({ blocks }) => asksForDecision(blocks))
       .map((message) => slack.visibleText(message));
   return {
-    ...waitsByWords(reads),
+    ...waitsByWords(reads, (...parts) => waitForCard('a refusal with ', parts, sees, giveUp?.())),
     seesRequest: (...parts) => waitForCard('a waiting request with ', parts, requests, giveUp?.()),
     reads,
     clicks,

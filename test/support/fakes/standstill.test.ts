@@ -25,6 +25,12 @@ test('a wait for a request gives up when the line was refused, and shows the ref
   await expect(world.vera.seesRequest('stop CT 120')).rejects.toThrow(/no request was made.*ct stop/s);
 });
 
+test('waits for a refusal and for the button of a request give up when the line got another answer', async () => {
+  await world.oscar.says('ct stop 999');
+  await expect(world.oscar.seesRefusal()).rejects.toThrow(/no request was made.*999/s);
+  await expect(world.oscar.runsIt()).rejects.toThrow(/no request was made.*999/s);
+});
+
 test('a wait for a state gives up when the request has ended otherwise', async () => {
   await world.oscar.says('ct stop 120');
   await world.oscar.cancels();

@@ -17,7 +17,7 @@ interface StandstillParts {
 }
 
 /**
- * Finds out that a wait for a request is hopeless. Requests come from people, open requests, schedules and selftests,
+ * Finds out that a wait for a request, its button or a refusal is hopeless. Requests come from people, open requests, schedules and selftests,
  * and all four must be at rest. Only the bot's own progress is counted and never time, so a busy machine delays the
  * verdict but cannot change it. In case of doubt there is no verdict, and the wait takes its usual time.
  */
@@ -33,7 +33,7 @@ export class Standstill {
     this.#parts = parts;
   }
 
-  watch({ receiver, schedules, selftests }: Bot): void {
+  watch({ outbox, receiver, schedules, selftests }: Bot): void {
     this.disturb();
     receiver.command = this.#counted(receiver.command.bind(receiver));
     receiver.click = this.#counted(receiver.click.bind(receiver));
@@ -48,7 +48,7 @@ export class Standstill {
       tick();
       if (isInRound) return;
       isInRound = true;
-      void schedules.settled().then(() => {
+      void Promise.all([schedules.settled(), outbox.settled()]).then(() => {
         this.#rounds += 1;
         isInRound = false;
       });
