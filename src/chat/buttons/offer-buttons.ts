@@ -27,6 +27,12 @@ export async function storeOfferButtons(
   return buttonsOfOffers(stored, offers);
 }
 
+/** A refusal offers only what the bot is set up to do at that cluster. */
+export async function storeRefusalButtons(card: CardWithOffers, asked: CommandInvocation, parts: ChatParts) {
+  const { offers = [] } = asked.cluster === undefined ? card : await parts.setups.fit(asked.cluster, card);
+  return storeOfferButtons(offers, asked, parts);
+}
+
 /** Somebody who asked for tonight must not get a change at once by following the advice of a refusal. */
 export function keepingSetTime(
   card: CardWithOffers,

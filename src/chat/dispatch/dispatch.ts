@@ -10,7 +10,7 @@ import { withDeadline } from '../../core/waiting/bystanders.ts';
 import { failureCard } from '../../requests/failures.ts';
 import { readOrRemember } from '../answers/silent-cluster.ts';
 import { withWaitingNote } from '../answers/waiting-note.ts';
-import { FailedWithButtons, keepingSetTime, storeOfferButtons } from '../buttons/offer-buttons.ts';
+import { FailedWithButtons, keepingSetTime, storeRefusalButtons } from '../buttons/offer-buttons.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { assertRolesKnownUnlessStopping } from '../refusals/command-guards.ts';
 import type { RateLimits } from '../refusals/rate-limits.ts';
@@ -95,8 +95,7 @@ export class CommandDispatcher {
       asked.ask.place,
       this.#parts,
     );
-    const fitted = asked.cluster === undefined ? card : await this.#parts.setups.fit(asked.cluster, card);
-    return new FailedWithButtons(failure, await storeOfferButtons(fitted.offers ?? [], asked, this.#parts));
+    return new FailedWithButtons(failure, await storeRefusalButtons(card, asked, this.#parts));
   }
 
   /** Says whether the command was refused because the bot is not set up for it at that cluster. */

@@ -7,7 +7,7 @@ import { formatSetTime } from '../../core/plans/set-time.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
 import { NOT_ALLOWED } from '../../core/text/common-words.ts';
 import { failureCard, notAllowedFailure, verdictDetails } from '../../requests/failures.ts';
-import { keepingSetTime, storeOfferButtons, withActions } from '../buttons/offer-buttons.ts';
+import { keepingSetTime, storeRefusalButtons, withActions } from '../buttons/offer-buttons.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { auditNotRun, type CommandInvocation } from '../dispatch/invocation.ts';
 import { clusterOrBot } from '../targets/choose-cluster.ts';
@@ -63,8 +63,6 @@ export async function replyNotAllowed(
   const card = failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict));
   const later = windowStart ? [offerAt(parsed, windowStart)] : [];
   const forOthers = offerForOthers(verdict.part?.others ?? [], options);
-  const offering = { ...card, offers: [...later, ...forOthers] };
-  const { offers = [] } = asked.cluster === undefined ? offering : await parts.setups.fit(asked.cluster, offering);
-  const buttons = await storeOfferButtons(offers, asked, parts);
+  const buttons = await storeRefusalButtons({ ...card, offers: [...later, ...forOthers] }, asked, parts);
   await ask.reply(withActions(keepingSetTime(card, options, ask.place, parts), buttons));
 }

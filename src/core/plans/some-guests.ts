@@ -1,11 +1,16 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { quoteWord } from '../text/quote-word.ts';
+import type { Plan } from './plan.ts';
 
 /** A guest of a request for several, with the command that it would get alone. */
 export interface GuestWithCommand {
   readonly command: string;
   readonly vmid: number;
 }
+
+/** A plan for one guest has no members, and gives undefined. */
+export const memberGuests = ({ members }: Plan): readonly GuestWithCommand[] | undefined =>
+  members?.flatMap(({ command, target: { vmid } }) => (vmid ? { command, vmid } : []));
 
 /** The same request for only these guests, of which there is at least one. `line` is how it is typed after the root. */
 export function sameRequestFor(

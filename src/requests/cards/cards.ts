@@ -11,7 +11,7 @@ import {
   SCRIPT_IS_BEING_STOPPED,
   STOP_NEEDS_SECOND_PERSON,
 } from '../../core/plans/script-stop.ts';
-import { sameRequestFor } from '../../core/plans/some-guests.ts';
+import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
 import { capitalizeUnlessName } from '../failures.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
@@ -222,7 +222,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   if (note && !denial && endedBy === undefined && state !== 'superseded')
     lines.push(...note.split('\n').map(capitalizeUnlessName));
   lines.push(...(isUnknown ? request.left : ['Nothing was changed.']));
-  const guests = plan.members?.flatMap(({ command, target: { vmid } }) => (vmid ? { command, vmid } : []));
+  const guests = memberGuests(plan);
   const line = guests
     ? sameRequestFor(guests, request.options).line
     : formatCommandLine(request.command, request.options);

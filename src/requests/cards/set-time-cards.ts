@@ -4,7 +4,7 @@ import type { SetTime } from '../../core/plans/plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
-import { sameRequestFor } from '../../core/plans/some-guests.ts';
+import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { CANCEL_REQUEST } from '../../core/text/common-words.ts';
 import { capitalizeUnlessName } from '../failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -40,7 +40,7 @@ export function missedSetTimeCard(request: RequestRecord, at: SetTime, scene: Re
 
 function offersToAskAgain(request: RequestRecord, at: SetTime): CommandOffer[] {
   const { endedAt = 0, plan } = request;
-  const guests = plan.members?.flatMap(({ command, target: { vmid } }) => (vmid ? [{ command, vmid }] : []));
+  const guests = memberGuests(plan);
   const { command, options } = guests ? sameRequestFor(guests, request.options) : request;
   const otherTime = { label: 'Ask for another time', command, options: { ...options, at: '' } };
   if (endedAt < at.epochMs) return [{ label: 'Ask again', command, options }, otherTime];
