@@ -1,9 +1,10 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { isBeingFencedOrRecovered, openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
 import { nodeRows } from '../resources.ts';
 import { type StartedTask, tasksListedSince } from '../task-rows.ts';
 import type { HaServiceRow } from './answers.ts';
-import { type CatchUp, type HaContext, vmidInSid } from './memory.ts';
+import type { CatchUp, HaContext } from './memory.ts';
 import { findPastMoves, type PastMove } from './past-moves.ts';
 import { followPastMove, isSilentForFailover, seeHaServices } from './services.ts';
 import { refineMovesByTasks, TASK_LEAD } from './tasks.ts';
@@ -58,7 +59,7 @@ export function finishCatchUp(context: HaContext): void {
   if (services) {
     const tasksByGuest = Map.groupBy(tasks, ({ id }) => Number(id));
     for (const row of services.toSorted((a, b) => (a.sid < b.sid ? -1 : 1)))
-      catchUpWithService(context, catchUp, row, tasksByGuest.get(vmidInSid(row.sid)) ?? []);
+      catchUpWithService(context, catchUp, row, tasksByGuest.get(vmidOfService(row.sid)) ?? []);
     seeHaServices(context, services);
     memory.currentAt = at;
   }

@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
 import { readFailoverDisks } from './data-loss.ts';
 import { reportHaError } from './errors.ts';
@@ -10,7 +11,6 @@ import {
   type HaServiceMemory,
   isConfirmedRunning,
   servicesWithMove,
-  vmidInSid,
 } from './memory.ts';
 import { findMissingDisks } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
@@ -29,7 +29,8 @@ export function recheckDisks(context: HaContext, sid: string, service: HaService
   if (!isMoving && !isInError) return;
   // Somebody who has moved its config is about to start it.
   if (errorLeftAt !== undefined || (move?.failed && !isInError && move.to !== service.noDisksOn)) return;
-  if (!hasNewError && JSON.stringify(findMissingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
+  if (!hasNewError && JSON.stringify(findMissingDisks(context.memory, vmidOfService(sid), service)) === saidDisks)
+    return;
   if (isMoving && move.kind === 'failover') reportFailover(context, sid, move);
   else if (isInError) reportHaError(context, sid, service, 'goes-on');
   else if (move?.kind === 'relocated') reportHaMove(context, sid, move);
@@ -53,7 +54,7 @@ export function failoverConfigsToAsk(memory: Pick<HaMemory, 'services'>, at: num
   for (const { sid, move } of servicesWithMove(memory)) {
     if (move.kind !== 'failover' || move.disks || at - (move.foundAt ?? move.movedAt) > ASK_CONFIG_FOR) continue;
     if (at - (move.disksAskedAt ?? 0) < ASK_CONFIG_EVERY) continue;
-    endpoints.push(`/nodes/${move.to}/${guestTypeInSid(sid)}/${vmidInSid(sid)}/config`);
+    endpoints.push(`/nodes/${move.to}/${guestTypeInSid(sid)}/${vmidOfService(sid)}/config`);
   }
   return endpoints;
 }

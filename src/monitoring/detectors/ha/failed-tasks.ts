@@ -1,5 +1,6 @@
 import type { Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import {
   failedTaskLogToAsk,
   guestTaskOfLog,
@@ -9,7 +10,7 @@ import {
 } from '../failed-task.ts';
 import { hasTaskEnded, type StartedTask } from '../task-rows.ts';
 import { recheckDisks } from './disk-checks.ts';
-import { type HaContext, type HaMemory, type HaServiceMemory, isConfirmedRunning, vmidInSid } from './memory.ts';
+import { type HaContext, type HaMemory, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
 import { namesMissingDisk } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
 
@@ -23,7 +24,7 @@ export function seeFailedHaTasks(context: HaContext, tasks: readonly StartedTask
   const ended = tasks.filter(hasTaskEnded).sort((a, b) => a.starttime - b.starttime);
   const byGuest = Map.groupBy(ended, ({ id }) => Number(id));
   for (const [sid, service] of Object.entries(context.memory.services)) {
-    const ofGuest = byGuest.get(vmidInSid(sid)) ?? [];
+    const ofGuest = byGuest.get(vmidOfService(sid)) ?? [];
     if (ofGuest.length === 0 && !service.failedStart && !service.failedMove) continue;
     const before = service.failedStart?.error;
     seeStarts(

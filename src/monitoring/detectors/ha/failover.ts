@@ -4,7 +4,7 @@ import type { DataLoss, GuestName } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
-import { haMoveTo } from '../../../core/ha/ha-moves.ts';
+import { haMoveTo, vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { cardText, cardTextParts, mapCardTextWords } from '../../../core/text/card-text.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
@@ -23,7 +23,6 @@ import {
   type NodeMemory,
   type RescueJob,
   sidOfVmid,
-  vmidInSid,
 } from './memory.ts';
 import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from './start-error.ts';
@@ -103,7 +102,7 @@ export function newFailoverMove(
   const node = memory.nodes[from] ?? {};
   const lastSeenAt = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
   const aliveAt = node.open?.diedAt ?? lastSeenAt;
-  const vmid = vmidInSid(sid);
+  const vmid = vmidOfService(sid);
   const dataLoss = estimateDataLoss(memory, vmid, from, to, aliveAt);
   const ordered = node.open?.kind === 'node-shutdown' || node.mode === 'shutdown';
   return {
@@ -137,7 +136,7 @@ export function redirectFailover(context: HaContext, sid: string, move: HaMove, 
   const { memory } = context;
   const { from, startedAt, rescue = [] } = move;
   const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? startedAt) : startedAt;
-  const vmid = vmidInSid(sid);
+  const vmid = vmidOfService(sid);
   move.to = to;
   move.tried.push(to);
   // HA itself takes the disks along, from the copy that it started from.
@@ -175,7 +174,7 @@ function failoverCause(node: NodeMemory, wasShutDown: boolean, aliveAt: number):
 export function refineLossOfMove({ memory }: HaContext, sid: string, move: HaMove): boolean {
   const { disks, to, dataLoss } = move;
   if (!disks || !dataLoss) return false;
-  const hasReplica = findJobOfMove(memory, vmidInSid(sid), move) !== undefined;
+  const hasReplica = findJobOfMove(memory, vmidOfService(sid), move) !== undefined;
   move.dataLoss = refineLossByDisk(dataLoss, disks, to, hasReplica);
   return move.dataLoss !== dataLoss;
 }
@@ -227,7 +226,7 @@ function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, 
     missingDisks: missing,
     memory: ram && { node: move.to, used: ram.used, total: ram.total },
     failback: memory.services[sid]?.failback || undefined,
-    movesBack: haMoveTo(haViewOf(memory), vmidInSid(sid), move.from, move.to).moves === 'will' || undefined,
+    movesBack: haMoveTo(haViewOf(memory), vmidOfService(sid), move.from, move.to).moves === 'will' || undefined,
     note: move.dataLoss?.ifCutOff
       ? 'if the node was only cut off, its guests wrote longer: see dataLoss.ifCutOff'
       : undefined,
@@ -240,14 +239,14 @@ function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, 
 export function takeMissingDisksToReport({ memory }: HaContext, sid: string): MissingDisks | undefined {
   const service = memory.services[sid];
   if (!service) return undefined;
-  const missing = findMissingDisks(memory, vmidInSid(sid), service);
+  const missing = findMissingDisks(memory, vmidOfService(sid), service);
   if (missing) service.saidDisks = JSON.stringify(missing);
   else delete service.saidDisks;
   const { move } = service;
   const best = missing?.copies[0];
   if (!missing || !best || move?.kind !== 'failover') return missing;
   const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? move.startedAt) : move.startedAt;
-  const ofReplica = estimateDataLoss(memory, vmidInSid(sid), move.from, best.node, aliveAt);
+  const ofReplica = estimateDataLoss(memory, vmidOfService(sid), move.from, best.node, aliveAt);
   const lacksDisk = move.disks?.some(({ shared, leftOut, storage }) => storage && leftOut && !shared);
   if (!ofReplica.seconds || lacksDisk) return missing;
   return { ...missing, lossFromCopy: { ...ofReplica, isForecast: true } };

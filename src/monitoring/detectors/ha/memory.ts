@@ -1,6 +1,7 @@
 import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/alerts/news.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import type { EndangeredCopy } from '../../../core/ha/endangered-copy.ts';
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailedTask } from '../failed-task.ts';
 import type { StartedTask } from '../task-rows.ts';
@@ -355,8 +356,6 @@ export interface HaContext {
 }
 
 /** A sid is the id of an HA service, such as `ct:103` or `vm:200`. */
-export const vmidInSid = (sid: string): number => Number(sid.slice('ct:'.length));
-
 export const sidOfVmid = ({ services }: Pick<HaMemory, 'services'>, vmid: number): string =>
   services[`vm:${vmid}`] ? `vm:${vmid}` : `ct:${vmid}`;
 
@@ -364,7 +363,7 @@ export const guestTypeInSid = (sid: string): 'lxc' | 'qemu' => (sid.startsWith('
 
 /** Returns the guest of a service, with its name as far as that is known. */
 export function guestOfSid(sid: string, world: Readonly<DetectorWorld>): GuestName {
-  const vmid = vmidInSid(sid);
+  const vmid = vmidOfService(sid);
   return { vmid, type: guestTypeInSid(sid), name: world.guests[vmid]?.name, sid };
 }
 

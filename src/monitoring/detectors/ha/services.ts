@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { reportBackFromMaintenance } from '../nodes/back.ts';
 import { memberMemory } from '../nodes/evidence.ts';
@@ -17,7 +18,6 @@ import {
   type NodeMemory,
   type NodeOutageMemory,
   secondsSinceSignOfLife,
-  vmidInSid,
 } from './memory.ts';
 import { findMissingDisks } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
@@ -151,7 +151,7 @@ function startFailover(context: HaContext, row: HaServiceRow, service: HaService
   const { memory, at } = context;
   const unfinished = unfinishedFailoverOf(service);
   // This node never had the guest's data, so its losses are still those of the first outage.
-  if (unfinished && findMissingDisks(memory, vmidInSid(row.sid), service)) {
+  if (unfinished && findMissingDisks(memory, vmidOfService(row.sid), service)) {
     recordFencing(context, service.node, at);
     redirectFailover(context, row.sid, unfinished, row.node);
     return;

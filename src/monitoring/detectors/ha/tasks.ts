@@ -1,8 +1,9 @@
+import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
 import { isGuestStart, readStartedTasks, type StartedTask, taskSucceededAt } from '../task-rows.ts';
 import { seeFailedHaTasks } from './failed-tasks.ts';
-import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';
+import { type HaContext, type HaMemory, type HaMove, servicesWithMove } from './memory.ts';
 import { reportHaMove } from './move-news.ts';
 import { findPastMoves } from './past-moves.ts';
 import { recordFailover } from './services.ts';
@@ -48,7 +49,7 @@ export function refineMovesByTasks(context: HaContext, tasks: readonly StartedTa
   const moving = servicesWithMove(context.memory);
   const undecided = moving.filter(({ move }) => move.kind === 'undecided');
   for (const { sid, move } of moving) {
-    const guestTasks = tasks.filter(({ id }) => id === String(vmidInSid(sid)));
+    const guestTasks = tasks.filter(({ id }) => id === String(vmidOfService(sid)));
     if (move.kind === 'undecided') decideKind(context, sid, move, guestTasks);
     else if (refineMove(move, guestTasks) && move.endedAt !== undefined) reportHaMove(context, sid, move);
   }
