@@ -26,7 +26,7 @@ import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
 import { GithubWebPages } from './web-pages.ts';
 
 export { type CachedLogin, cachedLoginSchema, type LoginCache } from './cache.ts';
-export { diffSshKeys, type KeyDiff, parseSshKey, type RefusedSshKey, type SshKey } from './keys.ts';
+export { parseSshKey, type RefusedSshKey, type SshKey } from './keys.ts';
 export { checkGithubLogin } from './urls.ts';
 
 /** An event for the log. It never holds the token. */

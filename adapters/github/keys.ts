@@ -100,25 +100,6 @@ export function applyKeyRules(offer: ParsedKeyList, rules: KeyRules = {}): Check
   return { keys, refused: [...refused, ...offer.broken] };
 }
 
-export interface KeyDiff {
-  readonly added: readonly SshKey[];
-  readonly removed: readonly SshKey[];
-  readonly same: readonly SshKey[];
-}
-
-/** What became of a person's keys, by fingerprint. Order and repeats do not matter; `same` is as in `after`. */
-export function diffSshKeys(before: readonly SshKey[], after: readonly SshKey[]): KeyDiff {
-  const oldKeys = byFingerprint(before);
-  const newKeys = byFingerprint(after);
-  return {
-    added: [...newKeys.values()].filter((key) => !oldKeys.has(key.fingerprint)),
-    removed: [...oldKeys.values()].filter((key) => !newKeys.has(key.fingerprint)),
-    same: [...newKeys.values()].filter((key) => oldKeys.has(key.fingerprint)),
-  };
-}
-
-const byFingerprint = (keys: readonly SshKey[]) => new Map(keys.map((key) => [key.fingerprint, key]));
-
 /**
  * Node forgives stray characters, missing padding and left-over bits; sshd does not, and a key must have one spelling.
  */

@@ -1,12 +1,6 @@
 import { fail } from '../core/failure.ts';
 import { parseIpAddress } from '../core/network/ip-addresses.ts';
 
-/** What somebody typed, cut into bare words and `name:value` pairs. */
-export interface CommandWords {
-  readonly bare: readonly string[];
-  readonly named: ReadonlyMap<string, string>;
-}
-
 /** A word or `name:value`, and where it stands in the text. */
 export interface CommandToken {
   /** The name of the option, in lower case. A bare word has none. */
@@ -157,20 +151,4 @@ export function assertQuoteClosed(token: CommandToken, text: string): void {
 
 export function failOptionGivenTwice(name: string): never {
   return fail('bad-input', { what: `Not run: ${name}: is given twice`, why: '', next: `keep one ${name}:` });
-}
-
-/**
- * Cuts `ct create hostname:robotoff note:"two words"` without knowing the command. Throws Failed on an open quote, a
- * repeated name and text over 4,000 characters.
- */
-export function splitCommandWords(text: string): CommandWords {
-  const bare: string[] = [];
-  const named = new Map<string, string>();
-  for (const token of tokenizeCommand(text)) {
-    assertQuoteClosed(token, text);
-    if (token.name === undefined) bare.push(token.value);
-    else if (named.has(token.name)) failOptionGivenTwice(token.name);
-    else named.set(token.name, token.value);
-  }
-  return { bare, named };
 }

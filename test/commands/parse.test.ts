@@ -13,10 +13,10 @@ import {
   parseStructuredCommand,
 } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { splitCommandWords } from '../../src/commands/tokens.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { failureNow } from '../support/fakes/failures.ts';
+import { splitCommandWords } from '../support/views/command-words.ts';
 
 const ROOT = '/pve ';
 const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);

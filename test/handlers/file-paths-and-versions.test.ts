@@ -21,9 +21,9 @@ import {
   splitPath,
   typedPath,
 } from '../../handlers/guest/file-paths.ts';
-import { splitCommandWords } from '../../src/commands/tokens.ts';
 import type { FileVersion } from '../../src/core/node-program/nodes.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { splitCommandWords } from '../support/views/command-words.ts';
 
 /** The parts that versions of files are shown with: paths, folding, names of contents, differences. */
 

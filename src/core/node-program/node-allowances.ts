@@ -7,11 +7,7 @@ import { MINUTE } from '../basics/time-units.ts';
 
 /** A request to a node ends after an hour, and ending a script that hangs takes a little time too. */
 export const MAX_SCRIPT_SECONDS = 55 * MINUTE;
-export const MAX_SCRIPT_ARGUMENTS = 20;
 export const MAX_UNIT_LOG_LINES = 200;
-
-/** The name of a script, and of each of its arguments. */
-export const ALLOWANCE_NAME = /^([a-z][a-z0-9_-]{0,63})$/;
 
 /** No value is empty, begins with a dash or holds a control character, whatever an entry says. */
 const PLAIN_ARGUMENT = /^(?!-)[^\p{Cc}\u2028\u2029]{1,256}$/u;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { diffSshKeys, parseSshKey, type RefusedSshKey, type SshKey } from '../../../adapters/github/index.ts';
+import { parseSshKey, type RefusedSshKey, type SshKey } from '../../../adapters/github/index.ts';
 import { applyKeyRules, parseKeyList } from '../../../adapters/github/keys.ts';
 import {
   dss,
@@ -188,30 +188,6 @@ describe('judging an offer', () => {
     );
     expect(keys.map((key) => key.line)).toEqual([ed25519('a'), ed25519('b')]);
     expect(refused).toEqual([]);
-  });
-});
-
-describe('the difference between two sets of keys', () => {
-  const [a, b, c] = ['a', 'b', 'c'].map((seed) => good(ed25519(seed))) as [SshKey, SshKey, SshKey];
-
-  test('it tells added, removed and kept keys apart, in any order and with repeats', () => {
-    expect(diffSshKeys([a, b, b], [c, b, c])).toEqual({ added: [c], removed: [a], same: [b] });
-    expect(diffSshKeys([], [a])).toEqual({ added: [a], removed: [], same: [] });
-    expect(diffSshKeys([a], [])).toEqual({ added: [], removed: [a], same: [] });
-  });
-
-  test('what was added one way was removed the other way, and nothing is lost', () => {
-    const pool = fc.subarray(['a', 'b', 'c', 'd', 'e', 'f'].map((seed) => good(ed25519(seed))));
-    fc.assert(
-      fc.property(pool, pool, (before, after) => {
-        const there = diffSshKeys(before, after);
-        const back = diffSshKeys(after, before);
-        const prints = (keys: readonly SshKey[]) => keys.map((key) => key.fingerprint).sort();
-        expect(prints(there.added)).toEqual(prints(back.removed));
-        expect(prints([...there.added, ...there.same])).toEqual(prints(after));
-        expect(prints([...there.removed, ...there.same])).toEqual(prints(before));
-      }),
-    );
   });
 });
 

@@ -3,7 +3,6 @@ import { afterEach, expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/simulator/index.ts';
 import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
-import { ALLOWANCE_NAME } from '../../../src/core/node-program/node-allowances.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 let world: World;
@@ -58,7 +57,11 @@ test('the script runs once the agent answers and cloud-init has ended', async ()
   const listed = wantedAllowances(world.config, 'off').siteScripts;
   expect(new Set(listed.map(({ name }) => name)).size).toBe(4);
   for (const entry of listed)
-    expect(entry).toMatchObject({ name: expect.stringMatching(ALLOWANCE_NAME), guests: ['300-399'], nodes: [] });
+    expect(entry).toMatchObject({
+      name: expect.stringMatching(/^[a-z][a-z0-9_-]{0,63}$/),
+      guests: ['300-399'],
+      nodes: [],
+    });
 });
 
 test.each([
