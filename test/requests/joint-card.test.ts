@@ -84,7 +84,7 @@ test.each<[string, Record<string, string>, string[]]>([
     ['101 db: Tags: db', '102 web: Tags: web'],
   ],
   ['a guest without a name', { '': '101 stops.', 'a.b': 'a.b stops.' }, ['Each guest stops.']],
-  ['words that name no guest', { a: 'This guest stops.', b: 'This guest stops.' }, ['This guest stops.']],
+  ['words that name no guest', { a: 'This guest stops.', b: 'This guest stops.' }, ['Each guest stops.']],
   ['different sentences', { a: 'a stops.', b: 'CT 102 b runs.' }, ['101 a stops.', 'CT 102 b runs.']],
   [
     'a number that ends like their own',
