@@ -10,7 +10,7 @@ import { readStoredNews } from '../../src/core/alerts/stored-news.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { agePart, guestPart, quoted } from '../../src/core/text/parts.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { groupCard } from '../../src/incidents/cards/group-card.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { buildPagerMessage } from '../../src/incidents/pagers/message.ts';

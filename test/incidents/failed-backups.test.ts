@@ -4,7 +4,7 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { guestPart } from '../../src/core/text/parts.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { drawnCard, withWording } from '../support/fakes/wording.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { bold } from '../../src/core/text/parts.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
 import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
 

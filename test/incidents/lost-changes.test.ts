@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../src/incidents/cards/card.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
 import { threadLineHash } from '../../src/incidents/cards/thread-cards.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';

@@ -1,7 +1,7 @@
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import { cardTextAsString, cardTextParts } from '../../src/core/text/card-text.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../src/incidents/cards/card.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';

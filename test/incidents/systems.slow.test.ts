@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
-import { incidentOffers } from '../../src/incidents/cards/fix-offers.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';

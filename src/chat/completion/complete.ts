@@ -27,8 +27,8 @@ import {
 } from './across-clusters.ts';
 import { suggestBackups } from './backups.ts';
 import { completeLastTerm, groupChoices } from './guest-list.ts';
-import { narrowSuggestions } from './narrow-suggestions.ts';
 import { PathCompleter, type ReadableContainer } from './paths.ts';
+import { narrowSuggestions } from './workable-values.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
 const READER_LIFETIME_MS = toMs(5);
