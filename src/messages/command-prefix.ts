@@ -1,13 +1,14 @@
-import type { Card, CardText, CardTextPart } from '../core/chat/card.ts';
+import type { Card, CardLink, CardText, CardTextPart } from '../core/chat/card.ts';
 import type { Chat, ChatPlace, IncomingCommand } from '../core/chat/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/chat/platforms.ts';
 import type { CardReaders } from '../core/store/store.ts';
-import { cardTextAsString, cardTextParts, mapCardTextWords } from '../core/text/card-text.ts';
+import { cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
 import { withTableDetails } from '../core/text/table.ts';
-import { type FindCommand, withCommandsAsCode } from './commands-as-code.ts';
+import { readDecisionFooter } from './decision-footer.ts';
 import type { FoldDetails } from './details.ts';
-import { type FindLink, withLinks } from './links.ts';
+import type { FindLink } from './links.ts';
+import { type FindCommand, markCommands } from './stored-commands.ts';
 
 /**
  * Texts name commands as `{root}ct list`. What people type before it differs by platform, and most texts are written
@@ -30,118 +31,115 @@ const PERSON_ID = new RegExp(`(\\bperson:|,|(?<![\\w:]))(${ACCOUNTS.join('|')})`
 /** One card makes at most so many calls to a platform. */
 const MAX_LOOKUPS = 20;
 
-/** Records may name people whom the bot has never met, so their names are asked for first. */
-async function cardWithNames(card: Card, root: string, names: PersonNames): Promise<Card> {
+const SEPARATOR = ' · ';
+
+/** A step whose part is missing is left out. */
+interface OutgoingParts {
+  readonly names?: () => PersonNames;
+  readonly findLink?: FindLink;
+  /** Without it, nothing is set as code. */
+  readonly findCommand?: FindCommand;
+  readonly nameOptions?: (command: string) => string;
+  /** Writes the commands that a text names as they must be typed in this chat. */
+  readonly spell?: (text: string) => string;
+  readonly fold?: FoldDetails;
+}
+
+interface Rewriting extends Pick<OutgoingParts, 'findCommand' | 'nameOptions' | 'spell'> {
+  readonly withNames?: (text: string) => string;
+  /** Gets each link of the new card, to fill in its address. */
+  readonly onLink?: (link: CardLink) => void;
+}
+
+const same = (text: string) => text;
+
+/** Rewrites each text of a card for one chat. */
+export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = {}): Card {
+  const { findCommand, nameOptions = same, spell = same, withNames = same, onLink } = rewriting;
+  const mark = (text: CardText) => (findCommand ? markCommands(text, root, findCommand) : text);
+  const fill = (words: string) => withNames(withRoot(words, root));
+  const write = (words: string) => spell(fill(words));
+  const writePart = (part: CardTextPart): CardTextPart => {
+    if (typeof part === 'string') return write(part);
+    if ('at' in part) return part;
+    const written = { ...part, says: 'isCode' in part ? spell(nameOptions(fill(part.says))) : write(part.says) };
+    if ('to' in written) onLink?.(written);
+    return written;
+  };
+  const writeText = (text: CardText) => {
+    const parts = cardTextParts(mark(text)).map((part) => asDrawn(part, findCommand !== undefined));
+    const drawn = joinText(parts, '');
+    return typeof drawn === 'string' ? write(drawn) : drawn.map(writePart);
+  };
+
+  const { actions, code, details, facts, footer, hints = [], lines, progress, table, wholePlan } = card;
+  const sent = { ...card, title: write(card.title) };
+  if (lines) sent.lines = lines.map(writeText);
+  if (details) sent.details = details.map(writeText);
+  if (facts) sent.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: writeText(value) }));
+  if (table) sent.table = { ...table, rows: table.rows.map((row) => row.map((cell) => spell(withNames(cell)))) };
+  // A block may quote a file, so it is changed only if it is one line that begins with a command.
+  if (code) sent.code = code.map((block) => (block.startsWith(root) && !block.includes('\n') ? spell(block) : block));
+  if (actions) sent.actions = actions.map((button) => ({ ...button, label: withNames(button.label) }));
+  if (progress) sent.progress = { ...progress, says: write(progress.says) };
+  if (card.threadName) sent.threadName = fill(card.threadName);
+  if (wholePlan) sent.wholePlan = { ...wholePlan, command: spell(nameOptions(wholePlan.command)) };
+
+  const notes = footer ? footer.split(SEPARATOR) : [];
+  // A start reads the footer of a decision back, and people choose the names in it themselves.
+  const withCode = footer && readDecisionFooter(footer) ? [] : notes.filter((note) => mark(note) !== note);
+  const tips = findCommand ? [...withCode, ...hints] : [];
+  const foot = [...notes, ...hints].filter((text) => !tips.includes(text)).map(cardTextAsString);
+  if (footer || foot.length > 0) sent.footer = write(foot.join(SEPARATOR)) || undefined;
+  return tips.length === 0 ? sent : { ...sent, hints: [], tip: joinText(tips.map(writeText), SEPARATOR) };
+}
+
+/** Platforms draw only times, links, code and bold in a way of their own, and escape the words between them as a whole. */
+function asDrawn(part: CardTextPart, drawsCode: boolean): CardTextPart {
+  if (typeof part === 'string' || 'at' in part || 'to' in part || 'isPlanFile' in part) return part;
+  if (drawsCode && 'isCode' in part) return part;
+  return part.isBold ? bold(part.says) : part.says;
+}
+
+type Channel = Pick<ChatPlace, 'platform' | 'channel'>;
+
+/** Adds what has to be looked up: the names of people, and the address that each link has for this reader. */
+async function cardForReader(card: Card, root: string, reader: Channel, parts: OutgoingParts): Promise<Card> {
+  const names = parts.names?.() ?? NO_NAMES;
   const unknown = new Set<string>();
   const writePerson = (_match: string, before: string, id: string) => {
     const name = names.nameOf(id);
     if (name === id) unknown.add(id);
     return before === '' ? name : `${before}${names.handleOf(id)}`;
   };
-  const filled = cardWithPrefix(card, root, writePerson);
-  if (unknown.size === 0) return filled;
-  await Promise.all([...unknown].slice(0, MAX_LOOKUPS).map((id) => names.learnName(id)));
-  return cardWithPrefix(card, root, writePerson);
+  // A table may have thousands of cells, and few hold an id.
+  const withNames = (text: string) => (text.includes(':') ? text.replace(PERSON_ID, writePerson) : text);
+  let links: CardLink[] = [];
+  const rewriting = { ...parts, withNames, onLink: (link: CardLink) => links.push(link) };
+  let sent = cardWithPrefix(card, root, rewriting);
+  // Records may name people whom the bot has never met. Only such a card is written twice.
+  if (unknown.size > 0) {
+    await Promise.all([...unknown].slice(0, MAX_LOOKUPS).map((id) => names.learnName(id)));
+    links = [];
+    sent = cardWithPrefix(card, root, rewriting);
+  }
+  await Promise.all(links.map(async (link) => Object.assign(link, { url: await parts.findLink?.(link.to, reader) })));
+  return sent;
 }
-
-type WritePerson = (match: string, before: string, id: string) => string;
-
-/** Platforms draw only times, links and bold in a way of their own, and escape the words between them as a whole. */
-function asDrawn(part: CardTextPart): CardTextPart {
-  if (typeof part === 'string' || 'at' in part || 'to' in part || 'isCode' in part || 'isPlanFile' in part) return part;
-  return part.isBold ? bold(part.says) : part.says;
-}
-
-/** Fills in the command prefix and the names of people. Blocks of code stay as they are, since they quote files. */
-export function cardWithPrefix(card: Card, root: string, writePerson: WritePerson = (match) => match): Card {
-  const withNames = (text: string) => {
-    // A table may have thousands of cells, and few hold an id.
-    if (!text.includes(':')) return text;
-    return text.replace(PERSON_ID, writePerson);
-  };
-  const fill = (text: string) => withNames(withRoot(text, root));
-  const fillText = (text: CardText) => mapCardTextWords(joinText(cardTextParts(text).map(asDrawn), ''), fill);
-
-  const { actions, details, facts, footer, hints = [], lines, progress, table, title } = card;
-  const filled = { ...card, title: fill(title) };
-  if (table) filled.table = { ...table, rows: table.rows.map((row) => row.map(withNames)) };
-  if (actions) filled.actions = actions.map((button) => ({ ...button, label: withNames(button.label) }));
-  if (lines) filled.lines = lines.map(fillText);
-  if (facts) filled.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: fillText(value) }));
-  if (progress) filled.progress = { ...progress, says: fill(progress.says) };
-  if (card.threadName) filled.threadName = fill(card.threadName);
-  if (details) filled.details = details.map(fillText);
-  if (card.tip) filled.tip = fillText(card.tip);
-  const foot = [footer ?? '', ...hints.map(cardTextAsString)].filter((text) => text !== '');
-  if (foot.length > 0) filled.footer = fill(foot.join(' · '));
-  return filled;
-}
-
-/** Writes the commands that a text names as they must be typed in a chat. */
-export type SpellCommands = (text: string) => string;
-
-/** A block of code may quote a file, so it is changed only if it is one line that begins with a command. */
-function cardWithSpelling(card: Card, root: string, spell: SpellCommands): Card {
-  const spellText = (text: CardText) => mapCardTextWords(text, spell);
-  const isCommandLine = (block: string) => block.startsWith(root) && !block.includes('\n');
-  const { code, details, facts, footer, lines, progress, table, title } = card;
-  const spelled = { ...card, title: spell(title) };
-  if (lines) spelled.lines = lines.map(spellText);
-  if (facts) spelled.facts = facts.map((fact) => ({ ...fact, value: spellText(fact.value) }));
-  if (table) spelled.table = { ...table, rows: table.rows.map((row) => row.map(spell)) };
-  if (code) spelled.code = code.map((block) => (isCommandLine(block) ? spell(block) : block));
-  if (progress) spelled.progress = { ...progress, says: spell(progress.says) };
-  if (details) spelled.details = details.map(spellText);
-  if (footer) spelled.footer = spell(footer);
-  if (card.tip) spelled.tip = spellText(card.tip);
-  if (card.wholePlan) spelled.wholePlan = { ...card.wholePlan, command: spell(card.wholePlan.command) };
-  return spelled;
-}
-
-function withCodeRewritten(card: Card, rewrite: SpellCommands): Card {
-  const inPart = (part: CardTextPart) =>
-    typeof part === 'object' && 'isCode' in part ? { ...part, says: rewrite(part.says) } : part;
-  const inText = (text: CardText): CardText => (typeof text === 'string' ? text : cardTextParts(text).map(inPart));
-  return {
-    ...card,
-    lines: card.lines?.map(inText),
-    facts: card.facts?.map((fact) => ({ ...fact, value: inText(fact.value) })),
-    details: card.details?.map(inText),
-    tip: card.tip && inText(card.tip),
-    wholePlan: card.wholePlan && { ...card.wholePlan, command: rewrite(card.wholePlan.command) },
-  };
-}
-
-/** A step whose part is missing is left out. */
-interface OutgoingParts {
-  readonly names?: () => PersonNames;
-  readonly findLink?: FindLink;
-  readonly findCommand?: FindCommand;
-  readonly nameOptions?: SpellCommands;
-  readonly spell?: SpellCommands;
-  readonly fold?: FoldDetails;
-}
-
-type Channel = Pick<ChatPlace, 'platform' | 'channel'>;
 
 /**
  * Wraps a chat, so that every card gets its commands with their prefix and as code, the names of people, the addresses of
  * its links, and its button Details.
  */
 export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): Chat {
-  const { names = () => NO_NAMES, findLink, findCommand, nameOptions, spell, fold } = parts;
   const prepare = async (
     written: Card,
     { platform, channel }: Channel,
     to: { account?: string; message?: string } = {},
   ) => {
-    let card = findCommand ? withCommandsAsCode(written, root, findCommand) : written;
-    card = await cardWithNames(card, root, names());
-    if (nameOptions) card = withCodeRewritten(card, nameOptions);
-    if (spell) card = cardWithSpelling(card, root, spell);
-    if (findLink) card = await withLinks(card, { platform, channel }, findLink);
+    const card = await cardForReader(written, root, { platform, channel }, parts);
     const readers: CardReaders = { platform, channel: card.private ? undefined : channel, account: to.account };
-    return fold ? fold(withTableDetails(card), readers, to.message) : card;
+    return parts.fold ? parts.fold(withTableDetails(card), readers, to.message) : card;
   };
   const withPreparedReplies = <T extends Pick<IncomingCommand, 'actor' | 'place' | 'reply'>>(ask: T): T => ({
     ...ask,

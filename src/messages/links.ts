@@ -1,5 +1,5 @@
 import type { Config } from '../config/schema.ts';
-import type { Card, CardFact, CardLink, CardText } from '../core/chat/card.ts';
+import type { CardLink } from '../core/chat/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
 import type { Store } from '../core/store/store.ts';
@@ -56,29 +56,3 @@ function canOpen(posted: PostedMessage, reader: Reader): boolean {
   if (isDirectMessage(posted)) return placeKey(posted) === placeKey(reader);
   return PLATFORMS[posted.platform].hasPublicLinks || posted.platform === reader.platform;
 }
-
-/** Gives each link of the card the address that it has for this reader. */
-export async function withLinks(card: Card, reader: Reader, findLink: FindLink): Promise<Card> {
-  const { details, facts, lines } = card;
-  const texts = [...(lines ?? []), ...(details ?? []), ...(facts ?? []).map(({ value }) => value)];
-  if (!texts.some(hasLink)) return card;
-
-  const resolveText = async (text: CardText): Promise<CardText> => {
-    if (typeof text === 'string') return text;
-    const parts = text.map(async (part) => {
-      if (typeof part === 'string' || !('to' in part)) return part;
-      return { says: part.says, to: part.to, url: await findLink(part.to, reader) };
-    });
-    return Promise.all(parts);
-  };
-  const resolveFact = async ({ label, value }: CardFact) => ({ label, value: await resolveText(value) });
-
-  const linked = { ...card };
-  if (lines) linked.lines = await Promise.all(lines.map(resolveText));
-  if (details) linked.details = await Promise.all(details.map(resolveText));
-  if (facts) linked.facts = await Promise.all(facts.map(resolveFact));
-  return linked;
-}
-
-const hasLink = (text: CardText): boolean =>
-  typeof text !== 'string' && text.some((part) => typeof part !== 'string' && 'to' in part);

@@ -8,7 +8,6 @@ import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
 import { sharedReportCard } from '../../src/incidents/daily-report/shared.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
-import { withLinks } from '../../src/messages/links.ts';
 
 const NOW = Date.UTC(2027, 0, 12, 8);
 
@@ -62,7 +61,7 @@ test('on a bad morning Discord cuts nothing, and what finds no room is attached'
   );
   const card = sharedReportCard([scene('calm'), ...troubled]);
   const url = `https://discord.com/channels/${Array(3).fill('1'.repeat(19)).join('/')}`;
-  const linked = await withLinks(cardWithPrefix(card, '/'), { platform: 'discord', channel: '' }, async () => url);
+  const linked = cardWithPrefix(card, '/', { onLink: (link) => Object.assign(link, { url }) });
   const { description = '' } = renderEmbedMessage(linked).embeds[0]!;
   expect(description.split('\n')).toHaveLength(card.lines!.length);
   expect(description).toContain('No open problems: calm');

@@ -7,14 +7,13 @@ import type { Card, CardText } from '../../src/core/chat/card.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
-import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
 
 const byName = new Map(commands.map((command) => [command.name, command]));
 const shortForms = makeShortForms(byName);
 const find = (name: string) => byName.get(name) ?? shortForms.get(name);
 
 const marked = (card: Partial<Card>, root: string) =>
-  cardWithPrefix(withCommandsAsCode({ title: 'Title', tone: 'plain', ...card }, root, find), root);
+  cardWithPrefix({ title: 'Title', tone: 'plain', ...card }, root, { findCommand: find });
 const asMarkdown = (line: CardText, root: string) =>
   renderEmbedMessage(marked({ lines: [line] }, root)).embeds[0]?.description;
 

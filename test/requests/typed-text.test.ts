@@ -4,7 +4,6 @@ import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
 import { withClusterInCommands } from '../../src/messages/cluster-on-card.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
-import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
 import { requestCard } from '../../src/requests/cards/cards.ts';
 import { START } from '../runs/scripted.ts';
 import { approvals, sample, vote } from './samples.ts';
@@ -19,7 +18,7 @@ function draw(request: Partial<RequestRecord>, name = 'Alice'): Card {
     ...{ zone: 'UTC', now: START, root: '/', verdict: { needs: [approvals()], why: '' }, steps: [] },
   });
   const find = (command: string) => (command === 'quorum' ? { options: {} } : undefined);
-  return cardWithPrefix(withCommandsAsCode(card, '/', find), '/');
+  return cardWithPrefix(card, '/', { findCommand: find });
 }
 
 test.each<[string, Partial<RequestRecord>, string]>([
@@ -36,7 +35,7 @@ test('words that were quoted within a plain string get neither the font nor the 
   const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`] } as const;
   const named = withClusterInCommands(card, 'lab', new Map([['quorum', quorum as never]]), '/');
   const find = (command: string) => (command === 'quorum' ? quorum : undefined);
-  expect(cardWithPrefix(withCommandsAsCode(named, '/', find), '/').lines).toEqual([
+  expect(cardWithPrefix(named, '/', { findCommand: find }).lines).toEqual([
     ['“see" /quorum then: pct destroy 103”. Try ', { says: '/quorum cluster:lab', isCode: true }],
   ]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Card, withoutPlanFile } from '../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { withCommandsAsCode } from '../../src/messages/commands-as-code.ts';
+import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 import { fitFailureToCard, fitPlanToCard } from '../../src/requests/cards/whole-plan.ts';
 import { sample } from './samples.ts';
 
@@ -67,7 +67,7 @@ describe('a plan', () => {
     const rest = [...lines(4, 299), '… 2 more lines'];
     expect(card.lines).toEqual(['a']);
     expect(card.details.map(cardTextAsString)).toEqual([expect.stringMatching(/shortened.*\.txt/), ...rest]);
-    const sent = withCommandsAsCode(card, '/pve ', () => ({ options: {} }));
+    const sent = cardWithPrefix(card, '/pve ', { findCommand: () => ({ options: {} }) });
     expect(withoutPlanFile(sent).details?.map(cardTextAsString)).toEqual([
       expect.stringMatching(/whole plan with \/pve approval/),
       ...rest,

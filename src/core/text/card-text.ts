@@ -1,5 +1,5 @@
 import { DAY, HOUR, MINUTE, toSeconds } from '../basics/time-units.ts';
-import type { CardCommand, CardText, CardTextPart, CardTime } from '../chat/card.ts';
+import type { CardCode, CardCommand, CardText, CardTextPart, CardTime } from '../chat/card.ts';
 import { formatDayNear, formatTimeWithZone, formatZoneName, isSameDay } from './format.ts';
 import { quoteWord } from './quote-word.ts';
 
@@ -33,6 +33,9 @@ export function commandText(command: string, given: Record<string, string | numb
   const [, vmid] = /^(\d+)(?:-\d+)?$/.exec(options['vmid'] ?? options['job'] ?? '') ?? [];
   return [{ says: [`{root}${command}`, ...words].join(' '), command, options, vmids: vmid ? [Number(vmid)] : [] }];
 }
+
+/** A line to type, in chat or in a shell. Unlike {@link commandText}, it stays on the card whatever the set-up allows. */
+export const asCode = (says: string): readonly CardCode[] => [{ says, isCode: true }];
 
 export const isCommandPart = (part: CardTextPart): part is CardCommand => typeof part !== 'string' && 'command' in part;
 

@@ -1,39 +1,17 @@
-import type { Card, CardCode, CardText, CardTextPart } from '../core/chat/card.ts';
+import type { CardText, CardTextPart } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
-import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { asCode, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { isQuote, joinText, splitAtQuotes } from '../core/text/parts.ts';
-import { readDecisionFooter } from './decision-footer.ts';
 
 /**
- * Sets the commands on a card as code, so that people see where each ends. Failures, stored plans and notes are plain
- * strings, so a command is also recognised within a sentence. This changes only the font, and never a word.
+ * Plans, notes and failures are stored as plain strings, so where a command in them ends has to be guessed. That changes
+ * only the font, and never a word. Other texts use `asCode` or `commandText`.
  */
 
 export type FindCommand = (name: string) => Pick<Command, 'options' | 'positional' | 'shortFor'> | undefined;
 
-const SEPARATOR = ' · ';
-
-export function withCommandsAsCode(card: Card, root: string, find: FindCommand): Card {
-  const mark = (text: CardText) => markCommands(text, root, find);
-  const { details, facts, footer, hints = [], lines } = card;
-  // A start reads the footer of a decision back, and people choose the names in it themselves.
-  const notes = footer && readDecisionFooter(footer) ? [footer] : (footer?.split(SEPARATOR) ?? []).map(mark);
-  const tips = [...notes.filter((note) => typeof note !== 'string'), ...hints.map(mark)];
-  const marked = {
-    ...card,
-    lines: lines?.map(mark),
-    facts: facts?.map((fact) => ({ ...fact, value: mark(fact.value) })),
-    details: details?.map(mark),
-  };
-  if (tips.length === 0) return marked;
-  const rest = notes.filter((note) => typeof note === 'string').join(SEPARATOR);
-  return { ...marked, footer: rest || undefined, hints: [], tip: joinText(tips, SEPARATOR) };
-}
-
-const asCode = (says: string): CardCode => ({ says, isCode: true });
-
-function markCommands(text: CardText, root: string, find: FindCommand): CardText {
-  const joined = cardTextParts(joinText(cardTextParts(text).map(asSearched), ''));
+export function markCommands(text: CardText, root: string, find: FindCommand): CardText {
+  const joined = cardTextParts(joinText(cardTextParts(text).flatMap(asSearched), ''));
   const parts = joined.flatMap((part) => (typeof part === 'string' ? splitAtQuotes(part) : [part]));
   return joinText(
     parts.flatMap((part) => (typeof part === 'string' ? splitAtCommands(part, root, find) : [part])),
@@ -42,7 +20,7 @@ function markCommands(text: CardText, root: string, find: FindCommand): CardText
 }
 
 /** A guest or node may be the value of a command before it, so it joins the words around it. Quotes are not searched. */
-function asSearched(part: CardTextPart): CardTextPart {
+function asSearched(part: CardTextPart): CardText | CardTextPart {
   if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
   if (isCommandPart(part) && !part.isAside) return asCode(part.says);
   return isQuote(part) || 'isBold' in part || 'isCode' in part || 'isPlanFile' in part ? part : part.says;
@@ -65,7 +43,7 @@ function splitAtCommands(text: string, root: string, find: FindCommand): CardTex
     const rest = text.slice(index);
     const command = program ? leadingShellLine(rest) : leadingCommand(rest, root, find);
     if (command === undefined) continue;
-    parts.push(text.slice(end, index), asCode(command));
+    parts.push(text.slice(end, index), ...asCode(command));
     end = index + command.length;
   }
   return [...parts, text.slice(end)];
