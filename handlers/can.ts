@@ -1,6 +1,7 @@
 import { defineCommand } from '../src/core/commands/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { describePolicyNeed } from '../src/core/people/policy.ts';
+import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { defineOption, guestOption, optional, personOption } from './options/index.ts';
 import { whyPersonIsUnknown } from './options/unknown-person.ts';
 
@@ -30,7 +31,7 @@ export const can = defineCommand({
       return fail('not-found', {
         what: 'Nothing was checked',
         why: whyPersonIsUnknown(wanted ?? 'that'),
-        next: `see who is: ${root}person list`,
+        next: cardText`see who is: ${asCode(`${root}person list`)}`,
       });
     if (who.id !== asker.id && !may('can.others'))
       return fail('forbidden', {

@@ -1,6 +1,7 @@
 import { defineCommand } from '../src/core/commands/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { titleInSentence } from '../src/core/plans/plan-title.ts';
+import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { requestStateText } from './cards/requests.ts';
 import { optional, reasonOption, requestIdOption } from './options/index.ts';
 
@@ -22,7 +23,7 @@ export const deny = defineCommand({
       fail('conflict', {
         what: `Not denied, it no longer waits: ${titleInSentence(plan)}`,
         why: `The request is ${requestStateText({ state, left })}`,
-        next: canBeCancelled ? `to stop it, ${root}run cancel id:${requestId}` : '',
+        next: canBeCancelled ? cardText`to stop it, ${asCode(`${root}run cancel id:${requestId}`)}` : '',
       });
     await denyRequest(requestId, why);
     return {

@@ -6,7 +6,7 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../src/cor
 import { namesOutsideShortMenu } from '../src/core/commands/short-menu.ts';
 import { fail } from '../src/core/failure.ts';
 import { groupByObstacle, initCommandLine } from '../src/core/site/init-steps.ts';
-import { cardText } from '../src/core/text/card-text.ts';
+import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
 import { GOALS } from './help/topics/goals.ts';
@@ -54,7 +54,7 @@ export const help = defineCommand({
     const details = describeWhatIsOff(allowed.filter((entry) => nounOf(entry) === wanted));
     if (first) return { ...nounCard(wanted, ofNoun, first, context), details };
     if (namesOtherCommand(wanted, allowed))
-      failNoHelp(wanted, `${context.root}help ${wanted.replace(/ .*/, '')} lists the others`);
+      failNoHelp(wanted, cardText`${asCode(`${context.root}help ${wanted.replace(/ .*/, '')}`)} lists the others`);
     return searchCard(wanted.slice(0, 60), menu, allowed, context);
   },
 });
@@ -71,7 +71,10 @@ async function goalsCard(
   const goals = GOALS.filter(({ command }) => names.has(command)).slice(0, MAX_GOALS);
   const title = `What you can do, ${asker.name}`;
   if (goals.length === 0) {
-    const lines = [`${root}help all lists your commands.`, 'Next: for more, ask an admin to give you a role'];
+    const lines = [
+      cardText`${asCode(`${root}help all`)} lists your commands.`,
+      'Next: for more, ask an admin to give you a role',
+    ];
     return { title, tone: 'plain', lines, private: true };
   }
   return {
@@ -79,7 +82,9 @@ async function goalsCard(
     tone: 'plain',
     lines: [...(names.has('alert list') ? await openAlertLines(context) : []), ...howToAllow(allowed)],
     facts: goals.map(({ line, wants }) => ({ label: wants, value: root + line })),
-    footer: `GUEST is a name or a number. To search: ${root}help disk. For all commands: ${root}help all`,
+    hints: [
+      cardText`GUEST is a name or a number. To search: ${asCode(`${root}help disk`)}. For all commands: ${asCode(`${root}help all`)}`,
+    ],
     offers: [{ label: `All ${commands.length} commands`, command: 'help', options: { command: 'all' } }],
     private: true,
   };
@@ -133,7 +138,9 @@ function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadConte
     tone: 'plain',
     facts: facts.filter(({ value }) => value !== ''),
     details: describeWhatIsOff(entries),
-    footer: `${root}help ${usable.includes('ct create') ? 'ct create' : 'whoami'} shows what one of them does`,
+    hints: [
+      cardText`${asCode(`${root}help ${usable.includes('ct create') ? 'ct create' : 'whoami'}`)} shows what one of them does`,
+    ],
     private: true,
   };
 }
@@ -151,7 +158,9 @@ function searchCard(
     const nearest = nearestSearchWord(query, menu);
     failNoHelp(
       query,
-      nearest === undefined ? `${root}help all lists all of them` : `did you mean ${root}help ${nearest}?`,
+      nearest === undefined
+        ? cardText`${asCode(`${root}help all`)} lists all of them`
+        : cardText`did you mean ${asCode(`${root}help ${nearest}`)}?`,
     );
   }
   if (!best)
@@ -165,12 +174,12 @@ function searchCard(
     lines: elsewhere,
     facts,
     details: notSetUp,
-    footer: `${root}help ${best.shortFor?.[0] ?? best.name} shows its options`,
+    hints: [cardText`${asCode(`${root}help ${best.shortFor?.[0] ?? best.name}`)} shows its options`],
     private: true,
   };
 }
 
-function failNoHelp(query: string, next: string): never {
+function failNoHelp(query: string, next: CardText): never {
   return fail('not-found', {
     what: `No help for ${query.slice(0, 60)}`,
     why: 'There is no such command that you may run',
@@ -188,7 +197,7 @@ function nounCard(word: string, entries: readonly MenuEntry[], example: MenuEntr
     title: `${root}${word} …`,
     tone: 'plain',
     facts: entries.map(describeEntry),
-    footer: `${root}help ${example.name} shows its options`,
+    hints: [cardText`${asCode(`${root}help ${example.name}`)} shows its options`],
     private: true,
   };
 }

@@ -7,7 +7,7 @@ import { guestPrivileges, NETWORK_PRIVILEGE } from '../src/core/operations/privi
 import type { GuestConfig } from '../src/core/pve/guest-config.ts';
 import { guestLabel } from '../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../src/core/pve/type-words.ts';
-import { commandText } from '../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../src/core/text/card-text.ts';
 import { guestTarget } from './cards/change-cards.ts';
 import { planAddress } from './guest/set/address.ts';
 import { listChangedSettings, setPreview, setResult } from './guest/set/cards.ts';
@@ -81,7 +81,7 @@ async function plan(wanted: SetOptions, context: PlanContext<SetIntent>): Promis
     fail('bad-input', {
       what,
       why: 'The command names no setting',
-      next: 'add one such as tags:, notes:, onboot:, pool: or address:. {root}help set lists all',
+      next: cardText`add one such as tags:, notes:, onboot:, pool: or address:. ${asCode('{root}help set')} lists all`,
     });
   await requireGuestReachable(found, context, what);
   const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);

@@ -1,4 +1,5 @@
 import { defineCommand } from '../src/core/commands/command.ts';
+import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf } from '../src/core/text/format.ts';
 import { fullDateText } from './options/time-limits.ts';
 
@@ -34,7 +35,7 @@ export const whoami = defineCommand({
         { label: 'Second factor', value: enrolled ? `since ${fullDateText(enrolled.at, zone)}` : 'none' },
       ],
       details: [`Person ${asker.id}, accounts: ${accounts.join(', ') || 'only this one'}`],
-      footer: `${root}help shows what you can do`,
+      hints: [cardText`${asCode(`${root}help`)} shows what you can do`],
       private: true,
     };
   },

@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { secondFactorLock } from '../../src/core/plans/lock-names.ts';
 import { FACTOR_RESET_RECORDS } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
 import { fullDateText } from '../options/time-limits.ts';
@@ -46,14 +47,14 @@ async function plan(wanted: string, { factor, findPerson, root, zone }: PlanCont
     return fail('not-found', {
       what: NOT_REMOVED,
       why: whyPersonIsUnknown(wanted),
-      next: `see who is: ${root}person list`,
+      next: cardText`see who is: ${asCode(`${root}person list`)}`,
     });
   const enrolled = await factor(owner.id);
   if (!enrolled)
     return fail('conflict', {
       what: NOT_REMOVED,
       why: `${owner.name} has none`,
-      next: `to make one, at the terminal of the bot’s machine: bascule enrol ${owner.id}`,
+      next: cardText`to make one, at the terminal of the bot’s machine: ${asCode(`bascule enrol ${owner.id}`)}`,
     });
   return {
     // The identity names this very enrolment, so that one made at the terminal meanwhile is not removed.

@@ -10,7 +10,7 @@ import { keepOffText } from '../../src/core/alerts/keep-off.ts';
 import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
-import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
+import { asCode, cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { inQuotes, quoted } from '../../src/core/text/parts.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
@@ -62,7 +62,7 @@ export const alertList = defineCommand({
       incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
     );
     const [worst] = incidents;
-    const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
+    const next = worst ? [cardText`Next: ${asCode(`${root}alert show id:${worst.id}`)}`] : [];
     const isLong = listed.length > SHORT_LIST;
     const lines = [...listed.slice(0, 1), ...keepOff.map((order) => keepOffText(order))];
     if (isLong) lines.push(...next);
@@ -76,7 +76,10 @@ export const alertList = defineCommand({
 
     const card = { title: titleOf(open, judged), tone: toneOf(open, judged), lines };
     if (!showsAllClusters) return card;
-    return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
+    return {
+      ...card,
+      hints: [cardText`One cluster: ${asCode(`${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}`)}`],
+    };
   },
 });
 

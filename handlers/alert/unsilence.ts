@@ -8,6 +8,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { silenceLock } from '../../src/core/plans/lock-names.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -44,7 +45,7 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
-      next: `${root}alert list shows them`,
+      next: cardText`${asCode(`${root}alert list`)} shows them`,
     });
   const { clusters } = found;
   const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');

@@ -3,7 +3,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import type { RequestRecord, RequestState } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
 import type { FoundRows } from '../../src/core/store/store.ts';
-import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
+import { asCode, cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { OPEN_REQUEST_STATES, requestStateText } from '../cards/requests.ts';
 import { choiceOption, defineOption, optional, wholeNumber } from '../options/index.ts';
@@ -35,7 +35,9 @@ export const approvalList = defineCommand({
     const latest: FoundRows<RequestRecord> = state === 'all' ? await records.requests({ limit }) : [];
     const requests = [...mostUrgentFirst(open), ...latest.filter(({ id }) => !open.some((other) => other.id === id))];
     const shown = requests.slice(end - PAGE_SIZE, end);
-    const older = latest.isCut ? [`Older requests were not searched: ${root}audit show until:…`] : [];
+    const older = latest.isCut
+      ? [cardText`Older requests were not searched: ${asCode(`${root}audit show until:…`)}`]
+      : [];
     const [first] = shown;
     if (!first && (page > 1 || latest.isCut)) return { title: 'No more requests found', tone: 'plain', lines: older };
     if (!first) return { title: 'No pending requests', tone: 'good' };

@@ -1,9 +1,10 @@
-import type { Card, Fact, Tone } from '../../src/core/chat/card.ts';
+import type { Card, CardText, Fact, Tone } from '../../src/core/chat/card.ts';
 import { LONGEST_CARD_LINE } from '../../src/core/chat/card-limits.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { membersOfPlan } from '../../src/core/plans/members.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { describeDangers } from '../../src/core/text/say-once.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
 import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
@@ -50,8 +51,9 @@ export const approvalShow = defineCommand({
     if (areFindingsLong) paragraphs.unshift(asParagraph(findings));
     const parts = splitIntoCardParts(paragraphs.join('\n\n'));
     const shown = Math.min(wanted, parts.length);
-    const more: string[] = [];
-    if (parts.length > shown) more.push(`The plan goes on: ${root}approval show id:${found.id} part:${shown + 1}`);
+    const more: CardText[] = [];
+    if (parts.length > shown)
+      more.push(cardText`The plan goes on: ${asCode(`${root}approval show id:${found.id} part:${shown + 1}`)}`);
     const position = parts.length > 1 ? ` (${shown} of ${parts.length})` : '';
     const card: Card = {
       title: `${found.id}: ${titleInSentence(plan)}${position}`,

@@ -4,6 +4,7 @@ import { defineCommand, type ReadContext } from '../../src/core/commands/command
 import { fail } from '../../src/core/failure.ts';
 import type { AuditEntry } from '../../src/core/plans/request.ts';
 import type { AuditFilter } from '../../src/core/store/audit-chain.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { asOneLine } from '../cards/requests.ts';
@@ -82,7 +83,7 @@ async function showRecords(id: string, { records, zone, root }: ReadContext): Pr
     return fail('not-found', {
       what: `No audit records of ${id}`,
       why: 'Nothing that you may see is recorded under that id',
-      next: `${root}approval list state:all shows the latest ids`,
+      next: cardText`${asCode(`${root}approval list state:all`)} shows the latest ids`,
     });
   const upids = auditedUpids(entries);
   const isNumber = /^\d+$/.test(id) && last.id !== id;
@@ -123,7 +124,9 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
   const { page = 1, reads = wanted.action !== undefined } = wanted;
   const filter = { ...(await searchFilter(wanted, context)), withoutKinds: reads ? [] : LOOKING_KINDS };
   const withReads = asTyped({ ...wanted, page: undefined, reads: true });
-  const lines = reads ? [] : [`To include commands that only read: ${root}audit show ${withReads}`];
+  const lines = reads
+    ? []
+    : [cardText`To include commands that only read: ${asCode(`${root}audit show ${withReads}`)}`];
   // The record beyond the page shows whether there are older ones.
   const found = await records.search({ ...filter, onePerId: true, limit: PAGE_SIZE + 1, skip: (page - 1) * PAGE_SIZE });
   if (found.isCut)
@@ -209,7 +212,7 @@ async function findPersonId(text: string, { findPerson, root }: ReadContext): Pr
     fail('not-found', {
       what: NOT_SEARCHED,
       why: whyPersonIsUnknown(text),
-      next: `see ${root}person list; people who are not listed are slack:U… or discord:…`,
+      next: cardText`see ${asCode(`${root}person list`)}; people who are not listed are slack:U… or discord:…`,
     })
   );
 }

@@ -9,10 +9,11 @@ import { UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import type { Backup, BackupJob } from '../../src/core/backups/backups.ts';
 import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import type { CommandOffer } from '../../src/core/chat/card.ts';
+import type { CardText, CommandOffer } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { giveWay } from '../../src/core/waiting/give-way.ts';
@@ -49,7 +50,7 @@ export const backupCalendar = defineCommand({
     );
     const tone = toneOfNight === 'good' && isAnyLacking ? 'warning' : toneOfNight;
     const outside = await readBindMountWarning(visible, 'backup', reader);
-    const lines: string[] = [];
+    const lines: CardText[] = [];
     if (tone !== toneOfNight) lines.push('Not every guest has a recent usable backup now.');
     if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
     const doubted = new Set(inventory.backups.filter(({ owner }) => owner === 'unknown').map(({ vmid }) => vmid));
@@ -57,7 +58,7 @@ export const backupCalendar = defineCommand({
     const jobless = withoutJob(visible, inventory.jobs);
     if (jobless.length > 0) lines.push(`No backup job: ${nameJobless(jobless)}`);
     lines.push(...outside);
-    if (tone !== 'good') lines.push(`Next: ${root}backup list`);
+    if (tone !== 'good') lines.push(cardText`Next: ${asCode(`${root}backup list`)}`);
     const news = open.flatMap((incident) => incident.news);
     return {
       title: `${says}: cluster ${reader.name}`,

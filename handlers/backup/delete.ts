@@ -7,6 +7,7 @@ import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backu
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
@@ -65,7 +66,8 @@ async function plan(
     fail('not-found', {
       what,
       why: `${storageNode.name} has no backup ${wanted.volume} of it`,
-      next: suggestVolumes(backups) || `see where it has any: {root}backup list vmid:${found.vmid}`,
+      next:
+        suggestVolumes(backups) || cardText`see where it has any: ${asCode(`{root}backup list vmid:${found.vmid}`)}`,
     });
   if (isOfAnotherCluster(backup))
     fail('conflict', {

@@ -7,7 +7,7 @@ import { backupJobLock, backupJobRemovalLock } from '../../src/core/plans/lock-n
 import { isNodeCall, type PlannedStep } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption } from '../options/index.ts';
 import { backupJobStorage } from './inventory/storages.ts';
@@ -38,7 +38,7 @@ export const backupRemove = defineCommand({
     const title = `Backup job ${intent.job} removed`;
     const lost = risks.find(({ code }) => code === 'backups-end');
     if (!lost) return resultCard(title, run, [describeKeptBackups(intent)]);
-    const lines = [lost.says, describeKeptBackups(intent), 'Next: {root}backup jobs'];
+    const lines = [lost.says, describeKeptBackups(intent), cardText`Next: ${asCode('{root}backup jobs')}`];
     return { ...resultCard(title, run, lines), tone: 'warning' };
   },
 });

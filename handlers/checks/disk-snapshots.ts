@@ -2,6 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
@@ -33,7 +34,7 @@ async function checkSnapshots(
     fail('conflict', {
       what: refusalTitleFor(guest, context),
       why: `Snapshots still need ${volid}: ${list}`,
-      next: `delete them first: {root}snapshot list vmid:${vmid}`,
+      next: cardText`delete them first: ${asCode(`{root}snapshot list vmid:${vmid}`)}`,
     });
   const unusedDisk = kind === 'attach-disk' ? volid : 'the old disk';
   const says = `The guest’s snapshots stay on ${unusedDisk} (${list}). A rollback goes back to that disk, which cannot be removed while they exist.`;

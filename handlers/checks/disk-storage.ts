@@ -1,12 +1,14 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { confirmedEffects } from '../../src/core/changes/change-effects.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { diskContentType, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
@@ -101,7 +103,11 @@ function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage,
   if (bytes === undefined || free === undefined || bytes <= free) return;
   let why = `${formatBytes(bytes)} do not fit: ${formatBytes(free)} free on ${id} of ${node}`;
   if (node !== guest.node) why += ', where it is replicated to';
-  fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${id}` });
+  fail('conflict', {
+    what,
+    why,
+    next: cardText`free space there: ${asCode(`{root}storage space node:${node} storage:${id}`)}`,
+  });
 }
 
 /** One disk that cannot be replicated ends the replication of the whole guest, and a move does not check that. */
@@ -151,10 +157,12 @@ async function replicationDangers(
   return risks;
 }
 
-function describeWayWithoutReplication({ guest, kind, source }: ArrivingDisk): string {
+function describeWayWithoutReplication({ guest, kind, source }: ArrivingDisk): CardText {
   if (kind === 'move-disk') return 'choose a ZFS or a shared storage';
   if (kind === 'add-disk') return 'choose a ZFS or a shared storage, or add replicate:no';
-  return source ? `remove its replication first: {root}replication list vmid:${guest.vmid}` : 'add replicate:no';
+  return source
+    ? cardText`remove its replication first: ${asCode(`{root}replication list vmid:${guest.vmid}`)}`
+    : 'add replicate:no';
 }
 
 const describeUnread = (node: string, { id }: Storage): string =>

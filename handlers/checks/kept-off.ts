@@ -5,6 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
 import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } from '../../src/core/ha/ha-moves.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { ANY_NODE, isSamePreference } from '../failover/ha-forecast.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 
@@ -65,7 +66,7 @@ function refuse({ node, alert }: KeepOffOrder, { what }: CheckContext): never {
   return fail('conflict', {
     what,
     why: `this needs ${node}, which must not be started or reconnected yet`,
-    next: `read what has to be done first: {root}alert show ${alert}`,
+    next: cardText`read what has to be done first: ${asCode(`{root}alert show ${alert}`)}`,
     nodes: [node],
   });
 }

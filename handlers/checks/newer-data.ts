@@ -6,6 +6,7 @@ import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haMoveTo, readHaView } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { findNewerData, type NewerData } from '../replication/safeguards/newer-data.ts';
 import { possibleDestinations } from './changes/destinations.ts';
@@ -104,7 +105,7 @@ function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): neve
   return fail('conflict', {
     what: refusalTitleFor(guest, context),
     why: `${describeNewerData(newer, guest, context)}. A move there deletes them`,
-    next: `copy what you need from ${newer.node}, then enable or run its job: {root}replication list`,
+    next: cardText`copy what you need from ${newer.node}, then enable or run its job: ${asCode('{root}replication list')}`,
   });
 }
 

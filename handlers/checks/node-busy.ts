@@ -2,6 +2,7 @@ import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import {
@@ -11,6 +12,7 @@ import {
   secondsToWaitFor,
 } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { locksThatPass } from '../operations/preconditions.ts';
 
@@ -64,7 +66,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
     fail('conflict', {
       what,
       why: `Another run is about to put a guest on ${node}, or to start one there`,
-      next: 'try again when that has ended: {root}approval list',
+      next: cardText`try again when that has ended: ${asCode('{root}approval list')}`,
       passesWithin: 15 * MINUTE,
     });
 }
@@ -74,8 +76,8 @@ function bringsGuest(change: PlanChange, node: string): boolean {
   return (change.kind === 'create' || change.kind === 'replace' || change.kind === 'start') && change.node === node;
 }
 
-function whenToRetry({ lock, node, type, vmid }: Guest, { sees }: CheckContext): string {
-  if (lock === undefined) return 'try again when HA is done: {root}ha list';
+function whenToRetry({ lock, node, type, vmid }: Guest, { sees }: CheckContext): CardText {
+  if (lock === undefined) return cardText`try again when HA is done: ${asCode('{root}ha list')}`;
   if (!sees(vmid)) return 'try again when that has ended';
   return `try again when that has ended; if no task does it any more, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
 }

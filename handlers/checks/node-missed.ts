@@ -5,7 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { describeCephError } from '../../src/core/systems/ceph.ts';
-import { cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
@@ -42,7 +42,8 @@ async function absenceDangers(
   ]);
   const lack = ceph && reasonsCephNeedsNode(node, ceph)[0];
   if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'fix Ceph first' });
-  if (ceph?.health === 'UNKNOWN') fail('conflict', { what, why: 'The health of Ceph is unknown', next: 'run ceph -s' });
+  if (ceph?.health === 'UNKNOWN')
+    fail('conflict', { what, why: 'The health of Ceph is unknown', next: cardText`run ${asCode('ceph -s')}` });
   if (hasStages(context.plan)) await assertNoOtherNodeAway(node, context);
   if (membership.members.length <= 1) return [];
   const [need] = reasonsQuorumNeedsNode(node, membership);

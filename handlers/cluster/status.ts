@@ -5,6 +5,7 @@ import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '.
 import { describeUnknownGuests, describeUnknownNodeStatus, isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { describeUnknownHaState } from '../../src/core/ha/ha.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal, listFirstNames } from '../../src/core/text/format.ts';
 import { clusterOption } from '../options/index.ts';
@@ -80,14 +81,14 @@ export const clusterStatus = defineCommand({
       const facts: Fact[] = [...nodes.map(nodeFact), guestsFact];
       if (answerOf(services)?.length) facts.push(haFact);
       facts.push(versionFact);
-      const footer = `${root}node show ${membership.asked} shows its load and storages`;
+      const hints = [cardText`${asCode(`${root}node show ${membership.asked}`)} shows its load and storages`];
       return {
         title: `Node ${membership.asked} is up${unknown && ', but NOT REPORTING'}${bad}: cluster ${reader.name}`,
         tone,
         lines,
         facts,
         details,
-        footer,
+        hints,
       };
     }
     const quorum = membership.quorate ? QUORUM_OK : 'NO quorum';
@@ -110,7 +111,7 @@ export const clusterStatus = defineCommand({
       lines,
       facts,
       details,
-      footer: `${root}quorum shows what happens if a node or link fails`,
+      hints: [cardText`${asCode(`${root}quorum`)} shows what happens if a node or link fails`],
       nodes: membership.quorate ? [...unreachable] : 'any',
     };
   },

@@ -7,7 +7,7 @@ import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore } from '../../src/core/pve/upid.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -123,12 +123,16 @@ async function findInterruptedCreate(
   const request = creates.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
   if (!request) return undefined;
   if (request.state === 'running' || request.state === 'undoing')
-    fail('conflict', { what, why: `Run ${request.id} still works on it`, next: `${root}run show id:${request.id}` });
+    fail('conflict', {
+      what,
+      why: `Run ${request.id} still works on it`,
+      next: asCode(`${root}run show id:${request.id}`),
+    });
   if (request.state === 'in-doubt')
     fail('conflict', {
       what,
       why: `The result of run ${request.id} is unknown, and it holds the container until that run is closed`,
-      next: `check ${root}run show id:${request.id}, close it with ${root}run cancel id:${request.id}, then ask again`,
+      next: cardText`check ${asCode(`${root}run show id:${request.id}`)}, close it with ${asCode(`${root}run cancel id:${request.id}`)}, then ask again`,
     });
   const { steps } = await records.run(request.id);
   const create = request.plan.steps.find(({ probe }) => probe.kind === 'ct-created');

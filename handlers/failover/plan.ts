@@ -8,6 +8,7 @@ import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import type { NodeCall, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { copiedDisks, diskCopyStatusOf } from '../../src/core/systems/zfs-copies.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { asOptional, involve } from '../../src/core/waiting/bystanders.ts';
@@ -103,7 +104,7 @@ export function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: s
   fail('conflict', {
     what,
     why: `Replication ${job.id} is being removed. Once the guest runs elsewhere, that deletes its newest data on ${from}`,
-    next: `remove only the job and keep all disks, on a node that is up: pvesr delete ${job.id} --force 1, then ask again`,
+    next: cardText`remove only the job and keep all disks, on a node that is up: ${asCode(`pvesr delete ${job.id} --force 1`)}, then ask again`,
   });
 }
 
@@ -138,14 +139,14 @@ async function chooseCopy(
     return fail('conflict', {
       what,
       why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
-      next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
+      next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
       needs: [from],
       otherwise: '{root}recovery plan says what to type.',
     });
   return fail('conflict', {
     what,
     why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
-    next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+    next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
     otherwise: 'You can restore its last backup: {root}backup list',
   });
@@ -222,7 +223,7 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
   return fail('conflict', {
     what,
     why: `The guest is locked (${lock}), so a change to its disks may be unfinished`,
-    next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+    next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
     otherwise: 'You can restore its last backup: {root}backup list',
   });

@@ -9,7 +9,7 @@ import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatClockTime } from '../../src/core/text/format.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
 import { isSeenExample } from '../options/index.ts';
@@ -71,7 +71,7 @@ export async function requireNotManagedByHa(guest: Guest, what: string, context:
       failover.will === 'unknown'
         ? `whether it starts it elsewhere is unknown: ${failover.why}`
         : `does not start it elsewhere: ${WHY_HA_WAITS[failover.because]}`;
-    const next = `check Datacenter → HA. To recover it without HA, on a node that is up: ha-manager remove ${haSid(guest)}, then ask again`;
+    const next = cardText`check Datacenter → HA. To recover it without HA, on a node that is up: ${asCode(`ha-manager remove ${haSid(guest)}`)}, then ask again`;
     return fail('conflict', { what, why: `HA manages this guest, but ${fate}`, next });
   }
   return fail('conflict', {

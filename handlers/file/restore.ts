@@ -16,7 +16,7 @@ import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts'
 import type { NodeCall, Plan, PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { damagedBackupDangers } from '../backup/inventory/owners.ts';
@@ -144,7 +144,7 @@ async function chooseVersion(
     return fail('bad-input', {
       what: 'Nothing was restored',
       why: 'No version was chosen',
-      next: `choose one: {root}file versions vmid:${guest.vmid} path:${typedPath(path)}`,
+      next: cardText`choose one: ${asCode(`{root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)}`,
     });
   // What was approved stays, though there may be a newer version by now.
   if (context.previous) return { name: context.previous.intent.chosen ?? from, unchecked: [] };
@@ -176,7 +176,7 @@ async function plan(
     fail('conflict', {
       what,
       why: `${shown} has not changed since ${from}`,
-      next: 'choose another version: {root}file versions',
+      next: cardText`choose another version: ${asCode('{root}file versions')}`,
     });
   const incomplete = version.type === 'directory' ? checkSkippedFiles(found.backup, replaces, what) : undefined;
   const location = { cluster: reader.name, node: guest.node, type: guest.type };

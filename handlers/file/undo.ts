@@ -7,6 +7,7 @@ import { filePathIn } from '../../src/core/plans/effects.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plans/plan.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -166,7 +167,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
     return fail('conflict', {
       what,
       why: 'The result of that restore is unknown, and other changes to the guest wait for it',
-      next: `check the file, close the restore with ${root}run cancel id:${request.id}, then undo it if it was done`,
+      next: cardText`check the file, close the restore with ${asCode(`${root}run cancel id:${request.id}`)}, then undo it if it was done`,
     });
   const runRecord = await records.run(request.id);
   const names = restoredFileNames(restored, runRecord);
@@ -176,7 +177,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
     return fail('conflict', {
       what,
       why: `That restore is ${requestStateText(request)}, so there is nothing to undo`,
-      next: `see what it did: ${root}run show id:${request.id}`,
+      next: cardText`see what it did: ${asCode(`${root}run show id:${request.id}`)}`,
     });
   if (toSeconds(clock.now()) >= names.undoUntil)
     return fail('conflict', {

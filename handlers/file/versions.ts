@@ -5,7 +5,7 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import type { FilePath } from '../../src/core/node-program/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { displayPath, typedPath } from '../guest/file-paths.ts';
@@ -103,7 +103,11 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
       ...(claims.length > 0 ? { claims } : {}),
     },
     details,
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(rows))}`,
+    hints: [
+      asCode(
+        `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(rows))}`,
+      ),
+    ],
     offers: await withoutRefusedRestores(
       versionOffers(rows, { ...found, obstacle }, { path, mayReadContents }, context),
       guest,

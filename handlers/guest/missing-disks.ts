@@ -5,7 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { mayHoldDisks } from '../../src/core/pve/content-types.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { readHaService } from './ha-and-tags.ts';
@@ -62,7 +62,7 @@ export async function assertDisksOnItsNode(
   return fail('conflict', {
     what,
     why: `${problem}, and on no other node`,
-    next: `restore it from a backup in Proxmox: {root}backup list vmid:${detail.vmid}`,
+    next: cardText`restore it from a backup in Proxmox: ${asCode(`{root}backup list vmid:${detail.vmid}`)}`,
   });
 }
 
@@ -92,7 +92,7 @@ export async function assertDiskExists(
   fail('not-found', {
     what,
     why: `The entry ${disk.key} names ${disk.volid}, which is not on ${detail.node}`,
-    next: `see what is there: {root}storage space node:${detail.node} storage:${storage.id}`,
+    next: cardText`see what is there: ${asCode(`{root}storage space node:${detail.node} storage:${storage.id}`)}`,
   });
 }
 

@@ -11,6 +11,7 @@ import type { PlanContext, ReadContext } from '../../src/core/commands/command.t
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { findClosestMatch } from '../../src/core/text/closest-match.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { countOf, formatAge, formatBytes } from '../../src/core/text/format.ts';
@@ -63,7 +64,7 @@ export function findSnapshot(
     const meant = findByName(names, wanted, String) ?? findClosestMatch(wanted, names);
     const prefix = wanted.toLowerCase().slice(0, 3);
     const similar = meant === undefined ? names.filter((name) => name.toLowerCase().startsWith(prefix)) : [meant];
-    let next = `${root}snapshot list vmid:${guest.vmid} shows them`;
+    let next = cardText`${asCode(`${root}snapshot list vmid:${guest.vmid}`)} shows them`;
     if (similar.length > 0) next = `did you mean ${similar.slice(-3).join(' or ')}?`;
     return fail('not-found', { what, why: `The guest has no snapshot ${wanted}`, next });
   }

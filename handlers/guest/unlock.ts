@@ -9,7 +9,7 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -95,6 +95,6 @@ export const unlockPreview = (plan: Plan): Card =>
 export function unlockResult(type: GuestType, { intent, target, risks }: Plan<UnlockIntent>, run: RunRecord): Card {
   const { vmid } = intent;
   const halfDone = risks.filter(({ code }) => code === 'half-done').map(({ says }) => says);
-  const next = `Next: see which task failed: {root}task list vmid:${vmid}`;
+  const next = cardText`Next: see which task failed: ${asCode(`{root}task list vmid:${vmid}`)}`;
   return resultCard(`${guestLabel({ type, vmid, name: target.name })} is unlocked`, run, [...halfDone, next]);
 }

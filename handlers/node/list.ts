@@ -1,6 +1,7 @@
 import type { Guest, Node } from '../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { lastSeenNodeList } from '../cluster/last-seen/cards.ts';
 
@@ -26,12 +27,12 @@ export const nodeList = defineCommand({
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
       problems: nodes.flatMap(({ online, isUnreported }, index) => (!online || isUnreported ? [index] : [])),
     };
-    const footer = `${root}node show ${firstNode.name} for more`;
+    const hints = [cardText`${asCode(`${root}node show ${firstNode.name}`)} for more`];
     const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
     if (unreachable.length === 0 && unreported.length > 0)
-      return { title: `${total} up, NOT REPORTING: ${unreported.join(', ')}`, tone: 'warning', table, footer };
+      return { title: `${total} up, NOT REPORTING: ${unreported.join(', ')}`, tone: 'warning', table, hints };
     const lines = nodes.flatMap(describeUnknownGuests);
-    const allUp = { title: `${total}, all up: cluster ${reader.name}`, table, footer };
+    const allUp = { title: `${total}, all up: cluster ${reader.name}`, table, hints };
     if (unreachable.length === 0)
       return lines.length > 0 ? { ...allUp, tone: 'warning', lines } : { ...allUp, tone: 'good' };
     return {
@@ -39,7 +40,7 @@ export const nodeList = defineCommand({
       tone: 'warning',
       nodes: unreachable,
       table,
-      footer,
+      hints,
     };
   },
   answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),

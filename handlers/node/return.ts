@@ -1,6 +1,6 @@
 import { readActiveSilences, SILENCE_RECORDS } from '../../src/core/alerts/incident.ts';
 import { MINUTE } from '../../src/core/basics/time-units.ts';
-import type { Fact } from '../../src/core/chat/card.ts';
+import type { CardText, Fact } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
@@ -14,6 +14,7 @@ import { wasLeftAlone } from '../../src/core/plans/own-work.ts';
 import type { Plan, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { DRAIN_RECORDS } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -65,10 +66,11 @@ function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {
   const namesOf = (guests: typeof byHa) => [...new Set(guests.map(({ guest }) => guest))].join(', ');
   const arrived = namesOf(byHa.filter(({ vmid }) => !stayedVmids.includes(vmid)));
   const stayed = namesOf(byHa.filter(({ vmid }) => stayedVmids.includes(vmid)));
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (movedCount > 0) lines.push(`${countOf(movedCount, 'guest')} moved home.`);
   if (arrived) lines.push(`HA moved home: ${arrived}.`);
-  if (stayed) lines.push(`HA did not move home: ${stayed}. An HA rule may prevent that: {root}ha list`);
+  if (stayed)
+    lines.push(cardText`HA did not move home: ${stayed}. An HA rule may prevent that: ${asCode('{root}ha list')}`);
   if (movedCount + byHa.length === 0) lines.push('Bascule moved no guest.');
   return resultCard(`Returned: ${intent.node} takes guests again`, run, lines);
 }

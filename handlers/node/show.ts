@@ -3,6 +3,7 @@ import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Guest, NodeDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests, describeUnknownNodeStatus } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { formatAge, formatBytes, formatCpuLoad, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
@@ -65,7 +66,7 @@ function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadC
     title: `${NODE_UNREACHABLE}: ${name}`,
     tone: 'bad',
     lines,
-    footer: `${root}quorum shows whether the cluster can lose more nodes`,
+    hints: [cardText`${asCode(`${root}quorum`)} shows whether the cluster can lose more nodes`],
   };
 }
 

@@ -2,6 +2,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { nodeCall, verbLinesByHand } from '../../src/core/verbs/call.ts';
 import { NODE_VERBS, type VerbName } from '../../src/core/verbs/index.ts';
 
@@ -58,7 +59,7 @@ export async function requireListedVerb(nodes: NodeReader, node: string, verb: V
     fail('unavailable', {
       what,
       why: `The program on ${node} is ${version}, and this needs ${NODE_VERBS[verb].since}.0`,
-      next: `an admin runs: bascule node update ${node}, then: ${allow}`,
+      next: cardText`an admin runs: ${asCode(`bascule node update ${node}`)}, then: ${allow}`,
     });
   if (!verbs.includes(verb))
     fail('forbidden', { what, why: `${node} does not allow ${verb}`, next: `an admin runs: ${allow}` });

@@ -10,7 +10,7 @@ import {
   grantSchema,
   readRecords,
 } from '../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { fullDateText } from '../options/time-limits.ts';
 import { isGrantActive, listGrantedPlaces } from '../ssh/github/key-changes.ts';
@@ -75,7 +75,7 @@ async function answer(context: ReadContext): Promise<Card> {
     title,
     tone: rows.some(([, , source]) => source === NOT_LINKED) ? 'warning' : 'plain',
     table: { columns, rows },
-    hints: ['{root}ssh who vmid:…', commandText('person add'), commandText('person remove')],
+    hints: [asCode('{root}ssh who vmid:…'), commandText('person add'), commandText('person remove')],
     private: true,
   };
 }

@@ -1,7 +1,7 @@
 import type { Card } from '../../src/core/chat/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { defineOption, requestIdOption } from '../options/index.ts';
 import { isLinkPlan, proofSentenceVariants, proofSignCommand } from './link/proof.ts';
@@ -37,7 +37,7 @@ async function act(wanted: string, signature: string, context: ControlContext): 
     fail('bad-input', {
       what: NOT_ACCEPTED,
       why: `Request ${id} links nobody to GitHub: it is a ${command}`,
-      next: `see its id: ${root}approval list`,
+      next: cardText`see its id: ${asCode(`${root}approval list`)}`,
     });
   if (state !== 'waiting')
     fail('conflict', {
@@ -65,7 +65,7 @@ async function act(wanted: string, signature: string, context: ControlContext): 
     fail('changed', {
       what: NOT_ACCEPTED,
       why: `${login} is now another account on GitHub (${seen.id})`,
-      next: `cancel this request with ${root}run cancel id:${id}, and ask again`,
+      next: cardText`cancel this request with ${asCode(`${root}run cancel id:${id}`)}, and ask again`,
     });
   }
   const signer = proofSentenceVariants(plan, id)

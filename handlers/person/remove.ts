@@ -7,6 +7,7 @@ import type { RoleSource } from '../../src/core/people/person.ts';
 import { githubLinkLock, guestLock, type Lock } from '../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
@@ -124,7 +125,7 @@ async function plan(
   if (steps.length === 0) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
-    fail('not-found', { what, why, next: `see who has access: ${root}person list` });
+    fail('not-found', { what, why, next: cardText`see who has access: ${asCode(`${root}person list`)}` });
   }
   const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
   const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strayRemoval.ends];

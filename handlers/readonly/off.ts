@@ -1,5 +1,6 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { clusterOrAllOption, optional, reasonOption } from '../options/index.ts';
 
@@ -16,8 +17,9 @@ export const readonlyOff = defineCommand({
     const wasEnded = await readOnly.off(reason);
     const remainingHold = readOnly.hold;
     if (!wasEnded) {
-      let next = `see where it is on: ${root}readonly show`;
-      if (remainingHold?.by !== undefined) next = `it is on for every cluster: ${root}readonly off cluster:all`;
+      let next = cardText`see where it is on: ${asCode(`${root}readonly show`)}`;
+      if (remainingHold?.by !== undefined)
+        next = cardText`it is on for every cluster: ${asCode(`${root}readonly off cluster:all`)}`;
       fail('conflict', {
         what: 'Read-only mode was not ended',
         why: remainingHold?.says ?? `Read-only mode was not on for ${where}`,

@@ -1,6 +1,8 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../options/index.ts';
@@ -49,13 +51,15 @@ export const readonlyOn = defineCommand({
       fail('bad-input', { what, why: `${until ?? 'that time'} is in the past`, next: 'choose a later time' });
     await readOnly.on(reason, seconds === undefined ? end : clock.now() + toMs(seconds));
 
-    const lines = [
+    const lines: CardText[] = [
       readOnly.hold ? [quoted(readOnly.hold.says)] : '',
       'Nothing can be changed or approved. Reading, denying and cancelling still work.',
     ];
     if (running > 0) {
       const continues = running === 1 ? 'continues' : 'continue';
-      lines.push(`${countOf(running, 'run')} already started ${continues}. To stop one: ${root}run cancel`);
+      lines.push(
+        cardText`${countOf(running, 'run')} already started ${continues}. To stop one: ${asCode(`${root}run cancel`)}`,
+      );
     }
     const scope = cluster === undefined ? ' cluster:all' : '';
     lines.push(`To end it: ${root}readonly off${scope}`);

@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 
 export const readonlyShow = defineCommand({
@@ -11,12 +12,16 @@ export const readonlyShow = defineCommand({
   needsCluster: false,
   async answer(_options, { readOnlyHolds, root }) {
     if (readOnlyHolds.length === 0)
-      return { title: 'Read-only mode is off', tone: 'good', footer: `${root}readonly on stops all changes` };
+      return {
+        title: 'Read-only mode is off',
+        tone: 'good',
+        hints: [cardText`${asCode(`${root}readonly on`)} stops all changes`],
+      };
     return {
       title: 'Read-only mode is ON',
       tone: 'warning',
       facts: readOnlyHolds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: [quoted(says)] })),
-      footer: `${root}readonly off ends what was turned on in chat`,
+      hints: [cardText`${asCode(`${root}readonly off`)} ends what was turned on in chat`],
     };
   },
 });

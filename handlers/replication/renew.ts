@@ -4,6 +4,7 @@ import { inProxmox } from '../../src/core/operations/by-hand.ts';
 import { REPLICATION_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { addReplicationStep, deleteReplicaStep } from '../../src/core/operations/replication.ts';
 import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
@@ -60,6 +61,6 @@ export const replicationRenew = defineCommand({
     }),
   result: (plan, run) =>
     resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}, new copy follows`, run, [
-      'A full copy starts within a minute. To follow it: {root}replication list',
+      cardText`A full copy starts within a minute. To follow it: ${asCode('{root}replication list')}`,
     ]),
 });

@@ -4,7 +4,7 @@ import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { RUN_REPLICATION, runReplicationStep } from '../../src/core/operations/replication.ts';
 import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { findLongRun, replicationQueueOf } from '../../src/core/pve/replication-health.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
@@ -36,7 +36,7 @@ async function assertNotHeldUp(
   fail('conflict', {
     what,
     why: `${isVisible ? `Job ${holder.id}` : 'Another job'} has been running on ${node} for ${formatAge(now - holder.lastTry)}, and a node runs one job at a time`,
-    next: `check in Proxmox whether that job still sends data. ${root}replication list shows when it has ended`,
+    next: cardText`check in Proxmox whether that job still sends data. ${asCode(`${root}replication list`)} shows when it has ended`,
   });
 }
 
@@ -84,7 +84,7 @@ export const replicationRun = defineCommand({
       fail('conflict', {
         what,
         why: 'The job is copying right now',
-        next: `see how it ends: ${context.root}replication list`,
+        next: cardText`see how it ends: ${asCode(`${context.root}replication list`)}`,
       });
     }
     await assertNotHeldUp(guest.node, what, context);

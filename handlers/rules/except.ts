@@ -1,7 +1,7 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
 import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -31,7 +31,7 @@ export const rulesExcept = defineCommand({
   },
   preview: (plan) =>
     previewCard(plan, [
-      `${describeEnd(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
+      cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it. The guest itself is not changed.`,
       cardText`The reason is saved in the guest’s notes: ${quoted(plan.intent.reason ?? 'no reason given')}`,
     ]),
   result: (plan, run) =>

@@ -3,6 +3,7 @@ import { type ControlContext, defineCommand } from '../../src/core/commands/comm
 import { hasUndoSteps, type Plan } from '../../src/core/plans/plan.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import { SCRIPT_IS_BEING_STOPPED, STOP_NEEDS_SECOND_PERSON } from '../../src/core/plans/script-stop.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { requestIdOption } from '../options/index.ts';
@@ -61,7 +62,10 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
   'already-over': (plan, state, { root }) => ({
     title: `Not cancelled, it has already ended: ${titleInSentence(plan)}`,
     tone: 'warning',
-    lines: [`The request is ${state}.`, `Next: ${root}approval list shows what still waits or runs`],
+    lines: [
+      `The request is ${state}.`,
+      cardText`Next: ${asCode(`${root}approval list`)} shows what still waits or runs`,
+    ],
     private: true,
   }),
 };

@@ -4,6 +4,7 @@ import { DAY, HOUR, MINUTE, toSeconds } from '../../src/core/basics/time-units.t
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
 import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
@@ -172,7 +173,7 @@ async function report(
     const lines = [
       result.failed,
       'If it was rolled back, restored or failed over, removed keys may work again.',
-      `Next: fix that, then {root}ssh who vmid:${vmid}`,
+      cardText`Next: fix that, then ${asCode(`{root}ssh who vmid:${vmid}`)}`,
     ];
     return show([UNREAD], {
       card: { title: `SSH access NOT checked after a start: ${label}`, tone: 'warning', lines },

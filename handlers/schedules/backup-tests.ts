@@ -5,6 +5,7 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 
@@ -38,7 +39,7 @@ async function run({ requestCommand, clock, reader, recall, remember, requests }
     fail(tokenCannotSee ? 'no-privilege' : 'unavailable', {
       what: 'No backup was tested',
       why: unread[0] ?? 'The token of the bot may not read backups',
-      next: 'check what the bot can read: {root}backup list',
+      next: cardText`check what the bot can read: ${asCode('{root}backup list')}`,
     });
   const backedUp = new Set(
     backups

@@ -9,6 +9,7 @@ import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { whyVmIsClosed } from '../ssh/accounts/guest-accounts.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
@@ -166,7 +167,7 @@ async function carryOut(
     const why = revokeReason ?? `This was approved earlier, and the ${noun} runs now.`;
     const doubtCode = kind === 'revoke' ? 'foreign-lines' : LOGIN_IN_DOUBT;
     const doubts = request.plan.risks.filter(({ code }) => code === doubtCode).map(({ says }) => says);
-    const lines = [...doubts, why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];
+    const lines = [...doubts, why, cardText`To check: ${asCode(`${context.root}ssh who vmid:${grant.vmid}`)}`];
     const details = [approval];
     if (doubts.length > 0)
       return post({ title: `${headline}, but CHECK it: ${place}`, tone: 'warning', lines, details });

@@ -4,7 +4,7 @@ import type { CardText, CommandOffer } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { findZfsCopyReport } from '../../src/core/systems/zfs-copies.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { giveWay } from '../../src/core/waiting/give-way.ts';
 import { checkGuestRules, checkGuestRulesWithObstacles, hasGuestRules } from '../rules/breaches/all-guests.ts';
@@ -204,7 +204,7 @@ function breachNotice(newBreaches: readonly Subject[], { cluster, root }: Schedu
 
   const lines: CardText[] = [];
   if (fixable[0]) lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable[0].id })}`);
-  else lines.push(`Next: ${root}rules check shows what to type`);
+  else lines.push(cardText`Next: ${asCode(`${root}rules check`)} shows what to type`);
   const guest = newBreaches.find(({ isNode }) => !isNode);
   if (guest?.breaches[0])
     lines.push(

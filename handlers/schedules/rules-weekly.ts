@@ -1,7 +1,7 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { findZfsCopyReport } from '../../src/core/systems/zfs-copies.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { checkGuestRulesWithObstacles, hasGuestRules } from '../rules/breaches/all-guests.ts';
 import { checkNodeRules } from '../rules/breaches/node-logins.ts';
@@ -36,7 +36,7 @@ async function run(context: ScheduleContext): Promise<void> {
     ...guests.gaps,
     ...nodes.gaps,
     ...adviceCounts(systems),
-    `Next: ${root}rules check shows how to fix each`,
+    cardText`Next: ${asCode(`${root}rules check`)} shows how to fix each`,
   ];
   if (first)
     lines.push(cardText`If a guest is meant to differ: ${commandText('rules except', { vmid: first.guest.vmid })}`);

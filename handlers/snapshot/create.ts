@@ -4,7 +4,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { CREATE_SNAPSHOT, createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import {
@@ -131,7 +131,7 @@ function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: st
     return fail('conflict', {
       what,
       why: `${mounts} ${areMounts}, and Proxmox snapshots all disks or none. A backup leaves such mounts out too`,
-      next: cardText`for its own disks: ${backup}. Save the mounted data on ${node} itself, with zfs snapshot if it is on ZFS`,
+      next: cardText`for its own disks: ${backup}. Save the mounted data on ${node} itself, with ${asCode('zfs snapshot')} if it is on ZFS`,
     });
   }
   const disks = volumes.map(({ key, volid }) => `${key} ${volid}`).join(', ');

@@ -3,7 +3,7 @@ import type { Card, CardText, Fact, Table } from '../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
@@ -101,7 +101,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): CardText {
   const mount = detail && dataBindMountsOf(detail).find(({ key }) => key.startsWith('mp'));
   if (!mount) return cardText`Next: ${commandText('snapshot create', { vmid, snapshot: 'before-upgrade' })}`;
-  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoteWord(mount.mountpoint)}`;
+  return cardText`Next, for the snapshots that its node may have of them: ${asCode(`${root}file versions vmid:${vmid} path:${quoteWord(mount.mountpoint)}`)}`;
 }
 
 function titleOf(label: string, { all }: Snapshots, hidden: readonly HiddenSnapshot[], unusable: number): string {

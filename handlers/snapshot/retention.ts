@@ -8,6 +8,7 @@ import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { SnapshotClass } from '../../src/core/site/defaults.ts';
 import { SITE_NEEDS } from '../../src/core/site/site-needs.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
@@ -104,7 +105,7 @@ function refuseNothingToDo({ skipped }: SnapshotWork, only: string | undefined):
   return fail('conflict', {
     what: REFUSAL,
     why,
-    next: 'nothing to do; {root}snapshot list shows how long each one is kept',
+    next: cardText`nothing to do; ${asCode('{root}snapshot list')} shows how long each one is kept`,
   });
 }
 

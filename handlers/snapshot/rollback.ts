@@ -9,7 +9,7 @@ import type { Plan, PlanDanger, PlanGuard, PlannedStep } from '../../src/core/pl
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { readGuestBackups } from '../backup/inventory/guest-backups.ts';
@@ -203,7 +203,7 @@ function assertNoHiddenNewer(node: SnapshotsOnNode, wanted: Snapshot, found: Gue
   fail('conflict', {
     what,
     why: `ZFS goes back only to the newest snapshot, and there are newer ones that Proxmox does not know of: ${nameZfsSnapshots(blocking)}`,
-    next: `if nobody needs them, delete them on ${found.node}: zfs destroy ${quoteForShell(`${last.dataset}@${last.name}`)}`,
+    next: cardText`if nobody needs them, delete them on ${found.node}: ${asCode(`zfs destroy ${quoteForShell(`${last.dataset}@${last.name}`)}`)}`,
   });
 }
 

@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { keptKeysLock } from '../../src/core/plans/lock-names.ts';
 import { IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
 import { fetchConfirmedKeyChanges, requireGrantHolder } from './github/grant-holder.ts';
@@ -51,7 +52,7 @@ async function plan(
     fail('conflict', {
       what: NOT_CHANGED,
       why: `The granted keys of ${holder.name} are those on GitHub`,
-      next: `nothing to do; ${root}ssh keys person:${holder.id} shows them`,
+      next: cardText`nothing to do; ${asCode(`${root}ssh keys person:${holder.id}`)} shows them`,
     });
   }
   const held = { grants: changes.map(({ grant }) => grant), queued: [], requested: [] };

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { defineOption, optional } from '../options/index.ts';
 import { whyPersonIsUnknown } from '../options/unknown-person.ts';
@@ -31,7 +31,7 @@ export const sshKeys = defineCommand({
       fail('not-found', {
         what,
         why: whyPersonIsUnknown(options.person ?? asker.name),
-        next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+        next: cardText`mention them, or use their name in the config; ${asCode(`${root}whoami`)} shows yours`,
       });
     if (!who.github)
       fail('not-found', {

@@ -5,7 +5,7 @@ import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger, PlanTarget } from '../../src/core/plans/plan.ts';
 import { timeOfRun } from '../../src/core/plans/set-time.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
@@ -125,7 +125,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     if (unknown.length > 0) fail('conflict', { what, why: unknown.join('\n'), next: '', sparesOthers: true });
     // This fails alike for a hidden number and an unused one.
     if (vmid !== undefined) await reader.findGuest(String(vmid));
-    const next = `see which containers you may see: ${root}ct list`;
+    const next = cardText`see which containers you may see: ${asCode(`${root}ct list`)}`;
     const why = [`${name} has no access that you may see`];
     if (hidden > 0) why.push(...(await reader.nodes()).flatMap(describeUnknownGuests));
     if (hidden > 0) fail('not-found', { what, why: why.join('\n'), next });
@@ -215,20 +215,23 @@ function refuseWithoutAccess(
       what,
       why: `${name} has no access in the bot's records. Not checked for old keys: ${describeUnseenGuest(unchecked)}`,
       ...(unchecked.hadAccess ? { sparesOthers: true } : { needless: true }),
-      next: guest.status === 'stopped' ? start : `ask again once ${root}ssh who vmid:${guest.vmid} can check it`,
+      next:
+        guest.status === 'stopped'
+          ? start
+          : cardText`ask again once ${asCode(`${root}ssh who vmid:${guest.vmid}`)} can check it`,
     });
   }
   if (vmid === undefined)
     fail('not-found', {
       what,
       why: `${name} has no access on cluster ${reader.name}`,
-      next: `check the name: ${root}person list`,
+      next: cardText`check the name: ${asCode(`${root}person list`)}`,
     });
   return fail('not-found', {
     what,
     why: `${name} has no access to guest ${vmid}`,
     needless: true,
-    next: `see who may log in: ${root}ssh who vmid:${vmid}`,
+    next: cardText`see who may log in: ${asCode(`${root}ssh who vmid:${vmid}`)}`,
   });
 }
 

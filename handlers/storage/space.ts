@@ -3,6 +3,7 @@ import type { Storage } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
@@ -116,7 +117,9 @@ async function bindMountLines({ node: name, storage: found }: NodeStorage, { rea
 
 async function unlistedBackupLines({ storage: found }: NodeStorage, { reader, root }: ReadContext) {
   if (!takesBackups(found) || !(await tokenCannotSeeBackups(reader, found.id))) return [];
-  return [`Backups are not counted: the bot's token may not see their sizes. Their names: ${root}backup list`];
+  return [
+    cardText`Backups are not counted: the bot's token may not see their sizes. Their names: ${asCode(`${root}backup list`)}`,
+  ];
 }
 
 const TIGHT = 0.85;

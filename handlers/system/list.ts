@@ -2,6 +2,7 @@ import { isMonitoringGap, withoutAges } from '../../src/core/alerts/incident.ts'
 import { keepOffText } from '../../src/core/alerts/keep-off.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems/systems.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus, statusLine } from './status/grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
@@ -33,9 +34,10 @@ export const systemList = defineCommand({
     for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
     const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');
     const [worstSystem] = toShow[0] ?? [];
-    if (isOnlyGap) lines.push(`Next: ${root}alert list`);
-    else if (worstSystem) lines.push(`Next: ${root}system show system:${worstSystem}`);
-    else if (all.length === 0) lines.push(`Next: ${root}system show system:nodes says what it takes`);
+    if (isOnlyGap) lines.push(cardText`Next: ${asCode(`${root}alert list`)}`);
+    else if (worstSystem) lines.push(cardText`Next: ${asCode(`${root}system show system:${worstSystem}`)}`);
+    else if (all.length === 0)
+      lines.push(cardText`Next: ${asCode(`${root}system show system:nodes`)} says what it takes`);
     return {
       title: `${isOnlyGap ? 'Partly NOT MONITORED' : titleOf(all, notOk)}: cluster ${reader.name}`,
       tone: isOnlyGap ? 'warning' : GRADE_TONES[all[0]?.grade ?? 'unknown'],

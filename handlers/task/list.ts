@@ -1,9 +1,10 @@
 import { DAY, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
-import type { CommandOffer, Tone } from '../../src/core/chat/card.ts';
+import type { CardText, CommandOffer, Tone } from '../../src/core/chat/card.ts';
 import { type ProxmoxTask, type TaskFilter, vmidOfTask, vmidsOfTask } from '../../src/core/cluster/tasks.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import {
@@ -64,9 +65,11 @@ export const taskList = defineCommand({
     const failed = tasks.filter(taskWentWrong);
     const when = (at: number) => formatDayNear(toMs(at), clock.now(), zone);
 
-    const lines = [...gaps];
+    const lines: CardText[] = [...gaps];
     if (filter.vmid !== undefined)
-      lines.push(`A backup of several guests is filed under none of them: ${root}task list type:backup`);
+      lines.push(
+        cardText`A backup of several guests is filed under none of them: ${asCode(`${root}task list type:backup`)}`,
+      );
     const [starterOf, subjectOf] = await Promise.all([
       findTaskStarters(shown, context),
       findTaskSubjects(shown, context),

@@ -10,7 +10,7 @@ import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { aside, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, aside, commandText } from '../../src/core/text/card-text.ts';
 import { formatDuration } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -51,7 +51,7 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<StopInte
   const task = await findTaskById(id, what, context);
   const { node, upid } = task;
   if (task.exit !== undefined)
-    fail('conflict', { what, why: 'The task has ended already', next: `{root}task show id:${id}` });
+    fail('conflict', { what, why: 'The task has ended already', next: asCode(`{root}task show id:${id}`) });
   const byHand = `stop it in Proxmox, ${node} → Task History`;
   const guest = (await reader.guests()).find((candidate) => worksOn(task, candidate));
   // A task that hands a disk over names two guests, and the node program takes only that of one.

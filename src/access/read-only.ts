@@ -5,6 +5,7 @@ import type { DescribedReadOnlyHold, ReadOnlyHold } from '../core/commands/comma
 import { fail } from '../core/failure.ts';
 import type { PolicyJudge, PolicyResource, PolicyVerdict } from '../core/people/policy.ts';
 import type { NewAuditEntry, Store } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { inQuotes } from '../core/text/parts.ts';
 
@@ -93,7 +94,7 @@ export class ReadOnlyMode {
       fail('conflict', {
         what: 'Read-only mode NOT changed: it would end sooner',
         why: this.#describe(before),
-        next: 'give a later end or none; {root}readonly off ends it now',
+        next: cardText`give a later end or none; ${asCode('{root}readonly off')} ends it now`,
       });
     await this.#write(key, { ...hold }, this.#auditEntry('readonly', hold.by, { on: true, ...hold }));
     this.#byCommand.set(key, hold);

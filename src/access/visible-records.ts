@@ -2,6 +2,7 @@ import type { RequestHistory } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { firstVisibleRows } from './first-visible.ts';
 
 /** This matches the sequence number of an entry in the audit. */
@@ -76,6 +77,6 @@ export function failAsUnknownRequest(id: string): never {
   return fail('not-found', {
     what: `There is no request ${id}`,
     why: 'No request with that id was found',
-    next: '{root}approval list shows the open ones',
+    next: cardText`${asCode('{root}approval list')} shows the open ones`,
   });
 }

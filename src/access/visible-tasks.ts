@@ -3,6 +3,7 @@ import { type ProxmoxTask, UNREAD_LINES, vmidOfTask, vmidsOfTask } from '../core
 import { fail } from '../core/failure.ts';
 import { type GuestVisibility, redactHiddenGuests } from '../core/people/guest-visibility.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../core/pve/upid.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 
 interface TaskViewer {
   readonly filterGuests: (all: readonly Guest[]) => Promise<readonly Guest[]>;
@@ -30,7 +31,7 @@ export function visibleTaskReads(reader: ClusterReader, viewer: TaskViewer) {
         return fail('not-found', {
           what: 'There is no such task',
           why: 'No task with that id was found',
-          next: '{root}task list shows the latest ones',
+          next: cardText`${asCode('{root}task list')} shows the latest ones`,
         });
       const task = withVisibleExit(await reader.taskWithLog(upid), sight);
       if (!sight.isLimited) return task;

@@ -12,6 +12,7 @@ import { requestStatus } from '../core/network/http.ts';
 import type { AuditHead } from '../core/store/audit-chain.ts';
 import type { AuditAnchor } from '../core/store/audit-check.ts';
 import type { Store } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
 import type { Notices } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -228,7 +229,7 @@ function chatTarget(place: ChatPlace, outbox: Pick<Outbox, 'show'>): Target {
     name: `${place.platform} ${place.channel}`,
     async write({ seq, hash }) {
       const lines = [
-        'It proves that no earlier record is missing. To check: bascule audit verify --head and this line',
+        cardText`It proves that no earlier record is missing. To check: ${asCode('bascule audit verify --head')} and this line`,
       ];
       await outbox.show(`anchor/${seq}`, place, {
         title: 'Audit anchor',

@@ -10,7 +10,7 @@ import { describePolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers, titleInSentence } from '../core/plans/plan-title.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
-import { cardText } from '../core/text/card-text.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { quoted } from '../core/text/parts.ts';
@@ -163,7 +163,7 @@ export class EmergencyOverride {
       tone: 'bad',
       lines: [
         cardText`The request runs without approval. Reason: ${reason && quoted(reason)}`,
-        `If that is wrong, stop it: {root}run cancel id:${request.id}`,
+        cardText`If that is wrong, stop it: ${asCode(`{root}run cancel id:${request.id}`)}`,
         'Somebody else will be asked to review it in the morning.',
       ],
       details: [`The request had ${lacked || 'fewer approvals than it needs'}`],
@@ -189,7 +189,10 @@ export class EmergencyOverride {
     return {
       title: `REVIEW needed: ${subject}`,
       tone: 'warning',
-      lines: [...lines, `Next: {root}run show id:${request.id} shows what it did, then sign the review.`],
+      lines: [
+        ...lines,
+        cardText`Next: ${asCode(`{root}run show id:${request.id}`)} shows what it did, then sign the review.`,
+      ],
       details,
       actions: [{ ref: buttonRef(request.id, 'review', request.fingerprint), label: 'Sign review…', style: 'primary' }],
       footer,

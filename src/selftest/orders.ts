@@ -52,7 +52,8 @@ export async function followOrder(
     const at = parts.clock.now();
     const isTransient = failure.kind === 'conflict' || failure.kind === 'unavailable';
     if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${failure.why}` };
-    const body = { ...current.order, cluster, failure: { ...failure } };
+    const { nextParts: _, ...audited } = failure;
+    const body = { ...current.order, cluster, failure: audited };
     await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
     return { obstacle: obstacleFromFailure(failure) };
   }

@@ -15,6 +15,8 @@ const DAY = 86_400_000;
 const byNina = (more: Partial<Vote> = {}) => vote('nina', 'break-glass', { at: NIGHT, reason: 'fire', ...more });
 const alert = (slack: string, ...mentions: string[]) => ({ slack, mentions, kinds: [], tags: [], pools: [] });
 const REASON_LINE = [expect.stringMatching(/Reason: $/), quoted('fire')];
+const lineWith = (command: string) => expect.arrayContaining([{ says: command, isCode: true }]);
+const CANCEL_LINE = lineWith('{root}run cancel id:r1');
 const matching = (...patterns: RegExp[]) => patterns.map((pattern) => expect.stringMatching(pattern));
 
 interface Scene {
@@ -79,7 +81,7 @@ const REVIEW = { by: 'nina', at: NIGHT, reason: 'fire', lacked: LACKED, due: MOR
 describe('the alarm', () => {
   test('says who did it, why, and which approvals were missing without the override', async () => {
     const { shown, records, judged } = await raised();
-    const lines = [REASON_LINE, ...matching(/run cancel id:r1$/, /asked to review/)];
+    const lines = [REASON_LINE, CANCEL_LINE, ...matching(/asked to review/)];
     expect(shown).toMatchObject([{ tone: 'bad', lines, details: [`The request had ${LACKED}`], footer: 'r1 · off' }]);
     expect([records.get('r1'), judged]).toEqual([REVIEW, [vote('oscar')]]);
   });
@@ -96,7 +98,7 @@ describe('the alarm', () => {
     expect(desk.records.get('r1')).toEqual({ ...REVIEW, reason: '', lacked: '' });
     await desk.tickAt(MORNING);
     expect(desk.shown).toMatchObject([
-      { lines: matching(/Reason: $/, /./, /./), details: matching(/fewer approvals/) },
+      { lines: [...matching(/Reason: $/), CANCEL_LINE, ...matching(/./)], details: matching(/fewer approvals/) },
       { details: matching(/02:00.*fewer approvals/), mentions: ['operator but nina'] },
     ]);
   });
@@ -138,7 +140,7 @@ describe('the review', () => {
     expect(desk.shown).toMatchObject([
       {
         tone: 'warning',
-        lines: [REASON_LINE, ...matching(/failed: it broke$/, /run show id:r1/)],
+        lines: [REASON_LINE, ...matching(/failed: it broke$/), lineWith('{root}run show id:r1')],
         details: matching(/03:00.*with 0 of 1/),
         actions: [{ ref: 'r1.review.f1', style: 'primary' }],
         footer: 'r1 · off',

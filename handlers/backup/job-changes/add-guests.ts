@@ -9,7 +9,7 @@ import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { inQuotes } from '../../../src/core/text/parts.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -130,7 +130,7 @@ function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): rea
   const onOtherNode = asked.find(({ node }) => job.node !== undefined && node !== job.node);
   if (onOtherNode) {
     const why = `Backup job ${job.id} only takes guests on ${job.node ?? 'its own node'}, and ${guestLabel(onOtherNode)} is on ${onOtherNode.node}`;
-    fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
+    fail('conflict', { what, why, next: cardText`choose another job: ${asCode('{root}backup jobs')}` });
   }
   const distinct = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()];
   const joining = distinct.filter((guest) => !backupJobIncludes(job, guest)).toSorted((a, b) => a.vmid - b.vmid);

@@ -4,6 +4,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { takesBackups } from '../../guest/backups.ts';
@@ -34,7 +35,7 @@ export async function chooseJobStorage(
   const [first] = byNode;
   if (!first) {
     const why = `The storages of ${nodes.join(', ')} cannot be read`;
-    return fail('unavailable', { what, why, next: 'check that {root}storage space works' });
+    return fail('unavailable', { what, why, next: cardText`check that ${asCode('{root}storage space')} works` });
   }
   const [firstNode, ofFirst] = first;
   const named = wanted.storage ?? previous?.intent.storage ?? onlySharedStorage(ofFirst);

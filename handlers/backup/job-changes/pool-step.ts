@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { addToPoolStep } from '../../../src/core/operations/backup-jobs.ts';
 import type { ApiCall, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
 /** A job for a pool takes every guest in that pool, and a guest can be in one pool only. */
@@ -17,7 +18,7 @@ export async function joinPoolStep(
   const inOtherPool = joining.find((guest) => guest.pool);
   if (inOtherPool?.pool) {
     const why = `Backup job ${job.id} takes pool ${pool}, and ${guestLabel(inOtherPool)} is in pool ${inOtherPool.pool}`;
-    fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
+    fail('conflict', { what, why, next: cardText`choose another job: ${asCode('{root}backup jobs')}` });
   }
   const vmids = joining.map(({ vmid }) => vmid);
   const step = addToPoolStep(job, pool, vmids);

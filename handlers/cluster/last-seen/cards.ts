@@ -6,7 +6,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type GuestRef, guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_WORD } from '../../../src/core/pve/type-words.ts';
-import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf, formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 
@@ -90,7 +90,7 @@ export function requireLastSeenNode({ nodes }: LastSeenCluster, wanted: string):
     fail('not-found', {
       what: `There is no node ${wanted}`,
       why: `No node named ${wanted} was found`,
-      next: 'see {root}node list',
+      next: cardText`see ${asCode('{root}node list')}`,
     })
   );
 }

@@ -3,7 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlanDanger, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { durationAsTyped, noExpiryDangers, requireTimeLimit } from '../../options/time-limits.ts';
 import {
@@ -78,7 +78,7 @@ export async function resolveInitialAccess(
     fail('unavailable', {
       what,
       why: `People log in via the jump host ${jump.node}, and the bot has no SSH access to it`,
-      next: `an admin gives it access: bascule init --ssh`,
+      next: cardText`an admin gives it access: ${asCode('bascule init --ssh')}`,
     });
   const people: InitialUser[] = [];
   const risks: PlanDanger[] = [];

@@ -4,7 +4,7 @@ import type { PlanPreview } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
-import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateMoment } from '../../options/time-limits.ts';
@@ -184,7 +184,7 @@ function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
     );
   if (!access)
     lines.push(
-      cardText`Next: ${aside`${commandText('ssh grant', { person: '…', vmid })}, or `}on ${node}: pct enter ${vmid}`,
+      cardText`Next: ${aside`${commandText('ssh grant', { person: '…', vmid })}, or `}on ${node}: ${asCode(`pct enter ${vmid}`)}`,
     );
   return lines;
 }

@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { type AllowedMount, isFaultOfMounts } from '../../../src/core/node-program/node-allowances.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { type PlanDanger, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ContainerDisks } from '../../options/disks.ts';
@@ -19,7 +20,11 @@ export function assertMountIsPossible({ defaults, everything: { tokenId } }: Pla
   }
   if (tokenId !== undefined && !tokenId.startsWith('bascule@pve!')) {
     const why = `Nodes give mounts only to containers that a token of bascule@pve has made, and the bot uses ${tokenId}`;
-    fail('conflict', { what, why, next: 'leave mount: out, or an admin makes such a token: bascule setup pve' });
+    fail('conflict', {
+      what,
+      why,
+      next: cardText`leave mount: out, or an admin makes such a token: ${asCode('bascule setup pve')}`,
+    });
   }
 }
 

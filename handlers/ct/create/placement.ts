@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { askAhead, asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
@@ -151,7 +152,7 @@ function assertSshAccess(node: Node, sshOptions: readonly string[], context: Pla
   fail('unavailable', {
     what,
     why: `${sshOptions.join(', ')} ${need} SSH access to ${node.name}, which the bot does not have`,
-    next: `choose another node, leave ${them} out, or give the bot access: bascule init --ssh`,
+    next: cardText`choose another node, leave ${them} out, or give the bot access: ${asCode('bascule init --ssh')}`,
   });
 }
 

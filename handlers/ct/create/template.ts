@@ -6,6 +6,7 @@ import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { architectureInName } from '../../../src/core/pve/processors.ts';
 import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
 import { bestTemplates, isSurelyMeant, mayBeMeant, templateFileOf } from '../../../src/core/pve/templates.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { involve } from '../../../src/core/waiting/bystanders.ts';
@@ -117,7 +118,7 @@ async function chooseDownloadStorage(
   const withRoom = permitted.find(({ free }) => free === undefined || free >= DOWNLOAD_BYTES);
   if (withRoom) return withRoom.id;
   const why = `${missing}, and only ${formatBytes(best.free ?? 0)} are free on ${best.id} for the download`;
-  return fail('conflict', { what, why, next: `see what fills it: {root}storage space` });
+  return fail('conflict', { what, why, next: cardText`see what fills it: ${asCode('{root}storage space')}` });
 }
 
 function refuseUnknownTemplate(
@@ -142,7 +143,7 @@ function refuseUnknownTemplate(
   if (architecture && usable.size > 0 && !usable.has(architecture))
     why = `${wanted} is for ${architecture} processors, and the templates that fit ${node} are for ${[...usable].join(' or ')}`;
   if (choices.length === 0) {
-    const next = `download one to ${node} first: pveam update, then pveam download local ${wanted}…`;
+    const next = cardText`download one to ${node} first: ${asCode('pveam update')}, then ${asCode(`pveam download local ${wanted}…`)}`;
     return fail('not-found', { what, why, next });
   }
   let next = `choose one of ${choices.join(', ')}`;

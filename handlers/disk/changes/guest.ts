@@ -5,6 +5,7 @@ import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { diskContentType, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { asCode } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -64,7 +65,8 @@ export function chooseUnusedDisk(
   return fail('conflict', {
     what,
     why: `${disk.volid} is in use as ${use.key}, and only unused disks are ${fate} from chat`,
-    next: fate === 'deleted' ? 'if you are sure, detach it in Proxmox first' : `{root}disk list vmid:${guest.vmid}`,
+    next:
+      fate === 'deleted' ? 'if you are sure, detach it in Proxmox first' : asCode(`{root}disk list vmid:${guest.vmid}`),
   });
 }
 

@@ -3,7 +3,7 @@ import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { visibleLine } from '../../../src/core/text/untrusted.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
 
@@ -20,7 +20,7 @@ export function refuseIncompleteFolder(
     return fail('unavailable', {
       what,
       why: `Proxmox stopped while it packed ${place}, and gave no reason. The backup may be damaged, or the connection to the Backup Server broke`,
-      next: `verify the backup on the Backup Server, or choose another version: {root}file versions vmid:${vmid} path:${typedPath(path)}`,
+      next: cardText`verify the backup on the Backup Server, or choose another version: ${asCode(`{root}file versions vmid:${vmid} path:${typedPath(path)}`)}`,
     });
   const reasons = {
     'hard-link': `${place} is a hard link, and Proxmox does not send its content, so the folder would be incomplete`,

@@ -5,7 +5,7 @@ import { Failed, failure } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/old-programs/zfs-listing.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { normalizeMountpoint } from '../../guest/bind-mounts.ts';
 import { findMountOfPath, locateOnVolume, pathToBytes } from '../../guest/file-paths.ts';
@@ -98,7 +98,10 @@ export async function findStorageObstacle(
 /** The API does not look into vzdump files, so the container's node must. */
 export async function findVzdumpObstacle({ node }: Guest, { nodes }: Sources): Promise<RestoreObstacle | undefined> {
   if (!nodes.has(node))
-    return { why: `The bot has no SSH access to ${node}`, next: 'an admin gives it access: bascule init --ssh' };
+    return {
+      why: `The bot has no SSH access to ${node}`,
+      next: cardText`an admin gives it access: ${asCode('bascule init --ssh')}`,
+    };
   return (await nodes.opensAnyStorage(node)) ? undefined : oldProgramObstacle(node, 'vzdump files');
 }
 

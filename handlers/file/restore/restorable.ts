@@ -7,7 +7,7 @@ import type { FilePath, FileVersion, FileVersions, MountSharing } from '../../..
 import type { NodeCall } from '../../../src/core/plans/plan.ts';
 import { formatStamp, type Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
@@ -92,7 +92,7 @@ export async function findRestorableVersion(
     fail('bad-input', {
       what,
       why: 'That is the current version',
-      next: 'choose an older one: {root}file versions lists them',
+      next: cardText`choose an older one: ${asCode('{root}file versions')} lists them`,
     });
   const { ownerDangers, backup } = picked;
   if (picked.source === 'backup' && picked.inVm)
@@ -219,7 +219,7 @@ async function resolveReplicaVersion(
     return fail('not-found', {
       what,
       why: `The replica on ${node} has no ${from} with this file`,
-      next: '{root}file versions lists what there is',
+      next: cardText`${asCode('{root}file versions')} lists what there is`,
     });
   const same = ownVersions.versions.find((candidate) => candidate.guid !== '' && candidate.guid === version.guid);
   return same ? same.from : planArchiveFromReplica(picked, version, guest, what, context);
@@ -251,7 +251,7 @@ async function planLostChanges(
     return fail('not-found', {
       what,
       why: `${displayPath(path)} is not on ${node} now`,
-      next: '{root}file versions lists what there is',
+      next: cardText`${asCode('{root}file versions')} lists what there is`,
     });
   try {
     return await planArchiveFromReplica(picked, live, guest, what, context);
@@ -261,7 +261,7 @@ async function planLostChanges(
     return fail('conflict', {
       what,
       why: `The program on ${node} is of an earlier release and copies only snapshots`,
-      next: `on ${node}: zfs snapshot ${onReplica.dataset}@keep, then restore from:${node}:keep`,
+      next: cardText`on ${node}: ${asCode(`zfs snapshot ${onReplica.dataset}@keep`)}, then restore from:${node}:keep`,
     });
   }
 }

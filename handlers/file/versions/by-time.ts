@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
 import { readVersionLabel } from '../../options/files.ts';
@@ -74,7 +74,7 @@ export async function nameVersionByTime(
       `No saved version of ${displayPath(path)} was found for “${wanted}”`,
       ...unchecked.map((source) => `Not checked: ${source}`),
     ].join('\n'),
-    next: `see which there are: ${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`,
+    next: cardText`see which there are: ${asCode(`${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)}`,
   });
 }
 

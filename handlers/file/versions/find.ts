@@ -6,7 +6,7 @@ import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
@@ -220,13 +220,13 @@ export async function locateOnReplica(
     return fail('bad-input', {
       what,
       why: `${displayPath(path)} is not on a ZFS volume`,
-      next: 'see its disks: {root}ct show',
+      next: cardText`see its disks: ${asCode('{root}ct show')}`,
     });
   if (place.volume.replicate) return place;
   return fail('bad-input', {
     what,
     why: `${place.volume.key} is not replicated`,
-    next: 'see its disks: {root}ct show',
+    next: cardText`see its disks: ${asCode('{root}ct show')}`,
   });
 }
 
@@ -262,7 +262,7 @@ export function refuseWithoutVersions(
     return fail('unavailable', {
       what,
       why: [`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
-      next: failure ? failure.next : 'an admin gives the bot SSH access: bascule init --ssh',
+      next: failure ? failure.next : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
     });
   if (failure)
     return fail('unavailable', {
@@ -270,7 +270,7 @@ export function refuseWithoutVersions(
       why: [`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
       next: failure.next,
     });
-  let next = `check the spelling; ${context.root}file show vmid:${guest.vmid} path:/ shows what there is`;
+  let next = cardText`check the spelling; ${asCode(`${context.root}file show vmid:${guest.vmid} path:/`)} shows what there is`;
   if (unopened !== undefined)
     next = `search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context)}`;
   return fail('not-found', {

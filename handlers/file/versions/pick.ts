@@ -4,7 +4,7 @@ import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { otherOwnerDangers } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
@@ -114,7 +114,7 @@ async function requireBackup(guest: Guest, wanted: string, what: string, context
       ].join('\n'),
       next: backups[0]
         ? `the newest is from:${backupVersionName(backups[0])}`
-        : `see what there is: ${context.root}file versions`,
+        : cardText`see what there is: ${asCode(`${context.root}file versions`)}`,
     });
   if (matching.length > 1)
     return fail('conflict', {
@@ -142,7 +142,7 @@ async function pickBackup(
   return fail('not-found', {
     what,
     why: `${backupVersionName(backup)} does not hold ${displayPath(path)}`,
-    next: `see where it is: ${context.root}file versions`,
+    next: cardText`see where it is: ${asCode(`${context.root}file versions`)}`,
   });
 }
 

@@ -7,6 +7,7 @@ import {
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
@@ -106,7 +107,7 @@ function refuseMissing(
   return fail('not-found', {
     what,
     why: lines.join('\n'),
-    next: `choose another backup: {root}file versions vmid:${guest.vmid} path:${typedPath(path)}`,
+    next: cardText`choose another backup: ${asCode(`{root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)}`,
   });
 }
 

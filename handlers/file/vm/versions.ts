@@ -3,7 +3,7 @@ import { MAX_VM_FILE_BYTES } from '../../../src/core/backups/vm-backups.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatFileSize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
@@ -65,5 +65,5 @@ export const notASmallFile = (actual: string, storage: string): RestoreObstacle 
 function withoutBackupServer(guest: Guest, file: Backup | undefined, snapshots: number): Omit<RestoreObstacle, 'why'> {
   if (file) return restoreAsCopy(guest, file);
   if (snapshots > 0) return { next: CLONE_SNAPSHOT };
-  return { next: `check its backups: {root}backup list vmid:${guest.vmid}` };
+  return { next: cardText`check its backups: ${asCode(`{root}backup list vmid:${guest.vmid}`)}` };
 }

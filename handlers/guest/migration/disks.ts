@@ -1,7 +1,7 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 import { bytesOfCopies, judgeDiskCopies, keysOfUnknownSize, sizeOfCopy } from '../placement/disk-copies.ts';
 import { checkVolume } from '../placement/storages.ts';
@@ -167,10 +167,10 @@ function snapshotObstacles(
 ): readonly PlacementObstacle[] {
   const withSnapshots = disks.filter(({ volid }) => inSnapshots.some((kept) => kept.volid === volid));
   if (withSnapshots.length === 0) return [];
-  const next = `delete its snapshots first: {root}snapshot list vmid:${vmid}`;
+  const next = cardText`delete its snapshots first: ${asCode(`{root}snapshot list vmid:${vmid}`)}`;
   if (type === 'qemu' && status !== 'stopped') {
     const why = 'The guest has snapshots. While it runs, it can take them along only to a replica';
-    return [{ code: 'snapshots', why, next: `${next}, or shut it down` }];
+    return [{ code: 'snapshots', why, next: cardText`${next}, or shut it down` }];
   }
   const unmovable = withSnapshots.find(({ storage, volid }) => {
     const kind = sourceStorages.find(({ id }) => id === storage)?.type ?? '';

@@ -13,7 +13,7 @@ import {
   nodesAvailableToHa,
 } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { whyNodesAreFixed } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
@@ -43,7 +43,7 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
   if (!service) return [];
   const { sid } = service;
   if (service.crmState === 'error' || service.state === 'error') {
-    const next = `find the cause, then on ${guest.node}: ha-manager set ${sid} --state disabled, which stops it if it runs, and then --state started`;
+    const next = cardText`find the cause, then on ${guest.node}: ${asCode(`ha-manager set ${sid} --state disabled`)}, which stops it if it runs, and then --state started`;
     return [{ code: 'ha-error', why: 'HA gave up on the guest (state "error") and ignores every command', next }];
   }
   if (!haStartsGuestsOn(node)) {

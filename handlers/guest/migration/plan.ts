@@ -8,6 +8,7 @@ import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { assertStatusKnown } from '../../../src/core/pve/guest-status.ts';
 import { findLongRun, replicationQueueOf } from '../../../src/core/pve/replication-health.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
@@ -116,7 +117,7 @@ function assertNotReplicating({ vmid }: GuestDetail, { states }: MigrationFacts,
   fail('conflict', {
     what,
     why: `The guest is being replicated to ${busy.target} right now${last}`,
-    next: 'try again when that has ended: {root}replication list',
+    next: cardText`try again when that has ended: ${asCode('{root}replication list')}`,
   });
 }
 

@@ -1,6 +1,7 @@
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
 import { IDENTITY_VERSION, keepsIdentities } from '../../../src/core/pve/guest-identity.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { PlacementObstacle } from './verdict.ts';
 
@@ -28,5 +29,5 @@ export const tooOldObstacle = (node: string) =>
   ({
     code: 'identity',
     why: `${node} needs Proxmox VE ${IDENTITY_VERSION} or newer to keep the guest’s identity`,
-    next: `update ${node} first: {root}node update node:${node}`,
+    next: cardText`update ${node} first: ${asCode(`{root}node update node:${node}`)}`,
   }) satisfies PlacementObstacle;

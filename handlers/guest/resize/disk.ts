@@ -6,6 +6,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { type CurrentDiskSize, readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
@@ -132,7 +133,11 @@ export async function requireRoomToGrow(
     if (onNode.free < growth) {
       let why = `${formatBytes(growth)} more do not fit: ${formatBytes(onNode.free)} free on ${onNode.id} of ${node}`;
       if (node !== guest.node) why += ', where it is replicated to';
-      fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${onNode.id}` });
+      fail('conflict', {
+        what,
+        why,
+        next: cardText`free space there: ${asCode(`{root}storage space node:${node} storage:${onNode.id}`)}`,
+      });
     }
     guards.push(`free:${node}/${onNode.id}>=${growth}`);
   }

@@ -6,6 +6,7 @@ import { growDiskStep } from '../../../src/core/operations/disk/grow.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -34,7 +35,7 @@ export async function planShrinkStep(
     fail('unavailable', {
       what,
       why: `Disk ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
-      next: 'give the bot access: bascule init --ssh',
+      next: cardText`give the bot access: ${asCode('bascule init --ssh')}`,
     });
   const args = { vmid, disk: disk.key, mib: to / MIB, mac: mac || undefined };
   const call = nodeCall({ cluster: reader.name, node }, 'ct.quota', args);

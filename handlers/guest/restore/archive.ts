@@ -4,6 +4,7 @@ import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/clust
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** This file reads what a backup holds, and says whether it may be restored for somebody who may see the guest. */
 
@@ -61,11 +62,11 @@ export function assertBackupIsOfGuest(
     fail('changed', {
       what,
       why: `The backup of ${day} is of another guest with the number ${guest.vmid}, ${owner === 'unknown' ? 'perhaps ' : ''}in another cluster`,
-      next: `choose one of its own: {root}backup list vmid:${guest.vmid}; if you may see that guest's data, restore it in Proxmox`,
+      next: cardText`choose one of its own: ${asCode(`{root}backup list vmid:${guest.vmid}`)}; if you may see that guest's data, restore it in Proxmox`,
     });
   fail('changed', {
     what,
     why: `The backup of ${day} is of another guest, ${archived.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
-    next: `choose a newer backup: {root}backup list vmid:${guest.vmid}; if you may see that guest's data, restore it in Proxmox`,
+    next: cardText`choose a newer backup: ${asCode(`{root}backup list vmid:${guest.vmid}`)}; if you may see that guest's data, restore it in Proxmox`,
   });
 }

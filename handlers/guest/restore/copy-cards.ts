@@ -3,7 +3,7 @@ import type { PlanPreview } from '../../../src/core/commands/command.ts';
 import type { GuestType, Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
@@ -117,7 +117,9 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
 function nextStep(plan: CopyPlan): CardText {
   const { gone, guest, network, node, start, vmid } = plan.intent;
   if (!isVm(plan))
-    return start ? `to look inside, run this on ${node}: pct enter ${vmid}` : commandText('ct start', { vmid });
+    return start
+      ? cardText`to look inside, run this on ${node}: ${asCode(`pct enter ${vmid}`)}`
+      : commandText('ct start', { vmid });
   if (start) return `open the console of ${vmid} on ${node} in Proxmox`;
   if (!network || gone) return commandText('vm start', { vmid });
   return `start it only while ${guest} is off, since inside both may have one address. Or tick Disconnect in Proxmox first.`;

@@ -7,6 +7,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { nameStorages, readGuestBackups, readNeededBackups } from '../../backup/inventory/guest-backups.ts';
@@ -61,7 +62,7 @@ export async function findNodeWithBackup(
   return fail('unavailable', {
     what,
     why: `${node} is offline, and no backup of ${guestLabel(guest)} was found on the other nodes${doubt}`,
-    next: `see where its backups are: {root}backup list vmid:${guest.vmid}`,
+    next: cardText`see where its backups are: ${asCode(`{root}backup list vmid:${guest.vmid}`)}`,
     nodes: [node],
   });
 }
@@ -156,7 +157,7 @@ function requireBackupByVolid(
     return fail('not-found', {
       what,
       why: `${node} has no backup ${volid} of ${guestLabel(guest)}`,
-      next: `see which there are: ${context.root}backup list vmid:${guest.vmid}`,
+      next: cardText`see which there are: ${asCode(`${context.root}backup list vmid:${guest.vmid}`)}`,
     });
   }
   if (isBackupOfType(guest.type, found)) return found;
@@ -164,7 +165,7 @@ function requireBackupByVolid(
   return fail('bad-input', {
     what,
     why: `${volid} is the backup of a ${foundType} that had the number ${guest.vmid} before, not of this ${guestType}`,
-    next: `leave from: out, or see which there are: ${context.root}backup list vmid:${guest.vmid}`,
+    next: cardText`leave from: out, or see which there are: ${asCode(`${context.root}backup list vmid:${guest.vmid}`)}`,
   });
 }
 
@@ -173,7 +174,7 @@ function refuseWithoutBackup(guest: Guest, node: string, all: readonly Backup[],
   return fail('not-found', {
     what,
     why: `${node} has no backup of ${guestLabel(guest)} that the bot may read${others}`,
-    next: `if the backup is on another node, name that node with the node option. To see all backups: {root}backup list vmid:${guest.vmid}`,
+    next: cardText`if the backup is on another node, name that node with the node option. To see all backups: ${asCode(`{root}backup list vmid:${guest.vmid}`)}`,
   });
 }
 

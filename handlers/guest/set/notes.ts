@@ -1,6 +1,7 @@
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { fillPlaceholders, type PlanDanger } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type NotesEdit, quoteTyped } from '../../options/index.ts';
 import { isLineOfBot, splitNotes } from '../bot-notes.ts';
@@ -16,7 +17,7 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
     fail('bad-input', {
       what,
       why: `${quoteTyped(forged)} reads like a line that Bascule itself keeps in the notes`,
-      next: 'use other words. For an exception from a house rule there is {root}rules except',
+      next: cardText`use other words. For an exception from a house rule there is ${asCode('{root}rules except')}`,
     });
   const before = guest.description;
   const { ofBot, ofPeople } = splitNotes(before);

@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { HaExecutingNode } from '../../../src/core/operations/ha.ts';
 import { isNodeCall, type PlanGuard, type PlannedStep } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
 /** This file checks what every change of HA needs. */
@@ -24,7 +25,7 @@ export async function chooseHaChannel(
   return fail('unavailable', {
     what,
     why: 'The API wants Sys.Console on / for this, which the bot should not have, and it has no SSH access to a node',
-    next: `on a node: ${manualCommand}; to allow it in chat: bascule init --ssh`,
+    next: cardText`on a node: ${manualCommand}; to allow it in chat: ${asCode('bascule init --ssh')}`,
   });
 }
 
@@ -61,7 +62,7 @@ export async function requireRebalanceSwitch(
   fail('unavailable', {
     what,
     why: `The program bascule-node on ${channel.node} is too old for this`,
-    next: `update it: bascule node update; or on a node: ${manualCommand}`,
+    next: cardText`update it: ${asCode('bascule node update')}; or on a node: ${manualCommand}`,
   });
 }
 

@@ -3,6 +3,7 @@ import type { Guest, HaService } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { nodeMaintenanceLock } from '../../../src/core/plans/lock-names.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
@@ -22,7 +23,7 @@ export async function assertNoNodeRunInDoubt({ reader, records }: PlanContext, w
   fail('conflict', {
     what,
     why: `The result of "${run.plan.title}" is unknown, and until somebody has checked it, other nodes and their guests wait`,
-    next: `look at ${run.plan.target.name} in Proxmox, then close that run: {root}run cancel id:${run.id}, and ask again`,
+    next: cardText`look at ${run.plan.target.name} in Proxmox, then close that run: ${asCode(`{root}run cancel id:${run.id}`)}, and ask again`,
   });
 }
 

@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep, Probe } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 
@@ -19,14 +20,14 @@ export async function planHaMaintenanceStep(
     fail('unavailable', {
       what,
       why: `The API of Proxmox cannot switch the maintenance mode of HA, and the bot has no SSH access to ${node}`,
-      next: `on ${node}: ${manualCommand}, then ask again; to allow it in chat: bascule init --ssh`,
+      next: cardText`on ${node}: ${manualCommand}, then ask again; to allow it in chat: ${asCode('bascule init --ssh')}`,
     });
   const dryRun = await attempt(async () => nodes.dryRun(call));
   if ('failed' in dryRun)
     fail('unavailable', {
       what,
       why: `The bot cannot switch the maintenance mode of HA on ${node}: ${dryRun.failed}`,
-      next: `on ${node}: ${manualCommand}, then ask again; or install the newest program there: bascule node update`,
+      next: cardText`on ${node}: ${manualCommand}, then ask again; or install the newest program there: ${asCode('bascule node update')}`,
     });
   const otherwise = `on ${node}: ha-manager status`;
   if (!on) {

@@ -5,7 +5,7 @@ import { countUnplannedStops, guestsNotMovedBack } from '../../../src/core/opera
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatDuration } from '../../../src/core/text/format.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import { nodeUpdateOffer } from '../../update/packages/words.ts';
@@ -35,7 +35,9 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
     lines.push(`${countOf(lateGuests, 'more guest')} went down with a node, having been started after the last check.`);
   const notHome = run.steps.flatMap(({ result }) => guestsNotMovedBack(result)).length;
   if (notHome > 0)
-    lines.push(`HA did not move ${countOf(notHome, 'guest')} home. An HA rule may prevent that: {root}ha list`);
+    lines.push(
+      cardText`HA did not move ${countOf(notHome, 'guest')} home. An HA rule may prevent that: ${asCode('{root}ha list')}`,
+    );
   else if (
     !run.steps.some(wasLeftAlone) &&
     !states.some(({ turn }) => turn.leavesGuestsAway) &&

@@ -4,7 +4,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, failure } from '../../../src/core/failure.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
 import type { PlanDanger, PlanGuard } from '../../../src/core/plans/plan.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { involve } from '../../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -63,7 +63,7 @@ export async function chooseNodesToUpdate(
     fail('conflict', {
       what,
       why: 'Another update is under way',
-      next: 'wait until it has ended: {root}approval list',
+      next: cardText`wait until it has ended: ${asCode('{root}approval list')}`,
     });
   const read = (node: string) => (previous ? nodes.updates(node) : readFreshUpdates(node, nodes, clock.now()));
   const found = await mapWithLimit(asked, async (node) => {

@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plans/plan.ts';
 import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 
 /** The state of the cluster that an update needs before each node, and must leave behind after it. */
@@ -16,7 +17,12 @@ export async function readSettledProbe({ everything }: PlanContext, what: string
   const nodes = listed.filter(({ online }) => online).map(({ name }) => name);
   const reasons = await reasonsClusterIsUnsettled(nodes, everything);
   if (reasons.length > 0)
-    fail('conflict', { what, why: reasons.join('\n'), next: 'fix that first: {root}cluster status', nodes: 'any' });
+    fail('conflict', {
+      what,
+      why: reasons.join('\n'),
+      next: cardText`fix that first: ${asCode('{root}cluster status')}`,
+      nodes: 'any',
+    });
   const active = configured.filter(
     ({ disabled, removing, target }) => !disabled && !removing && nodes.includes(target),
   );

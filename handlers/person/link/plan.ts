@@ -12,7 +12,7 @@ import {
   grantSchema,
   readRecords,
 } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { defineOption } from '../../options/index.ts';
 import { describeGithubKey, githubKeyDangers, requirePerson } from '../../ssh/github/linked-people.ts';
 import { linuxAccountName } from '../../ssh/grants/steps.ts';
@@ -85,7 +85,7 @@ export async function planGithubLink(wanted: LinkOptions, context: PlanContext):
     fail('conflict', {
       what,
       why: 'They are linked like that already',
-      next: `nothing to do; ${root}ssh keys person:${who.id} shows their keys`,
+      next: cardText`nothing to do; ${asCode(`${root}ssh keys person:${who.id}`)} shows their keys`,
     });
   return {
     target: { kind: 'person', id: who.id, name: who.name, identity: String(seen.id) },

@@ -6,6 +6,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { isNodeCall, type PlanGuard } from '../../../src/core/plans/plan.ts';
 import type { SiteTemplate } from '../../../src/core/site/defaults.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { assertNotReserved, requireGuestReachable } from '../../operations/preconditions.ts';
@@ -134,7 +135,7 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
 /** An address may stand in the place of the guest. No guest has a name of digits and dots alone. */
 async function findGuestOrAddress(options: PublishOptions, { reader }: PlanContext, what: string) {
   const { vmid, address } = options;
-  const next = 'name a guest or an IPv4 address, as in: {root}proxy add wiki.example.org GUEST 8080';
+  const next = cardText`name a guest or an IPv4 address, as in: ${asCode('{root}proxy add wiki.example.org GUEST 8080')}`;
   if (vmid !== undefined && !/^\d+\.[\d.]+$/.test(vmid))
     return { guest: await findGuestBehind(vmid, options.domain, reader, what), address };
   const typed = vmid ?? address;
@@ -157,7 +158,7 @@ async function findGuestBehind(typed: string, site: SiteNames, reader: PlanConte
     return fail('not-found', {
       what,
       why: `${typed} was taken for the guest that has the web site, and you see no guest of that name`,
-      next: `name a guest or an IPv4 address. If it is a further name of the site: {root}proxy add ${names} GUEST PORT`,
+      next: cardText`name a guest or an IPv4 address. If it is a further name of the site: ${asCode(`{root}proxy add ${names} GUEST PORT`)}`,
     });
   }
 }

@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { ProxyRules } from '../../../src/core/site/defaults.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf } from '../../cluster/reading/attempt.ts';
 import { bareIp } from '../../guest/address.ts';
 import { findCurrentAddress, readAllAddresses } from '../../guest/current-address.ts';
@@ -37,7 +38,7 @@ export async function findGuestUpstream(
   return fail('conflict', {
     what,
     why: `${label} ${current.none}, so nginx cannot find it`,
-    next: `give it a fixed IPv4 address: {root}set vmid:${guest.vmid} address:…`,
+    next: cardText`give it a fixed IPv4 address: ${asCode(`{root}set vmid:${guest.vmid} address:…`)}`,
   });
 }
 

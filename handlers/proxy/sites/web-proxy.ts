@@ -5,7 +5,7 @@ import type { WebSite, WebSites } from '../../../src/core/node-program/nodes.ts'
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { ProxyRules } from '../../../src/core/site/defaults.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
@@ -39,7 +39,7 @@ export async function readWebProxy({ reader, nodes, defaults }: Context, what: s
     fail('unavailable', {
       what,
       why: `The bot has no SSH access to ${guest.node}, where the proxy ${label} runs`,
-      next: 'give the bot access: bascule init --ssh',
+      next: cardText`give the bot access: ${asCode('bascule init --ssh')}`,
     });
   const nginx = await withRefusalTitle(what, () => nodes.webSites(guest.node, guest.vmid));
   return { rules, guest, label, nginx };

@@ -6,6 +6,7 @@ import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 
 /** The commands that change an existing replication job share this file, since they differ mainly in their step. */
@@ -38,7 +39,7 @@ export async function requireReplicationJob(
     return fail('not-found', {
       what,
       why: 'No such replication job was found',
-      next: `${root}replication list shows them`,
+      next: cardText`${asCode(`${root}replication list`)} shows them`,
     });
   }
   if (matches.length > 1) {

@@ -1,6 +1,7 @@
 import type { ClusterReader, Guest, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
 /**
@@ -104,6 +105,6 @@ export async function assertNoOldDisks(
   fail('conflict', {
     what,
     why: `${node} already has ${oldVolids.join(', ')}. Replication would overwrite or delete ${them}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
-    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${storage}`,
+    next: cardText`see how to check and delete old copies: ${asCode(`{root}storage space node:${node} storage:${storage}`)}`,
   });
 }

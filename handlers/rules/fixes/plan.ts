@@ -7,7 +7,7 @@ import { type PlanTarget, withPlanDefaults } from '../../../src/core/plans/plan.
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/site/defaults.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { inQuotes } from '../../../src/core/text/parts.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
@@ -145,7 +145,7 @@ async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext):
   return fail('bad-input', {
     what,
     why: 'Neither a guest nor a rule was named',
-    next: cardText`for one guest: {root}rules fix vmid:…; for all guests: ${commandText('rules fix', { rule: GUEST_RULES[1] })}`,
+    next: cardText`for one guest: ${asCode('{root}rules fix vmid:…')}; for all guests: ${commandText('rules fix', { rule: GUEST_RULES[1] })}`,
   });
 }
 
@@ -173,7 +173,7 @@ async function chooseGuests(
     fail('conflict', {
       what,
       why: `${byHand.guest.vmid} ${byHand.guest.name}: ${describeBreaches({ ...byHand, breaches: ofRule(byHand) })}. Only people can decide that`,
-      next: 'for what to do, see {root}rules check',
+      next: cardText`for what to do, see ${asCode('{root}rules check')}`,
     });
   const excepted = asked.flatMap((result) => result.excepted).find(({ breach }) => !rule || breach.rule === rule);
   if (excepted)

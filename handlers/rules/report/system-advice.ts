@@ -1,6 +1,6 @@
 import type { SystemReport } from '../../../src/core/systems/systems.ts';
 import { improvementText } from '../../../src/core/systems/systems.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 
 /** This file shows advice on the systems under the guests: what works today and will cause trouble. No plan fixes it. */
@@ -20,7 +20,7 @@ export function describeSystemAdvice(reports: readonly SystemReport[], root: str
   const left = all.filter((item) => !chosen.has(item));
   const keys = shown.map(({ key }) => key).join(', ');
   const lines = shown.map((item) => cardText`${item.title}: ${improvementText(item)}`);
-  if (left[0]) lines.push(`And ${left.length} more: ${root}system show system:${left[0].system}`);
+  if (left[0]) lines.push(cardText`And ${left.length} more: ${asCode(`${root}system show system:${left[0].system}`)}`);
   const details: string[] = [];
   if (keys) details.push(`If this is intended, add these keys to systems.ignore in the config: ${keys}`);
   return { lines, details };

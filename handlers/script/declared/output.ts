@@ -7,6 +7,7 @@ import { titleInSentence } from '../../../src/core/plans/plan-title.ts';
 import { describeRequestState, type RunRecord } from '../../../src/core/plans/request.ts';
 import { runsSiteScript } from '../../../src/core/plans/script-stop.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site/site-scripts.ts';
+import { asCode } from '../../../src/core/text/card-text.ts';
 import { guestOption, optional, requestIdOption } from '../../options/index.ts';
 import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
 import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
@@ -28,7 +29,7 @@ export const scriptOutput = defineCommand({
     const { id, plan, cluster, left, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
     if (!runsSiteScript(plan))
-      fail('bad-input', { what, why: 'The request ran no script command', next: `${root}run show id:${id}` });
+      fail('bad-input', { what, why: 'The request ran no script command', next: asCode(`${root}run show id:${id}`) });
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `The request ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
@@ -46,7 +47,7 @@ export const scriptOutput = defineCommand({
       return fail('not-found', {
         what,
         why: `The bot has none: the request is ${describeRequestState({ state, left })}`,
-        next: `${root}run show id:${id}`,
+        next: asCode(`${root}run show id:${id}`),
       });
     const withHeading = (one: typeof first) => [
       `# ${one.plan.target.id} ${one.plan.target.name}: ${describeScriptEnd(one)}`,

@@ -2,7 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/people/github.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { whyPersonIsUnknown } from '../../options/unknown-person.ts';
 import { findKeyChanges, type GrantKeyChange, isGrantActive, lookUpGrantedKeys } from './key-changes.ts';
 
@@ -29,7 +29,7 @@ export async function requireGrantHolder(text: string, context: PlanContext, wha
     fail('not-found', {
       what,
       why: whyPersonIsUnknown(text),
-      next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+      next: cardText`mention them, or use their name in the config; ${asCode(`${root}whoami`)} shows yours`,
     });
   }
   if (grants.length === 0) {

@@ -8,7 +8,7 @@ import {
   githubLinkSchema,
   readRecords,
 } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { whyPersonIsUnknown } from '../../options/unknown-person.ts';
 import { keyTypeWithBits } from './key-changes.ts';
 
@@ -35,7 +35,7 @@ export async function requirePerson(
   return fail('not-found', {
     what,
     why: whyPersonIsUnknown(text),
-    next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+    next: cardText`mention them, or use their name in the config; ${asCode(`${root}whoami`)} shows yours`,
   });
 }
 

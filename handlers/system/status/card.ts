@@ -5,7 +5,7 @@ import type { Card, CardText, Table } from '../../../src/core/chat/card.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { ReportTable, SystemTrouble } from '../../../src/core/systems/systems.ts';
 import { improvementText } from '../../../src/core/systems/systems.ts';
-import { cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
@@ -91,7 +91,7 @@ function troubleLines(
   const lines: CardText[] = [headline(gravest), ...meaningLines(gravest, visible), ...adviceLines(gravest.next)];
   for (const trouble of others) lines.push(cardText`Also: ${headline(trouble)}`);
   const unnamed = troubles.length - MAX.troubles;
-  if (unnamed > 0) lines.push(`And ${countOf(unnamed, 'more problem')}: ${root}alert list`);
+  if (unnamed > 0) lines.push(cardText`And ${countOf(unnamed, 'more problem')}: ${asCode(`${root}alert list`)}`);
   return lines;
 }
 

@@ -8,7 +8,7 @@ import {
   SYSTEM_NAMES,
   type SystemReport,
 } from '../../../src/core/systems/systems.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 
@@ -98,6 +98,8 @@ export function notCheckedCard({ monitoring, reader, root }: ReadContext, what: 
   return {
     title: `${what} UNKNOWN, not checked yet: cluster ${reader.name}`,
     tone: 'warning',
-    lines: [`Next: ask again in a minute. If it stays so, ${root}cluster status shows whether the cluster answers.`],
+    lines: [
+      cardText`Next: ask again in a minute. If it stays so, ${asCode(`${root}cluster status`)} shows whether the cluster answers.`,
+    ],
   };
 }

@@ -2,6 +2,7 @@ import { findNodeByName } from '../../../src/core/cluster/find-node.ts';
 import type { TaskWithLog } from '../../../src/core/cluster/tasks.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { findPastedUpid, handleOfTask, startInTaskHandle } from '../../../src/core/pve/task-handle.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { defineOption, quoteTyped } from '../../options/index.ts';
 import { findTasks, nodesWithTasks, type TaskContext } from './find-tasks.ts';
@@ -37,7 +38,11 @@ async function findUpid(id: string, what: string, context: TaskContext): Promise
     return fail('conflict', { what, why: `Several tasks have the id ${id}`, next });
   }
   const why = [`No task with the id ${id} was found.`, ...gaps].join(' ');
-  return fail(gaps.length > 0 ? 'unavailable' : 'not-found', { what, why, next: 'see {root}task list' });
+  return fail(gaps.length > 0 ? 'unavailable' : 'not-found', {
+    what,
+    why,
+    next: cardText`see ${asCode('{root}task list')}`,
+  });
 }
 
 /** Proxmox answers a path with an unknown node with an error about name lookups. */

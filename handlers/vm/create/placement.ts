@@ -5,7 +5,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { configuredContent } from '../../../src/core/pve/content-types.ts';
 import type { VmRules } from '../../../src/core/site/vm-rules.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
@@ -93,7 +93,11 @@ async function requirePlacementOn(
   const guards = [requireNodeOnline(node, nodes, what)];
   if (request.setup !== undefined && !context.nodes.has(node.name)) {
     const why = `setup: needs SSH access to ${node.name}, which the bot lacks`;
-    fail('conflict', { what, why, next: 'leave setup: out, or an admin runs: bascule init --ssh' });
+    fail('conflict', {
+      what,
+      why,
+      next: cardText`leave setup: out, or an admin runs: ${asCode('bascule init --ssh')}`,
+    });
   }
   if (node.cores !== undefined && cores > node.cores) {
     const why = `${node.name} has ${countOf(node.cores, 'core')}, so a VM with ${cores} would not start`;
@@ -141,7 +145,7 @@ function assertImportStorage(storages: readonly Storage[], id: string, node: str
   fail('conflict', {
     what,
     why: `Storage ${id} takes no images to import`,
-    next: `an admin runs on a node: pvesm set ${id} --content ${content}`,
+    next: cardText`an admin runs on a node: ${asCode(`pvesm set ${id} --content ${content}`)}`,
   });
 }
 

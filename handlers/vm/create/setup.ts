@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { CLOUD_INIT_WAIT, listedSetupScript } from '../../../src/core/site/vm-setup.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { dryRunSetupSteps, requireSetupScript, setupScriptIntent } from '../../ct/create/setup.ts';
 import { requireListedVerb, siteScriptStep } from '../../operations/script-and-unit-steps.ts';
 import type { VmCreateIntent } from './intent.ts';
@@ -59,7 +60,7 @@ function findObstacle({ intent: { source, start }, rules }: NewVm, making: reado
   if (rules.range) return undefined;
   return {
     why: 'Nodes allow setup scripts only in the range of numbers for new VMs, and the config has none',
-    next: 'an admin sets house.vm.range, restarts the bot, and runs: bascule setup node --allow --node all',
+    next: cardText`an admin sets house.vm.range, restarts the bot, and runs: ${asCode('bascule setup node --allow --node all')}`,
   };
 }
 

@@ -5,6 +5,7 @@ import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { formatAge } from '../../core/text/format.ts';
 import { within } from '../../core/waiting/within.ts';
 import type { ChatParts } from '../dependencies.ts';
@@ -85,7 +86,7 @@ export async function readOrRemember<T>(
   return fail('unavailable', {
     what: `NO ANSWER, last seen ${age} ago: cluster ${cluster}`,
     why: [cause?.failure.why ?? [], `Monitoring has no saved data for ${shownCommandName(command)}`].flat().join('\n'),
-    next: 'see the last known state with {root}node list or {root}recovery plan',
+    next: cardText`see the last known state with ${asCode('{root}node list')} or ${asCode('{root}recovery plan')}`,
   });
 }
 

@@ -27,6 +27,7 @@ import { fail } from '../../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../../core/people/guest-visibility.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
 import { concernsHiddenGuests, visibleIncident } from '../../incidents/visible-incident.ts';
@@ -216,7 +217,7 @@ export class HandlerContexts {
     return fail('not-found', {
       what: `There is no command ${name}`,
       why: 'The policies can only be checked for a command that exists',
-      next: '{root}help all lists all commands',
+      next: cardText`${asCode('{root}help all')} lists all commands`,
     });
   }
 

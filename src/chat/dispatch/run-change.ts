@@ -3,6 +3,7 @@ import { CLUSTER_OPTION } from '../../commands/registry.ts';
 import { ALL_CLUSTERS, type ChangeCommand } from '../../core/commands/command.ts';
 import { commandForKind } from '../../core/commands/guest-selection.ts';
 import { Failed, fail } from '../../core/failure.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { plannedVmids } from '../../requests/plan-for-guests.ts';
 import { refusalOfMembers } from '../../requests/refused-part.ts';
 import { againIfReservationLost } from '../../requests/reservation-lost.ts';
@@ -85,6 +86,6 @@ async function assertBelowWaitingLimit({ person, at }: CommandInvocation, { conf
       why: at
         ? 'That is the limit for one person (limits.waiting), with those that are approved for later'
         : 'Waiting requests reserve guest numbers and addresses, which others then cannot use',
-      next: 'cancel some of them: {root}approval list',
+      next: cardText`cancel some of them: ${asCode('{root}approval list')}`,
     });
 }

@@ -15,7 +15,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDate, formatDayNear, formatWeekdayAndTime } from '../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
@@ -100,7 +100,7 @@ export function dailyReportCard(scene: DailyReportFacts): Card {
     ...remarks,
   ];
   if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
-  if (open.length > 0) lines.push('Next: {root}alert list');
+  if (open.length > 0) lines.push(cardText`Next: ${asCode('{root}alert list')}`);
 
   const state = (open.length === 0 && outcomes.headline) || openProblems(open.length);
   return {

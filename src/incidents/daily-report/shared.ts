@@ -3,7 +3,7 @@ import { keepOffText } from '../../core/alerts/keep-off.ts';
 import { checkedLines } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardFile, CardText } from '../../core/chat/card.ts';
-import { cardText, cardTextAsString, cardTextParts } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, cardTextParts } from '../../core/text/card-text.ts';
 import { countOf, formatDayNear } from '../../core/text/format.ts';
 import { visibleLine } from '../../core/text/untrusted.ts';
 import {
@@ -53,7 +53,7 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
     ...checkedLines(reports.map(({ outcomes }) => outcomes.counts)),
     ...backupLines(reports),
     ...weeklyLines(reports.filter(({ scene }) => isWeeklyReportDay(scene.now, scene.zone))),
-    ...(openCount > 0 ? ['Next: {root}alert list'] : []),
+    ...(openCount > 0 ? [cardText`Next: ${asCode('{root}alert list')}`] : []),
   ];
   const details = [...oldestCopies(reports), ...withClusters(reports, ({ history }) => history)];
 

@@ -5,7 +5,7 @@ import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { checkedLines, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../cards/card-text.ts';
@@ -100,7 +100,7 @@ function cardBeforeOrders({ cluster, existing, hasGap, outcomes, size, orders }:
     title,
     tone: 'warning',
     nodes,
-    lines: [...intro, `Next: {root}alert show id:${first.id}`, commandsToTry(size)],
+    lines: [...intro, cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}`, commandsToTry(size)],
     table: { columns: ['Id', 'Severity', 'Problem'], rows },
   };
 }
@@ -134,7 +134,10 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
   lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }));
   lines.push(...checkedLines(looks.map(({ outcomes }) => outcomes.counts)), ONLY_CHANGES);
-  if (first) lines.push(`Next: {root}alert show id:${first.id}, or all of them with {root}alert list`);
+  if (first)
+    lines.push(
+      cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}, or all of them with ${asCode('{root}alert list')}`,
+    );
   lines.push(commandsToTry(undefined));
 
   const clusters = countOf(looks.length, 'cluster');

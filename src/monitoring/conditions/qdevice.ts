@@ -4,6 +4,7 @@ import { NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { DAY } from '../../core/basics/time-units.ts';
 import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { pathWithoutQuery, readableEntries } from '../detectors/read-answers.ts';
 import type { Assessment } from '../systems/tracking.ts';
@@ -92,6 +93,6 @@ function describeLoss(state: string | undefined, suffix: string): Wording {
     );
   }
   const means = 'The QDevice was removed, or its service on the node stopped: its vote does not count.';
-  const says = 'if nobody removed it, run on the nodes: systemctl status corosync-qdevice';
+  const says = cardText`if nobody removed it, run on the nodes: ${asCode('systemctl status corosync-qdevice')}`;
   return worded(`QDevice GONE${suffix}`, [means], { id: 'check-qdevice-service', says, needs: [] });
 }

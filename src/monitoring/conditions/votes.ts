@@ -4,6 +4,7 @@ import { endsAs } from '../../core/alerts/news.ts';
 import { DAY } from '../../core/basics/time-units.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { pathWithoutQuery, readableEntries, readableRows } from '../detectors/read-answers.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
@@ -83,7 +84,7 @@ export function unexpectedVotes(memory: VotesMemory): Trouble<Told>[] {
   const danger = 'Nodes that are cut off may then have quorum too, and start guests a second time.';
   const words = worded(`Expected votes LOWERED: corosync expects ${lowered} of ${total}`, [danger], {
     id: 'restore-expected-votes',
-    says: `when all nodes are back, run on one of them: pvecm expected ${total}`,
+    says: cardText`when all nodes are back, run on one of them: ${asCode(`pvecm expected ${total}`)}`,
     needs: [],
     further: nodes.length > 0 ? [changed, needed] : [],
   });

@@ -11,7 +11,7 @@ import {
 import { MINUTE } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { describeRefusedCertificate, type RefusedCertificate } from '../../core/network/refused-certificate.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { agePart, quoted } from '../../core/text/parts.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
@@ -234,7 +234,7 @@ function describeSilence({ obstacle, why }: NoAnswerMemory, cluster: string, age
   if (obstacle === 'token')
     return worded(`API token REFUSED by cluster ${cluster}`, [...reason, means], {
       id: 'renew-token',
-      says: `check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions. For a new token, run bascule init --replace clusters.${cluster}.token on the bot’s machine.`,
+      says: cardText`check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions. For a new token, run ${asCode(`bascule init --replace clusters.${cluster}.token`)} on the bot’s machine.`,
       needs: [],
     });
   if (obstacle) {

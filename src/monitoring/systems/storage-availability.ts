@@ -14,6 +14,7 @@ import {
 } from '../../core/alerts/news.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import { describeRefusedCertificate } from '../../core/network/refused-certificate.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { capitalize, formatBytes } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { DATASTORE_MAINTENANCE } from '../conditions/datastore-maintenance.ts';
@@ -185,7 +186,7 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   const advice = isRefused
     ? {
         id: 'renew-token',
-        says: `check under Access Control on that server that the token has not expired and has the role Audit on /. For a new one, run bascule init --replace pbs.${server}.token on the bot’s machine.`,
+        says: cardText`check under Access Control on that server that the token has not expired and has the role Audit on /. For a new one, run ${asCode(`bascule init --replace pbs.${server}.token`)} on the bot’s machine.`,
         needs: [],
       }
     : { id: 'check-power', says: `check power and network of ${server}.`, needs: [server] };

@@ -8,6 +8,7 @@ import { wasLeftAlone } from '../../core/plans/own-work.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { listAtMost } from '../../core/text/format.ts';
 import { capitalizeUnlessName } from '../failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -150,7 +151,7 @@ export function unknownResultCard(request: RequestRecord, scene: RequestCardCont
     ...request.note.split('\n').map(capitalizeUnlessName),
     ...stillThere.flatMap((line) => line.split('\n')),
     ...stepWarningLines(request, scene.steps),
-    `Next: check ${label} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
+    cardText`Next: check ${label} in Proxmox, then close this: ${asCode(`${scene.root}run cancel id:${request.id}`)}`,
   ];
   if (locks.length > 0) lines.push(`Until then, other changes to ${label} wait.`);
   return {

@@ -1,6 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectedNews, type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 
@@ -37,7 +38,7 @@ export function checkFrozenGuests(
           'The guest’s file systems were frozen and could not be thawed, so programs that write to them hang.',
           [quoted(capitalize(notThawed))],
         ],
-        { id: 'thaw', says: `run on ${node}: qm guest cmd ${vmid} fsfreeze-thaw`, needs: [node] },
+        { id: 'thaw', says: cardText`run on ${node}: ${asCode(`qm guest cmd ${vmid} fsfreeze-thaw`)}`, needs: [node] },
       );
       const phase = frozenSince ? 'goes-on' : 'opens';
       return [{ kind: 'guest-locked', severity: 'critical', phase, ...wording, ...common }];

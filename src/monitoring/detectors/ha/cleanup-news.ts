@@ -2,7 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { endFields, endsAs } from '../../../core/alerts/news.ts';
 import type { Advice } from '../../../core/chat/card.ts';
 import { type EndangeredCopy, mayHoldChanges } from '../../../core/ha/endangered-copy.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { copyStateLines, guestsOfCopies } from '../../../core/text/copy-states.ts';
 import {
   adviceForCopies,
@@ -63,7 +63,7 @@ export function reportFailoverCleanup(
 
 const adviceAfterRemoval = (node: string): Advice => ({
   id: 'replicate-elsewhere',
-  says: `remove these jobs and replicate to another node, since ${node} has left the cluster: {root}replication list`,
+  says: cardText`remove these jobs and replicate to another node, since ${node} has left the cluster: ${asCode('{root}replication list')}`,
   needs: [],
 });
 

@@ -7,7 +7,7 @@ import {
   findZfsCopyReport,
   wereCopiesSearched,
 } from '../../../core/systems/zfs-copies.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../../core/text/common-words.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, guestPart, timePart } from '../../../core/text/parts.ts';
@@ -115,7 +115,7 @@ function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, u
   const shown = lines.slice(0, MAX_COPY_LINES);
   const lastLine = shown.pop();
   if (lastLine === undefined) return [];
-  return [...shown, cardText`${lastLine} What to type: {root}recovery plan`];
+  return [...shown, cardText`${lastLine} What to type: ${asCode('{root}recovery plan')}`];
 }
 
 /** The watchdog is armed on a node that runs HA guests, and on the HA master (pve-ha-manager 5.2). */

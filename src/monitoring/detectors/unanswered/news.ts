@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectedNews, type DetectorWorld, endFields, endsAs } from '../../../core/alerts/news.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { linesAtMost, listFirstNames } from '../../../core/text/format.ts';
 import { agePart, guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
@@ -82,10 +82,12 @@ function adviceFor(question: Questions[number], nodes: readonly string[]): Pick<
       return { says: 'check that the QEMU guest agent runs in it.' };
     case 'nodes':
       if (question.isOverSsh)
-        return { says: cardText`run bascule doctor, which tests SSH and the node program on ${where}.` };
-      return { says: cardText`check the journal of pveproxy and pvedaemon on ${where}, and run bascule doctor.` };
+        return { says: cardText`run ${asCode('bascule doctor')}, which tests SSH and the node program on ${where}.` };
+      return {
+        says: cardText`check the journal of pveproxy and pvedaemon on ${where}, and run ${asCode('bascule doctor')}.`,
+      };
     default:
-      return { says: 'check the load of that server, and run bascule doctor.' };
+      return { says: cardText`check the load of that server, and run ${asCode('bascule doctor')}.` };
   }
 }
 

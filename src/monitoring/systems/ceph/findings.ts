@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { TroubleAdvice } from '../system.ts';
 import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
@@ -257,7 +258,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
       means: 'Another failure could stop guests.',
       next: {
         id: 'stop-no-node',
-        says: `stop no ${cephHostNoun(place)} until all copies are back. Progress: {root}system show ceph`,
+        says: cardText`stop no ${cephHostNoun(place)} until all copies are back. Progress: ${asCode('{root}system show ceph')}`,
       },
       after: 15 * MINUTE,
     }),

@@ -1,6 +1,6 @@
 import type { CardText } from '../../../core/chat/card.ts';
 import { type CopiedDisk, diskCopyStatusOf, type ZfsCopyReport } from '../../../core/systems/zfs-copies.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestPart, guestsPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
@@ -40,7 +40,9 @@ export function copiesReport(
       'Before you start a guest from such a copy, switch off the job that sends it. When the failed node is back, that job would send the old disks again.',
     );
   } else {
-    lines.push('No copy by syncoid or zfs send was found. Those of Proxmox: {root}replication list');
+    lines.push(
+      cardText`No copy by syncoid or zfs send was found. Those of Proxmox: ${asCode('{root}replication list')}`,
+    );
   }
   const count = guestsPart('unknown', countOf(withSnapshots, 'guest'));
   if (withSnapshots > 0) lines.push(cardText`Regular snapshots are watched for ${count}.`);

@@ -1,6 +1,7 @@
 import type { Severity } from '../../../core/alerts/news.ts';
 import { severityRank } from '../../../core/alerts/severity.ts';
 import { DAY, MINUTE, toMs } from '../../../core/basics/time-units.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatDateWithYear } from '../../../core/text/format.ts';
 import { driveCause } from '../smartd-mail.ts';
 import type { DetectedTrouble, SystemContext, TroubleAdvice } from '../system.ts';
@@ -28,7 +29,7 @@ interface Fault {
 const REPLACE_STEP = { id: 'replace-drive', says: 'check its backups, then replace it.' };
 const testStep = (device: string) => ({
   id: 'test-drive',
-  says: `test it with smartctl -t long ${device}, and have a new one ready.`,
+  says: cardText`test it with ${asCode(`smartctl -t long ${device}`)}, and have a new one ready.`,
 });
 
 const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
@@ -147,7 +148,10 @@ function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: Syst
       severity: 'warning',
       word: 'WORN',
       says: 'A worn SSD may fail or stop taking writes. This value was not yet seen to fall, and some models count it the other way.',
-      next: { id: 'confirm-wear', says: `confirm it with smartctl -A ${device}, and order a new drive.` },
+      next: {
+        id: 'confirm-wear',
+        says: cardText`confirm it with ${asCode(`smartctl -A ${device}`)}, and order a new drive.`,
+      },
       after: life <= LOOKS_NEW ? SECOND_READING : 0,
     };
   const days = driveDaysLeft(wear, readAt);

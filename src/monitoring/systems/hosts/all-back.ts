@@ -4,7 +4,7 @@ import type { DetectedNews } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
 import type { SystemName } from '../../../core/systems/systems.ts';
-import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestsPart, joinText } from '../../../core/text/parts.ts';
 import { guestList } from '../../detectors/guest-names.ts';
@@ -82,7 +82,7 @@ export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeC
       title: 'Guests that should run are DOWN',
       next: {
         id: 'start-guests',
-        says: `read why with {root}task list node:${node} failed:yes, then start ${pronoun}.`,
+        says: cardText`read why with ${asCode(`{root}task list node:${node} failed:yes`)}, then start ${pronoun}.`,
       },
     });
   }

@@ -1,5 +1,5 @@
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
 import { timePart } from '../../../core/text/parts.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -36,7 +36,7 @@ function unreadTrouble({ health, pods }: KubernetesMemory): DetectedTrouble | un
   if (isRefused) {
     const next = {
       id: 'renew-token',
-      says: 'run bascule doctor to check its rights, or bascule init --replace kubernetes.token to enter a new one.',
+      says: cardText`run ${asCode('bascule doctor')} to check its rights, or bascule init --replace kubernetes.token to enter a new one.`,
     };
     return { ...trouble, title: 'Kubernetes REFUSES the token of Bascule', next };
   }

@@ -1,4 +1,5 @@
 import type { NewsKind, Severity } from '../../../core/alerts/news.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { TroubleAdvice } from '../system.ts';
 import { hasDiskFailed, haveDiskErrorsGrown, isDiskOffline, isDiskOut, type PoolDisk, poolDiskName } from './disks.ts';
@@ -80,12 +81,15 @@ function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
     return {
       ...common,
       says: 'The pool’s data cannot be used.',
-      next: { id: 'read-pool-status', says: `run zpool status -v ${name} on ${node}.` },
+      next: { id: 'read-pool-status', says: cardText`run ${asCode(`zpool status -v ${name}`)} on ${node}.` },
     };
   return {
     ...common,
     says: 'ZFS cannot reach its disks, and has stopped all reading and writing. Guests on it stand still.',
-    next: { id: 'reconnect-disks', says: `reconnect the disks, then run zpool clear ${name} on ${node}.` },
+    next: {
+      id: 'reconnect-disks',
+      says: cardText`reconnect the disks, then run ${asCode(`zpool clear ${name}`)} on ${node}.`,
+    },
   };
 }
 
@@ -120,7 +124,7 @@ function failedDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
 
 const backOnlineStep = ({ name, node }: ZfsPoolState, { path }: PoolDisk) => ({
   id: 'set-disk-online',
-  says: `when the work on it is done, run zpool online ${name} ${path} on ${node}.`,
+  says: cardText`when the work on it is done, run ${asCode(`zpool online ${name} ${path}`)} on ${node}.`,
 });
 
 function offlineDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
@@ -146,12 +150,12 @@ function takenOverFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
       says,
       next: {
         id: 'detach-disk',
-        says: `if zpool status ${name} on ${node} still lists the old disk, run zpool detach ${name} ${path}.`,
+        says: cardText`if zpool status ${name} on ${node} still lists the old disk, run ${asCode(`zpool detach ${name} ${path}`)}.`,
       },
     };
   const replaceOrKeep = {
     id: 'replace-or-keep-spare',
-    says: `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`,
+    says: cardText`replace the old disk, or keep the spare in its place: ${asCode(`zpool detach ${name} ${path}`)} on ${node}.`,
   };
   return {
     word: 'spare IN USE',
@@ -196,7 +200,10 @@ function diskErrorsFinding({ name, node }: ZfsPoolState, disks: readonly PoolDis
     const next = { id: 'replace-drive', says: 'replace the disk, unless its cable is the cause.' };
     return { ...common, severity: 'error', title: `Disk errors GROW ${where}`, next };
   }
-  const next = { id: 'check-drive', says: `${CHECK_HARDWARE}. If they are fine, run zpool clear ${name} on ${node}.` };
+  const next = {
+    id: 'check-drive',
+    says: cardText`${CHECK_HARDWARE}. If they are fine, run ${asCode(`zpool clear ${name}`)} on ${node}.`,
+  };
   return { ...common, severity: 'warning', title: `Disk ERRORS ${where}`, next };
 }
 
@@ -214,7 +221,7 @@ export function damagedDataFinding(
     says: 'Files or disks on it are broken. Backups and replication of their guests fail until that is fixed.',
     next: {
       id: 'restore-damaged',
-      says: `run zpool status -v ${name} on ${node}, restore what it names from an older backup, and scrub the pool.`,
+      says: cardText`run ${asCode(`zpool status -v ${name}`)} on ${node}, restore what it names from an older backup, and scrub the pool.`,
     },
   };
 }

@@ -1,5 +1,6 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import type { DetectedNews } from '../../../core/alerts/news.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { hasDiskFailed, poolDiskName, readPoolDisks } from '../pools/disks.ts';
 import type { MailedPoolStatus, ZedMail } from '../zed-mail.ts';
 import {
@@ -72,7 +73,11 @@ function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: numb
   const common = { kind: 'system-mail', incident: `zfs/${key}/${about}`, node } as const;
   if (isTrouble) {
     const where = disk ? `pool ${pool}, ${disk}` : `pool ${pool}`;
-    const advice = { id: 'read-pool-status', says: `run zpool status ${pool} on ${node}.`, needs: [node] };
+    const advice = {
+      id: 'read-pool-status',
+      says: cardText`run ${asCode(`zpool status ${pool}`)} on ${node}.`,
+      needs: [node],
+    };
     const wording = worded(`ZFS PROBLEM on ${node}: ${event}, ${where}`, [], advice);
     return [...news, { ...common, ...wording, facts: { pool }, severity: 'warning', phase: 'opens' }];
   }
