@@ -139,6 +139,19 @@ test('the lengths of time are defined once', () => {
   expect(defining).toEqual(['src/core/basics/time-units.ts']);
 });
 
+test('a new command in a text is written with asCode or commandText', () => {
+  // Most of these end up in plans, notes or failures, which are stored as strings. Lower a count when one goes.
+  const allowed: Record<string, number> = JSON.parse(
+    readFileSync(join(root, 'test/cases/plain-commands.json'), 'utf8'),
+  );
+  const plain = /(?<!asCode\(\s*['`]\$?)\{(?:\w+\.)?root\}[a-z2$]/g;
+  const countIn = (file: string) =>
+    readFileSync(join(root, file), 'utf8')
+      .replace(/^\s*(\/?\*|\/\/).*/gm, '')
+      .match(plain)?.length ?? 0;
+  expect(files.filter((file) => countIn(file) > (allowed[file] ?? 0))).toEqual([]);
+});
+
 test('no source file has more than 400 lines', () => {
   const countLines = (file: string) => readFileSync(join(root, file), 'utf8').trimEnd().split('\n').length;
   expect([...files, ...sources('bin')].filter((file) => countLines(file) > 400)).toEqual([]);
