@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { discordCommands } from '../../adapters/discord/commands.ts';
 import { DEMO_VM_SETTINGS } from '../../adapters/simulator/index.ts';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
 import { commands } from '../../handlers/index.ts';
@@ -67,10 +68,12 @@ test.each(registry.menu)('$name takes its examples, and values that nothing sugg
     const options = { ...given, ...cluster };
     if (required.length > 0)
       expect(await arriving(() => submit(command, inFields(options)))).toEqual({ command, options });
-    // Discord has no field left for `mount:`, so it is typed after the hostname.
-    const { mount, ...others }: Record<string, string> = options;
-    const typed =
-      command === 'ct create' && mount ? { ...others, hostname: `${others['hostname']} mount:${mount}` } : options;
+    // Options for which Discord has no field left are typed after the first value.
+    const fields = JSON.stringify(discordCommands([entry]));
+    const typed: Record<string, string> = {};
+    for (const [name, value] of Object.entries(options)) if (fields.includes(`"name":"${name}"`)) typed[name] = value;
+    for (const [name, value] of Object.entries(options))
+      if (!(name in typed)) typed[required[0]!.name] += ` ${name}:${value}`;
     expect(await arriving(() => discord.user('alice').uses(command, typed))).toEqual({ command, options });
   }
 });

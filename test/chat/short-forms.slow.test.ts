@@ -129,7 +129,7 @@ test.each([
 });
 
 test.each([
-  ['set 110 dns:192.0.2.53', 'it has no option dns:'],
+  ['set 110 ntp:192.0.2.53', 'it has no option ntp:'],
   ['file versions 103 /home/anna/My Notes', 'a value with blanks needs quotes'],
   ['pool create cloud', 'does not create or delete pools'],
   ['remove tag prod from matomo', 'did not understand “remove tag prod”.\nNext: {root}help tag'],

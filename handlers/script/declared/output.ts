@@ -38,7 +38,7 @@ export const scriptOutput = defineCommand({
         vmid === undefined || [target.id, target.name.toLowerCase()].includes(vmid.toLowerCase()),
     );
     if (chosen.length === 0)
-      fail('not-found', { what, why: `The request is not for guest ${vmid}`, next: 'leave vmid: out' });
+      fail('not-found', { what, why: `The request is not for guest ${vmid ?? ''}`, next: 'leave vmid: out' });
     const readable = chosen.filter(({ mayRead }) => mayRead);
     if (readable.length === 0) failMayNotReadFiles(what);
     const ended = readable.flatMap(({ plan: own, result }) => (result ? [{ ...result, plan: own }] : []));
