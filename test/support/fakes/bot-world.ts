@@ -257,6 +257,9 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   const logged: string[] = [];
   const parts: BotParts = { config, simulator, slack, logged, clock, standstill, options };
   let open = await openBot(parts);
+  // Its first round notes when each schedule is due. A test that turned the clock before that would skip a due time.
+  open.bot.schedules.tick();
+  await open.bot.schedules.settled();
   let closed = false;
   const settled = async () => {
     await open.bot.schedules.settled();
