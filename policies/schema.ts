@@ -29,7 +29,6 @@ export function actionAndGroups({ action, risk }: PolicyAction): ReadonlySet<str
 type ResourceType = 'Cluster' | 'Node' | 'Guest' | 'Request' | 'Bot';
 const ANY_RESOURCE: readonly ResourceType[] = ['Cluster', 'Node', 'Guest', 'Request', 'Bot'];
 
-/** An action as it stands in the schema. */
 export interface SchemaAction extends PolicyAction {
   /** The types of resource that the action can be asked about. */
   readonly on: readonly ResourceType[];

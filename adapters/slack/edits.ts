@@ -14,7 +14,6 @@ import { sendCard } from './sending.ts';
 const MAX_TRIES = 5;
 const MAX_RATE_LIMITED_TRIES = 50;
 
-/** The state of the edits of one message. */
 interface MessageEdits {
   lastSentAt: number;
   /** Resolves when nothing is left to send; undefined while nothing is being sent. */

@@ -20,7 +20,6 @@ export function newAppLink(manifest: SlackManifest): string | undefined {
 /** An app-level token holds the id of its app. */
 export const appIdIn = (appToken: string): string | undefined => /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken)?.[1];
 
-/** The link to a page of the app's settings. */
 export function appSettingsLink(appToken: string, page: 'oauth' | 'general' | 'install-on-team'): string {
   const app = appIdIn(appToken);
   if (app === undefined) return 'https://api.slack.com/apps';

@@ -36,7 +36,6 @@ export interface SshLoginOptions {
   readonly onChangedKey?: (expected: readonly string[], seen: string) => void;
 }
 
-/** A connection that is logged in. */
 export interface LoggedInConnection {
   readonly ssh: NodeSSH;
   /** node-ssh's `connection`, which it forgets when the connection ends. Only this reports `close`. */

@@ -13,8 +13,6 @@ import {
 import type { NewAuditEntry } from '../../src/core/store/store.ts';
 import { storableText, type Tables } from './schema.ts';
 
-/** This file appends to the audit, searches it and reads it in order. */
-
 /**
  * Appends to the chain. The head row is updated first, so that two writers queue behind its lock. Each seal vouches for
  * everything before it, so a head that our key did not seal is recorded as unproven before anything follows it.

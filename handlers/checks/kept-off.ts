@@ -48,7 +48,6 @@ export const keptOffCheck = defineCheck({
   },
 });
 
-/** Returns the node that has to be up for this change. */
 async function neededNode(change: NodeBoundChange, context: CheckContext): Promise<string | undefined> {
   if (change.kind === 'replication') {
     const job = (await context.everything.replicationJobs()).find(({ id }) => id === change.job);

@@ -22,7 +22,6 @@ export interface TakenAddresses {
   readonly byIp: ReadonlyMap<string, Guest>;
   /** The addresses that more than one guest has. */
   readonly shared: ReadonlySet<string>;
-  /** The addresses of the nodes. */
   readonly ofNodes: ReadonlySet<string>;
   /** The addresses that guests have as their gateway. */
   readonly gateways: ReadonlySet<string>;

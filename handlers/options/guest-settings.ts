@@ -1,7 +1,5 @@
 import { defineOption, type OptionReading, patternReader, quoteTyped } from './define.ts';
 
-/** These options change the settings of a guest that exists. */
-
 export interface TagEdit {
   readonly add: readonly string[];
   readonly remove: readonly string[] | 'all';

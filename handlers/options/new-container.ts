@@ -11,8 +11,6 @@ import {
   YES_WORDS,
 } from './define.ts';
 
-/** These options describe a new container. */
-
 /** A hostname is one DNS label in lower case. Digits alone are refused, since `vmid:` takes both numbers and names. */
 export const hostnameOption = defineOption({
   summary: 'Name of the new container: letters, digits, hyphens',

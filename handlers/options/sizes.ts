@@ -2,8 +2,6 @@ import type { DiskSize } from '../../src/core/cluster/guest-settings.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
 import { defineOption, quoteTyped, sizeReader, wholeNumber } from './define.ts';
 
-/** These options give new sizes to a guest that exists. */
-
 export const newCoresOption = defineOption({
   summary: 'Processor cores; of a VM with several sockets, for each of them',
   example: 'cores:4',

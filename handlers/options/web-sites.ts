@@ -3,8 +3,6 @@ import { parseIpAddress } from '../../src/core/network/ip-addresses.ts';
 import { defineOption, type OptionReading, quoteTyped, wholeNumber } from './define.ts';
 import { readGuest } from './guests.ts';
 
-/** These options describe a web site behind the reverse proxy. */
-
 const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a-z0-9-]{0,62}[a-z0-9]$/;
 
 /** The value is as DNS has it: in lower case, and `münchen.example.org` as `xn--mnchen-3ya.example.org`. */

@@ -68,7 +68,6 @@ export const personRemove = defineCommand({
     }),
 });
 
-/** What is revoked on one cluster. */
 interface ClusterRevocation {
   readonly cluster: string;
   readonly held: HeldAccess;

@@ -7,8 +7,6 @@ import { commandPrefixAt } from '../requests/planning.ts';
 import { howToKeepRunning } from './how-to-call.ts';
 import { print } from './print.ts';
 
-/** This file writes what somebody at a terminal reads once the bot runs. */
-
 /** Says where the bot posts, and what to type there. */
 export async function startupGreeting(config: Config): Promise<string> {
   const clusters = Object.keys(config.clusters);

@@ -12,8 +12,6 @@ import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.
 import type { SharedCauseParts } from './across-clusters/shared-causes.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
 
-/** These types say what the classes of this folder need from the rest of the bot. */
-
 export interface IncidentMessagesParts {
   readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts' | 'pbs'>>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents' | 'incident'>;

@@ -12,7 +12,6 @@ const LONGEST_NAMES = 1500;
 
 interface Refusal {
   readonly plan: Plan;
-  /** The action of the command. */
   readonly action: string;
   readonly refused: PlanAspect;
   /** What was refused has more risk than the command. */

@@ -43,7 +43,6 @@ export class RunningContainer {
     return lstatOf(this.root, relative);
   }
 
-  /** Follows all links of a path. */
   followLinks(path: string): { readonly stat: Stats; readonly relative: string } | undefined {
     const relative = resolveInVolume(this.root, path, true);
     if (relative === undefined) return undefined;

@@ -1,8 +1,6 @@
 import type { GuestSetup, NetworkCard } from '../../../src/core/cluster/guests.ts';
 import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
 
-/** These functions read the network cards of a guest, and the addresses on them. */
-
 export const connectedCards = ({ networks }: Pick<GuestSetup, 'networks'>): readonly NetworkCard[] =>
   networks.filter(({ bridge, linkDown }) => bridge !== undefined && !linkDown);
 

@@ -8,8 +8,6 @@ import { freeReplicationJobId } from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
 import type { ContainerPlacement } from './placement.ts';
 
-/** This file plans the replication of a new container or VM. */
-
 export async function planReplicationJob(vmid: number, target: string, context: PlanContext, what: string) {
   const { defaults, reader, everything, reserved } = context;
   const schedule = checkCalendarEvent(defaults.ct.replicateSchedule);

@@ -30,8 +30,6 @@ import { readHaService } from '../ha-and-tags.ts';
 import { guestName } from '../name.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
 
-/** This file defines `ct destroy` and `vm destroy`. */
-
 const replicasOption = choiceOption(['delete', 'leave'], {
   summary: 'What becomes of its replicas on other nodes; default: delete',
   example: 'replicas:leave',

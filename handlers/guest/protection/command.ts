@@ -9,8 +9,6 @@ import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../.
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { ctOption, vmOption } from '../../options/index.ts';
 
-/** This file defines `protect` and `unprotect`, for containers and VMs. */
-
 const VERBS = {
   protect: {
     isOn: true,

@@ -27,8 +27,6 @@ import type { ResizeIntent } from './intent.ts';
 import { planShrinkStep } from './shrink.ts';
 import { type RequestedSizes, resolveNewSizes, sizeKeysOf } from './sizes.ts';
 
-/** This file defines `ct resize` and `vm resize`. */
-
 interface ResizeRequest extends RequestedSizes {
   readonly vmid: string;
   readonly disk?: DiskSize;

@@ -65,7 +65,6 @@ function readNumaNode(key: string, text: string | undefined): readonly NumaNode[
   return [{ key, memory: Number(/\bmemory=([\d.]+)/.exec(text)?.[1] ?? 0), lastCpu: Math.max(0, ...cpus.map(Number)) }];
 }
 
-/** The VM runs with this layout now. */
 export const currentVmLayout = (settings: GuestSettings): VmLayout => layoutOf((key) => settings.get(key)?.now);
 
 /** The VM starts with this layout next, once `values` are set too. An empty value stands for the default. */

@@ -6,8 +6,6 @@ import { isNodeCall, type PlanGuard, type PlannedStep } from '../../../src/core/
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
-/** This file checks what every change of HA needs. */
-
 /**
  * Chooses how HA is changed: through the API where the bot's token may do that, which is undefined here, else by the
  * program on a node. `manualCommand` is what a person types instead.

@@ -6,8 +6,6 @@ import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
 import { overcommitDanger } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 
-/** This file says what emptying a node means for its guests. */
-
 export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why'>;
 
 /** Guests with the same reason share a line. */

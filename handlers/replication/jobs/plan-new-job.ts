@@ -42,7 +42,6 @@ function howToFixStorage(disks: readonly Volume[]): string {
   return 'move the disk to a ZFS storage that both nodes have';
 }
 
-/** Plans a new replication job for a guest. */
 export async function planNewReplicationJob(
   wanted: NewReplicationRequest,
   context: PlanContext,

@@ -92,7 +92,6 @@ const countAccounts = (held: HeldAccess): number => held.grants.length + queuedW
 export const queuedWithoutGrant = ({ grants, queued }: HeldAccess): readonly QueuedAccess[] =>
   queued.filter(({ grant }) => !grants.some((granted) => granted.vmid === grant.vmid && granted.user === grant.user));
 
-/** How one grant is revoked. */
 export interface Revocation {
   readonly grant: Grant;
   /**

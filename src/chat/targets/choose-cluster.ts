@@ -13,7 +13,6 @@ import { type ClusterChoice, findClusterByName, findClusterOutsideChannel } from
 import { namedTargets } from './named-targets.ts';
 import { failWhichCluster, howToNameCluster } from './which-cluster.ts';
 
-/** The cluster that a channel belongs to. */
 export const clusterOfChannel = ({ channel }: ChatPlace, { config }: Pick<ChatParts, 'config'>): string | undefined =>
   Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
 

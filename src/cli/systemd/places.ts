@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
-/** This file says where the parts of the systemd service are. */
-
 export const SERVICE_NAME = 'bascule';
 
 /** It is not `bascule`: on a node, that account may run the node program as root. */

@@ -9,8 +9,6 @@ import type { Grant } from '../../core/store/kept-records.ts';
 import { adminLoginTo, type LoginsByNode, loginsToNodes } from '../setup/node-logins.ts';
 import { USUAL_SSH_PORT } from '../setup/root-login.ts';
 
-/** This file lists what `bascule uninstall` runs on other machines. */
-
 export interface RemovalTask {
   /** This names the cluster or Backup Server. Its tasks share a sudo password. */
   readonly site: string;

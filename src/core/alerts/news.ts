@@ -225,7 +225,6 @@ export interface DetectorWorld {
   alertSayingDown?(vmid: number): string | undefined;
   /** By vmid, since when a guest is locked, and whether no running task explains that. One that hangs does not. */
   readonly locks: Readonly<Record<number, Readonly<{ seenAt?: number; isLeft?: boolean; hangingTask?: object }>>>;
-  /** The latest report of each system. */
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */
   readonly posted: readonly { readonly key: string; readonly nodes?: readonly string[] }[];

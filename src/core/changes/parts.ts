@@ -53,7 +53,6 @@ export function partsOfPlan({ steps, target, members }: PlanSteps): readonly Pla
   return parts;
 }
 
-/** Finds the part that holds the step with this index. */
 export const partOfStep = (parts: readonly PlanPart[], n: number): PlanPart | undefined =>
   parts.find(({ first, steps }) => n >= first && n < first + steps.length);
 

@@ -1,6 +1,5 @@
 import type { ChatService } from '../chat/platforms.ts';
 
-/** One source of a person's roles. */
 export interface RoleSource {
   readonly from: 'config' | ChatService;
   readonly roles: readonly string[];

@@ -3,7 +3,6 @@
  * terminal on the bot's machine. Enrolments are not in the store, because only one process may have that open.
  */
 export interface Enrolment {
-  /** The id of the person. */
   readonly person: string;
   /** Each enrolment gets a new one, so that a reset does not affect a later enrolment. */
   readonly id: string;
@@ -12,7 +11,6 @@ export interface Enrolment {
   readonly by: string;
 }
 
-/** An enrolment as it is stored. */
 export interface StoredEnrolment extends Enrolment {
   /**
    * The secret, encrypted with a key that is kept elsewhere. It is undefined once the enrolment was removed; the

@@ -4,8 +4,6 @@ import type { RequestRecord, StepRecord } from '../../core/plans/request.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 
-/** These functions write the lines about single steps on the card of a run. */
-
 const MARKS = {
   pending: '·',
   intent: '…',

@@ -10,8 +10,6 @@ import { forgetCutOff, isCutOff } from './evidence.ts';
 import { reportNodeOutage } from './news.ts';
 import { findReturnOfNode } from './times.ts';
 
-/** Reports that a node is back. */
-
 /** Says whether a guest of that node is still down because its failover failed. */
 export function hasFailedFailover({ memory }: HaContext, name: string): boolean {
   return Object.values(memory.services).some(

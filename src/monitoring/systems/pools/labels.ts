@@ -47,7 +47,6 @@ const MAX_GONE_DISKS = 8;
 /** For this long a name such as `sdb` is believed to mean the same disk. */
 const DEVICE_NAME_TRUSTED_FOR = 10 * MINUTE;
 
-/** The node whose disks this endpoint lists. */
 export function nodeOfDiskList(endpoint: string): string | undefined {
   const asked = parseNodeQuestion(endpoint);
   if (asked?.question === 'disks') return asked.node;
