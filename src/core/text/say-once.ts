@@ -56,7 +56,7 @@ export function sayOnce(texts: readonly GuestText[], total: number, standIn = TH
 }
 
 /** Finds a guest by its known number and name. */
-function mentionsOf({ vmid, name }: Named): RegExp {
+function mentionsOf(vmid: number, name: string): RegExp {
   const word = name.replace(/\W/g, (sign) => `\\${sign}`) || String(vmid);
   const label = `(?:(?:CT|VM|guest) ${vmid}(?: ${word})?|${vmid} ${word})(?![\\w-])`;
   // A bare name counts only inside a sentence, since a tag or a pool may be called like the guest.
@@ -69,7 +69,7 @@ export function replaceName({ guest, says }: GuestText, standIn: string): CardTe
   if (vmid === undefined) return says;
   return mapCardTextWords(says, (words) =>
     words
-      .replace(mentionsOf(guest), (_, at: number) =>
+      .replace(mentionsOf(vmid, guest.name), (_, at: number) =>
         at === 0 || words.endsWith('. ', at) ? capitalize(standIn) : standIn,
       )
       .replace(new RegExp(`vmid:${vmid}\\b`, 'g'), 'vmid:…')
