@@ -1,4 +1,6 @@
+import type { CardText } from '../src/core/chat/card.ts';
 import { type CommandAlias, shownCommandName } from '../src/core/commands/command.ts';
+import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { translateSetLine } from './guest/settings/shell-line.ts';
 import { commands } from './index.ts';
 
@@ -6,7 +8,7 @@ import { commands } from './index.ts';
  * This file turns what an admin types out of habit into a command of the bot, or into a hint. Commands declare their own
  * aliases; here are only tools and verbs that no command stands for. Only what means exactly the same is translated.
  */
-export type AliasTranslation = { readonly text: string } | { readonly hint: string };
+export type AliasTranslation = { readonly text: string } | { readonly hint: CardText };
 
 export function translateShellHabit(words: readonly string[]): AliasTranslation | undefined {
   const typed = normalizeWords(words);
@@ -130,51 +132,50 @@ function fixedVerbHint([tool = '', verb = '']: readonly string[]): AliasTranslat
   return hint === undefined ? undefined : { hint };
 }
 
-const NO_SHELL = 'guests have no shell here: use your own ssh, {root}ssh grant gives access';
+const NO_SHELL = cardText`guests have no shell here: use your own ssh, ${asCode('{root}ssh grant')} gives access`;
 
-const MOVE_DISK = '{root}disk move moves a disk to another storage, {root}disk list shows the disks of a guest';
+const MOVE_DISK = cardText`${asCode('{root}disk move')} moves a disk to another storage, ${asCode('{root}disk list')} shows the disks of a guest`;
 
-const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
-  clone: '{root}vm create clones a VM template that the config names, {root}ct create makes a container',
-  set: 'these change a guest here: {root}set, {root}ct rename, {root}vm rename, {root}ct resize, {root}vm resize',
+const GUEST_HINTS: Readonly<Record<string, CardText | undefined>> = Object.assign(Object.create(null), {
+  clone: cardText`${asCode('{root}vm create')} clones a VM template that the config names, ${asCode('{root}ct create')} makes a container`,
+  set: cardText`these change a guest here: ${asCode('{root}set')}, ${asCode('{root}ct rename')}, ${asCode('{root}vm rename')}, ${asCode('{root}ct resize')}, ${asCode('{root}vm resize')}`,
   enter: NO_SHELL,
-  exec: `${NO_SHELL}; {root}service restart restarts a service`,
+  exec: cardText`${NO_SHELL}; ${asCode('{root}service restart')} restarts a service`,
   push: NO_SHELL,
-  pull: '{root}file show vmid:… path:/etc/hosts shows a file, {root}file restore restores an older version',
+  pull: cardText`${asCode('{root}file show vmid:… path:/etc/hosts')} shows a file, ${asCode('{root}file restore')} restores an older version`,
   console: NO_SHELL,
   terminal: NO_SHELL,
-  reset: '{root}vm reboot restarts it cleanly, {root}vm stop forces it off: unsaved data is lost',
-  move: '{root}ct migrate, {root}vm migrate move a guest to another node',
+  reset: cardText`${asCode('{root}vm reboot')} restarts it cleanly, ${asCode('{root}vm stop')} forces it off: unsaved data is lost`,
+  move: cardText`${asCode('{root}ct migrate')}, ${asCode('{root}vm migrate')} move a guest to another node`,
   'move-volume': MOVE_DISK,
   move_volume: MOVE_DISK,
   'move-disk': MOVE_DISK,
   move_disk: MOVE_DISK,
   suspend: 'guests cannot be suspended here; use shutdown and start',
-  resume: '{root}vm start resumes a VM that is paused or halted',
+  resume: cardText`${asCode('{root}vm start')} resumes a VM that is paused or halted`,
 });
 
 /** A key is a tool, or a tool and its verb. */
-const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
-  pct: '{root}help ct lists what can be done with containers',
-  qm: '{root}help vm lists what can be done with VMs',
-  'pct create': '{root}ct create hostname:…; number, address and the rest follow the defaults',
-  'qm create': '{root}vm create hostname:…; image, number, address and the rest follow the config',
-  pvecm: '{root}quorum shows votes and nodes; change them on a node',
-  'pvecm expected': 'this can split a cluster in two, so it cannot be done here; {root}quorum shows the votes',
-  pvesr: '{root}help replication lists what can be done with replication',
-  pvesh: 'the API is not open here; {root}help all lists the commands',
-  pvesm: '{root}storage space shows how full each storage is, and what fills it',
-  systemctl: '{root}service restart restarts a service in a guest, {root}service log shows the end of its log',
-  df: '{root}storage space shows how full each storage is',
-  mv: '{root}ct recover and {root}vm recover start the guest of a failed node elsewhere, once it is known to be off',
-  pveam: '{root}ct create hostname:… template:debian-13 downloads the template where it is missing',
-  pvenode: '{root}node show node:… shows one node, {root}node list all of them',
-  pveum: 'rights in Proxmox are changed on a node; {root}whoami shows your roles here',
-  'ha-manager crm-command':
-    '{root}node drain moves all guests off a node, {root}node return brings them back; {root}help ha lists the rest',
-  'ha-manager': '{root}help ha lists what can be done with HA',
-  'corosync-quorumtool': '{root}quorum shows the votes',
-  zfs: '{root}snapshot list shows snapshots, {root}replication list copies, {root}node show node:… free space',
-  zpool: '{root}node show node:… shows the free space of its pools',
-  approve: 'press Approve on the request; {root}approval list shows what waits',
+const HINTS: Readonly<Record<string, CardText | undefined>> = Object.assign(Object.create(null), {
+  pct: cardText`${asCode('{root}help ct')} lists what can be done with containers`,
+  qm: cardText`${asCode('{root}help vm')} lists what can be done with VMs`,
+  'pct create': cardText`${asCode('{root}ct create hostname:…')}; number, address and the rest follow the defaults`,
+  'qm create': cardText`${asCode('{root}vm create hostname:…')}; image, number, address and the rest follow the config`,
+  pvecm: cardText`${asCode('{root}quorum')} shows votes and nodes; change them on a node`,
+  'pvecm expected': cardText`this can split a cluster in two, so it cannot be done here; ${asCode('{root}quorum')} shows the votes`,
+  pvesr: cardText`${asCode('{root}help replication')} lists what can be done with replication`,
+  pvesh: cardText`the API is not open here; ${asCode('{root}help all')} lists the commands`,
+  pvesm: cardText`${asCode('{root}storage space')} shows how full each storage is, and what fills it`,
+  systemctl: cardText`${asCode('{root}service restart')} restarts a service in a guest, ${asCode('{root}service log')} shows the end of its log`,
+  df: cardText`${asCode('{root}storage space')} shows how full each storage is`,
+  mv: cardText`${asCode('{root}ct recover')} and ${asCode('{root}vm recover')} start the guest of a failed node elsewhere, once it is known to be off`,
+  pveam: cardText`${asCode('{root}ct create hostname:… template:debian-13')} downloads the template where it is missing`,
+  pvenode: cardText`${asCode('{root}node show node:…')} shows one node, ${asCode('{root}node list')} all of them`,
+  pveum: cardText`rights in Proxmox are changed on a node; ${asCode('{root}whoami')} shows your roles here`,
+  'ha-manager crm-command': cardText`${asCode('{root}node drain')} moves all guests off a node, ${asCode('{root}node return')} brings them back; ${asCode('{root}help ha')} lists the rest`,
+  'ha-manager': cardText`${asCode('{root}help ha')} lists what can be done with HA`,
+  'corosync-quorumtool': cardText`${asCode('{root}quorum')} shows the votes`,
+  zfs: cardText`${asCode('{root}snapshot list')} shows snapshots, ${asCode('{root}replication list')} copies, ${asCode('{root}node show node:…')} free space`,
+  zpool: cardText`${asCode('{root}node show node:…')} shows the free space of its pools`,
+  approve: cardText`press Approve on the request; ${asCode('{root}approval list')} shows what waits`,
 });

@@ -1,7 +1,9 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { Vocabulary } from '../../src/core/commands/vocabulary.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { topicsOfWord } from '../help/topics/words.ts';
 
-const limit = (cues: string, says: string) => ({ cues, says });
+const limit = (cues: string, says: CardText) => ({ cues, says });
 
 const asInHelp = (word: string): string =>
   topicsOfWord(word)
@@ -15,26 +17,26 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('clone|duplicate, make|create copy|same {guest}', asInHelp('clone')),
   limit('iso', asInHelp('iso')),
   limit('LOG|dmesg {node}', asInHelp('log')),
-  limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', 'Bascule has no shell or console. Use your own ssh: {root}ssh grant gives access to a guest.'),
-  limit('CHANGE|reset|forgot password, passwd', 'Bascule does not change passwords. {root}ssh grant gives access with a key.'),
+  limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', cardText`Bascule has no shell or console. Use your own ssh: ${asCode('{root}ssh grant')} gives access to a guest.`),
+  limit('CHANGE|reset|forgot password, passwd', cardText`Bascule does not change passwords. ${asCode('{root}ssh grant')} gives access with a key.`),
   limit('UPDATE|install {guest}', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
-  limit('hibernate, suspend|pause {guest}', 'Bascule cannot suspend a guest. Use {root}shutdown and {root}start.'),
+  limit('hibernate, suspend|pause {guest}', cardText`Bascule cannot suspend a guest. Use ${asCode('{root}shutdown')} and ${asCode('{root}start')}.`),
   limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
-  limit('NEW|DELETE pool', 'Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. {root}set moves a guest into or out of one.'),
-  limit('dns|nameserver|searchdomain !create|new', 'Bascule changes only the DNS settings of containers, with {root}set. For a node or VM, use Proxmox.'),
-  limit('hard|force reset|REBOOT', 'Bascule has no hard reset. Use {root}stop, which loses unsaved data, and then {root}start.'),
-  limit('start|stop {unit}, start|stop service|systemctl', 'Bascule does not start or stop services. {root}service restart restarts one.'),
+  limit('NEW|DELETE pool', cardText`Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. ${asCode('{root}set')} moves a guest into or out of one.`),
+  limit('dns|nameserver|searchdomain !create|new', cardText`Bascule changes only the DNS settings of containers, with ${asCode('{root}set')}. For a node or VM, use Proxmox.`),
+  limit('hard|force reset|REBOOT', cardText`Bascule has no hard reset. Use ${asCode('{root}stop')}, which loses unsaved data, and then ${asCode('{root}start')}.`),
+  limit('start|stop {unit}, start|stop service|systemctl', cardText`Bascule does not start or stop services. ${asCode('{root}service restart')} restarts one.`),
   limit('DELETE|exclude from job, off|disable|pause BACKUP', 'Bascule does not pause a backup job, or take a guest out of one. In Proxmox: Datacenter → Backup.'),
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
   limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
-  limit('start|REBOOT|SHUTDOWN all|everything', 'Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. {root}list shows the guests.'),
-  limit('stop|destroy|delete all|everything', 'Bascule does this for one guest or node at a time. {root}list shows the guests.'),
+  limit('start|REBOOT|SHUTDOWN all|everything', cardText`Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. ${asCode('{root}list')} shows the guests.`),
+  limit('stop|destroy|delete all|everything', cardText`Bascule does this for one guest or node at a time. ${asCode('{root}list')} shows the guests.`),
   limit('change|edit|modify|limit|throttle REPLICA', 'Bascule does not edit a replication job. In Proxmox: the guest → Replication.'),
   limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', 'Bascule does not restart the services of a node. In Proxmox: the node → System.'),
   limit('renew|order certificate|cert {node}', 'Bascule does not renew the certificate of a node. In Proxmox: the node → System → Certificates.'),
   limit('token|subscription', 'Bascule does not manage API tokens or subscriptions from the chat. Do that in Proxmox.'),
-  limit('rebalance|balance', 'Bascule does not balance the load. {root}node list shows it, and {root}migrate moves a guest.'),
-  limit('make|promote|demote|add|remove|who|list admin|administrator|approver|operator|viewer, promote|demote {person}, CHANGE|give role', 'Roles are set in the config of Bascule, not from the chat. {root}whoami shows yours.'),
+  limit('rebalance|balance', cardText`Bascule does not balance the load. ${asCode('{root}node list')} shows it, and ${asCode('{root}migrate')} moves a guest.`),
+  limit('make|promote|demote|add|remove|who|list admin|administrator|approver|operator|viewer, promote|demote {person}, CHANGE|give role', cardText`Roles are set in the config of Bascule, not from the chat. ${asCode('{root}whoami')} shows yours.`),
   limit('convert', 'Bascule does not convert guests. Do that in Proxmox.'),
 ];

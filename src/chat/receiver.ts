@@ -17,7 +17,7 @@ import type {
   MenuEntry,
   Platform,
 } from '../core/chat/chat.ts';
-import { Failed, type Failure, fail } from '../core/failure.ts';
+import { asAudited, Failed, type Failure, fail } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { StoredOffer } from '../core/store/store.ts';
 import { openDetails } from '../messages/details.ts';
@@ -332,7 +332,7 @@ export class ChatReceiver implements ChatListener {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;
       const { actor, input, place } = ask;
-      const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure: { ...error.failure } };
+      const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure: asAudited(error.failure) };
       const id = deliveryId(ask);
       await store.audit([refusalRecord({ at: clock.now(), id, kind: 'not-understood', who: person.id, body })]);
       throw error;

@@ -1,7 +1,9 @@
+import type { CardText } from '../core/chat/card.ts';
 import type { ClusterReader, Guest } from '../core/cluster/cluster.ts';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid } from '../core/pve/task-handle.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { formatCommandLine } from './format-command-line.ts';
@@ -28,7 +30,7 @@ export interface ParsedCommand {
 /** Translates what an admin types out of habit into our command, or into a hint. handlers/aliases.ts has the list. */
 export type AliasResolver = (
   words: readonly string[],
-) => { readonly text: string } | { readonly hint: string } | undefined;
+) => { readonly text: string } | { readonly hint: CardText } | undefined;
 
 /** Reads `noun verb name:value …`. It never guesses: what it cannot read throws Failed, and is left to `resolver/`. */
 export function parseCommandText(
@@ -150,12 +152,12 @@ function failUnknownCommand(words: readonly string[], registry: CommandRegistry,
   const isKnownNoun = namesOfNoun.length > 0;
   const what = typed ? `There is no command ${typed}` : 'No command was given';
   let why = '';
-  let next = `${root}help lists what you may run`;
+  let next = cardText`${asCode(`${root}help`)} lists what you may run`;
   if (isKnownNoun) {
     const verbs = namesOfNoun.map((name) => name.slice(noun.length + 1)).join(', ');
     why = words.length > 1 ? `${noun} has: ${verbs}` : `${noun} needs a verb: ${verbs}`;
     const example = namesOfNoun.find((name) => registry.commands.get(name)?.risk === 'read') ?? namesOfNoun[0];
-    next = `try ${root}${example ?? 'help'}`;
+    next = cardText`try ${asCode(`${root}${example ?? 'help'}`)}`;
   }
   return fail('bad-input', { what, why, next });
 }

@@ -2,6 +2,7 @@ import { vmidOfTask } from '../core/cluster/tasks.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid, handleOfTask } from '../core/pve/task-handle.ts';
 import { readUpid } from '../core/pve/upid.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 
 /** People paste the id of a Proxmox task where it does not belong. Throws Failed with the way on if the text has one. */
 export function assertNoPastedTask(text: string, root: string): void {
@@ -12,13 +13,13 @@ export function assertNoPastedTask(text: string, root: string): void {
     fail('bad-input', {
       what: 'Not run: that is a part of the id of a Proxmox task',
       why: 'A whole one ends with who started the task, such as root@pam:',
-      next: `find it with ${root}task list`,
+      next: cardText`find it with ${asCode(`${root}task list`)}`,
     });
   }
   const subject = vmidOfTask(task) === undefined ? task.type : `${task.type} of ${task.id}`;
   fail('bad-input', {
     what: 'Not run: that is the id of a Proxmox task',
     why: `It is ${subject} on ${task.node}, started by ${task.who}.`,
-    next: `${root}task show id:${handleOfTask({ upid, start: task.start })}`,
+    next: asCode(`${root}task show id:${handleOfTask({ upid, start: task.start })}`),
   });
 }

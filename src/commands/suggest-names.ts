@@ -1,7 +1,9 @@
 import { distance } from 'fastest-levenshtein';
+import type { CardText } from '../core/chat/card.ts';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { isGroupKind } from '../core/commands/guest-selection.ts';
 import { fail } from '../core/failure.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { takesGuestList } from './guest-lists.ts';
 import { CLUSTER_OPTION } from './registry.ts';
@@ -45,12 +47,12 @@ export function assertOptionExists(command: Command, name: string, root: string)
   });
 }
 
-function adviceForUnknownOption(command: Command, typed: string, root: string): string {
+function adviceForUnknownOption(command: Command, typed: string, root: string): CardText {
   const names = Object.keys(command.options);
   const suggestion = nearestName(typed, names) ?? onlyPartialMatch(typed, names);
   if (suggestion) return `did you mean ${suggestion}:?`;
   if (isGroupKind(typed) && takesGuestList(command))
     return `to select guests, write one list with commas: vmid:NAME,${typed}:NAME`;
-  if (names.length === 0) return `it has no options: ${root}${shownCommandName(command)}`;
+  if (names.length === 0) return cardText`it has no options: ${asCode(`${root}${shownCommandName(command)}`)}`;
   return `its options are ${names.map((name) => `${name}:`).join(' ')}`;
 }

@@ -83,6 +83,9 @@ export function failure(kind: FailureKind, { next, ...text }: FailureText): Fail
 export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
   cardTextAsString(nextParts) === next ? nextParts : next;
 
+/** The audit keeps the words of the next step, without their parts. */
+export const asAudited = ({ nextParts: _, ...audited }: Failure) => audited;
+
 /** The other side said no, and will again until somebody changes something. */
 export const isLastingRefusal = ({ sent, kind, status }: Failure): boolean =>
   sent === 'refused' && kind !== 'unavailable' && status !== 429;

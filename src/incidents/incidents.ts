@@ -12,6 +12,7 @@ import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
 import { LostLead, type StoredOffer } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { eachInSlices } from '../core/waiting/slices.ts';
@@ -290,7 +291,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return fail('not-found', {
       what: 'Nothing was done',
       why: `there is no alert ${id}`,
-      next: '{root}alert list shows those that are open',
+      next: cardText`${asCode('{root}alert list')} shows those that are open`,
     });
   }
 

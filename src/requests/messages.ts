@@ -12,6 +12,7 @@ import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { noteWithWarnings, type RequestRecord, type RequestState, type StepRecord } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { linesAtMost } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
@@ -217,7 +218,9 @@ export class RequestMessages {
   async announceLoneRemoval(request: RequestRecord): Promise<void> {
     const { config, outbox, people } = this.#parts;
     const title = `Confirmed by ${people.nameOf(request.requester)} ALONE: ${titleForApprovers(request.plan)}`;
-    const lines = [`Nobody else could approve this. To see the request: {root}approval show id:${request.id}`];
+    const lines = [
+      cardText`Nobody else could approve this. To see the request: ${asCode(`{root}approval show id:${request.id}`)}`,
+    ];
     for (const place of announcementPlaces(config, request))
       await outbox.show(`alone/${request.id}/${placeKey(place)}`, place, { title, tone: 'warning', lines });
   }

@@ -3,7 +3,7 @@ import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { toMs } from '../core/basics/time-units.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
-import { Failed, type Failure, fail } from '../core/failure.ts';
+import { asAudited, Failed, type Failure, fail } from '../core/failure.ts';
 import { splitLeftovers } from '../core/plans/leftover-lines.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
@@ -52,8 +52,7 @@ export async function followOrder(
     const at = parts.clock.now();
     const isTransient = failure.kind === 'conflict' || failure.kind === 'unavailable';
     if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${failure.why}` };
-    const { nextParts: _, ...audited } = failure;
-    const body = { ...current.order, cluster, failure: audited };
+    const body = { ...current.order, cluster, failure: asAudited(failure) };
     await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
     return { obstacle: obstacleFromFailure(failure) };
   }

@@ -10,6 +10,7 @@ import { makeLexicon } from '../../src/commands/resolver/lexicon.ts';
 import { hasGaps, lineOf, resolveLine } from '../../src/commands/resolver/resolve.ts';
 import { splitLine } from '../../src/commands/resolver/words.ts';
 import { shownCommandName } from '../../src/core/commands/command.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { sweepSize } from '../setup/extent.ts';
 import { lexicon, names, registry, resolutionOf, resolved, resolvedAmong } from '../support/views/resolve-line.ts';
 
@@ -63,7 +64,7 @@ test('with several clusters, a guess keeps the cluster that the line names, and 
   const listed = { cluster: clusters.map((value) => ({ label: value, value })) };
   const guess = (line: string) => {
     const resolution = resolveLine(splitLine(line), fleet, { ...names, listed });
-    if ('limit' in resolution) return [resolution.limit];
+    if ('limit' in resolution) return [cardTextAsString(resolution.limit)];
     return ('answer' in resolution ? [resolution.answer] : resolution.offers).map(lineOf);
   };
   expect(guess('check quorum in paris')).toEqual(['quorum cluster:paris']);

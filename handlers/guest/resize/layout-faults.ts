@@ -1,7 +1,7 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { builtInMemory, layoutsToSuit, nextVmLayout, roundUpToModules, type VmLayout } from './vm-layout.ts';
 
@@ -50,7 +50,7 @@ function balloonFault(
     if (wanted <= mib) return undefined;
     return {
       why: `A minimum memory (balloon) of ${formatMiB(wanted)} is more than the VM’s ${formatMiB(mib)}`,
-      next: 'choose less, or give the VM more memory first; {root}vm resize does that for an existing VM',
+      next: cardText`choose less, or give the VM more memory first; ${asCode('{root}vm resize')} does that for an existing VM`,
     };
   }
   const { now, next } = settings.get('balloon') ?? {};

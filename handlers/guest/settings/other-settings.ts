@@ -1,4 +1,5 @@
 import { fail } from '../../../src/core/failure.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** Where the settings are that the table lacks. `net#` stands for `net0`, `net1` and so on. */
 
@@ -28,10 +29,10 @@ const IN_PROXMOX = {
 };
 
 const IN_BASCULE = {
-  'cores memory swap': '{root}resize changes cores, memory and swap',
-  'name hostname': '{root}rename changes the name',
-  protection: 'use {root}protect or {root}unprotect',
-  lock: '{root}unlock removes a lock',
+  'cores memory swap': cardText`${asCode('{root}resize')} changes cores, memory and swap`,
+  'name hostname': cardText`${asCode('{root}rename')} changes the name`,
+  protection: cardText`use ${asCode('{root}protect')} or ${asCode('{root}unprotect')}`,
+  lock: cardText`${asCode('{root}unlock')} removes a lock`,
   description: 'use notes:',
   autostart: 'use onboot:',
   tag: 'use vlan: for a VLAN tag, or tags: for the tags of the guest',
@@ -39,7 +40,7 @@ const IN_BASCULE = {
   'ipconfig#': 'use address: and gateway:, with card: for another card than net0',
 };
 
-const lookUp = (table: Readonly<Record<string, string>>, name: string): string | undefined =>
+const lookUp = <T>(table: Readonly<Record<string, T>>, name: string): T | undefined =>
   Object.entries(table).find(([names]) => names.split(' ').includes(name.replace(/\d+$/, '#')))?.[1];
 
 export const placeOfSetting = (name: string): string | undefined => lookUp({ ...NEVER_SET, ...IN_PROXMOX }, name);

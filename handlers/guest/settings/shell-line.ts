@@ -1,4 +1,5 @@
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { SIZE_KEYS } from '../resize/sizes.ts';
 import { placeOfSetting } from './other-settings.ts';
@@ -28,7 +29,9 @@ export function translateSetLine([tool, verb, vmid = '', ...words]: readonly str
   const resize = line(tool === 'qm' ? 'vm resize' : 'ct resize', sizes);
   if (settings.length === 0) return { text: resize };
   if (sizes.length === 0) return { text: line('set', settings) };
-  return { hint: `this takes two requests: {root}${resize}, and then {root}${line('set', settings)}` };
+  return {
+    hint: cardText`this takes two requests: ${asCode(`{root}${resize}`)}, and then ${asCode(`{root}${line('set', settings)}`)}`,
+  };
 }
 
 function readFlags(words: readonly string[]): Option[] | undefined {

@@ -7,7 +7,7 @@ import { titleInSentence } from '../../../src/core/plans/plan-title.ts';
 import { describeRequestState, type RunRecord } from '../../../src/core/plans/request.ts';
 import { runsSiteScript } from '../../../src/core/plans/script-stop.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site/site-scripts.ts';
-import { asCode } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { guestOption, optional, requestIdOption } from '../../options/index.ts';
 import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
 import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
@@ -54,7 +54,9 @@ export const scriptOutput = defineCommand({
       ...one.output,
     ];
     const { page, hasEarlier } = pageFromEnd(second ? ended.flatMap(withHeading) : first.output, back);
-    const lines = [second ? `For one guest: ${root}script output id:${id} vmid:…` : describeScriptEnd(first)];
+    const lines = [
+      second ? cardText`For one guest: ${asCode(`${root}script output id:${id} vmid:…`)}` : describeScriptEnd(first),
+    ];
     if (readable.length < chosen.length) lines.push('Guests whose files you may not read are left out.');
     if (page.length === 0) lines.push('The script printed nothing.');
     const earlier = {

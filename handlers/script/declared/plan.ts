@@ -2,6 +2,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { fail } from '../../../src/core/failure.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { isScriptTarget, type SiteScript } from '../../../src/core/site/site-scripts.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { requireNodesAllow, type ScriptTarget, siteScriptStep } from '../../operations/script-and-unit-steps.ts';
 import { type PlanInsideGuest, planInsideGuest } from '../../service/units/inside-guest.ts';
@@ -106,6 +107,6 @@ function failNotMeantFor(target: string, what: string): never {
   return fail('forbidden', {
     what,
     why: `The config does not name ${target} for it`,
-    next: '{root}script list shows where it may run',
+    next: cardText`${asCode('{root}script list')} shows where it may run`,
   });
 }

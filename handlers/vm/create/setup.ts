@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -64,11 +65,11 @@ function findObstacle({ intent: { source, start }, rules }: NewVm, making: reado
   };
 }
 
-export function vmSetupLines({ setup, source }: VmCreateIntent): readonly string[] {
+export function vmSetupLines({ setup, source }: VmCreateIntent): readonly CardText[] {
   if (!setup) return [];
   return [
     `The script ${setup.name} runs as root in the VM for at most ${setup.minutes} min. It needs qemu-guest-agent, and the bot cannot see whether ${source.name} has it.`,
     `The bot first waits up to ${AGENT_MINUTES} min for the agent, and ${CLOUD_INIT_WAIT.seconds / MINUTE} min for cloud-init. If a wait or the script fails, the VM is destroyed again.`,
-    `To read the script first: {root}approval show {run} (${setup.bytes} bytes, SHA-256 ${setup.sha256})`,
+    cardText`To read the script first: ${asCode('{root}approval show {run}')} (${setup.bytes} bytes, SHA-256 ${setup.sha256})`,
   ];
 }

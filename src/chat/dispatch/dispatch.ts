@@ -4,7 +4,7 @@ import { applyOrdersToCard } from '../../core/alerts/keep-off.ts';
 import { GuestsRefused } from '../../core/changes/joint-text.ts';
 import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
-import { Failed } from '../../core/failure.ts';
+import { asAudited, Failed } from '../../core/failure.ts';
 import { setTimeAsTyped } from '../../core/plans/set-time.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
 import { failureCard } from '../../requests/failures.ts';
@@ -84,11 +84,10 @@ export class CommandDispatcher {
   async #recordFailure(refusal: Failed, asked: CommandInvocation): Promise<FailedWithButtons> {
     const { failure } = refusal;
     const offers = refusal instanceof GuestsRefused ? refusal.offersFor(asked.parsed.options) : refusal.offers;
-    const { nextParts: _, ...audited } = failure;
     const { command } = asked.parsed;
     // A short form that names nothing is audited under its own name, since it is not known which command was meant.
     const name = command.shortFor ? shownCommandName(command) : command.name;
-    await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: audited }, this.#parts);
+    await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: asAudited(failure) }, this.#parts);
     const card = keepingSetTime(
       { ...failureCard(failure), offers },
       asked.parsed.options,

@@ -16,7 +16,7 @@ import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { isGuestSelection, termsOfSelection } from '../../core/commands/guest-selection.ts';
 import type { Failed, Failure } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
-import { cardText, commandText } from '../../core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../../core/text/command-surroundings.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { truncate } from '../../core/text/untrusted.ts';
@@ -136,7 +136,10 @@ function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexico
   const [words = []] = recogniseWords(typed, lexicon, names);
   const unclear = words.filter((word) => !word.isFiller && !namesSomething(word));
   const topic = unclear.flatMap(({ forms }) => forms).findLast((form) => lexicon.topics.has(form));
-  const card = failureCard({ ...refusal, next: topic ? `{root}help ${topic} lists related commands` : refusal.next });
+  const card = failureCard({
+    ...refusal,
+    next: topic ? cardText`${asCode(`{root}help ${topic}`)} lists related commands` : refusal.next,
+  });
   const text = truncate((unclear.length > 0 ? unclear : words).map((word) => word.typed).join(' '), MAX_UNUSED_LENGTH);
   return { ...card, lines: [cardText`Bascule did not understand “${text}”.`, ...(card.lines ?? [])] };
 }

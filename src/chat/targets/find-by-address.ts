@@ -6,6 +6,7 @@ import { Failed, fail, failure } from '../../core/failure.ts';
 import { canonicalIp } from '../../core/network/ip-addresses.ts';
 import { guestLabel } from '../../core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../core/pve/type-words.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
 import { hangsAsAWhole } from '../answers/silent-cluster.ts';
@@ -100,7 +101,7 @@ function failWhichGuest({ address, parsed }: AddressSearch, holders: readonly Ho
   const question = failure('bad-input', {
     what: `Several guests have the address ${address}`,
     why: holders.map(({ cluster, guest }) => `Cluster ${cluster}: ${guestLabel(guest)} on ${guest.node}`).join('\n'),
-    next: `name one: {root}${formatCommandLine(command, parts.clusters.size > 1 ? example : { vmid: example['vmid'] ?? '' })}`,
+    next: cardText`name one: ${asCode(`{root}${formatCommandLine(command, parts.clusters.size > 1 ? example : { vmid: example['vmid'] ?? '' })}`)}`,
   });
   throw new Failed(question, { offers: offers.length <= MAX_CLUSTER_BUTTONS ? offers : [] });
 }

@@ -8,6 +8,7 @@ import { commandForKind, findSelectedGuests, MAX_GUESTS_PER_REQUEST } from '../.
 import { Failed, fail, failure } from '../../core/failure.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
 import { guestLabel } from '../../core/pve/guest-label.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 
@@ -87,7 +88,7 @@ function assertOfOwnKind(parsed: ParsedCommand, guests: readonly Guest[]): void 
   const refusal = failure('bad-input', {
     what: notRun(parsed, `it takes only ${kind}`),
     why: `Your selection includes ${listFirstNames(labels, MAX_NAMED)}`,
-    next: `for all of them, use {root}${all.line}`,
+    next: cardText`for all of them, use ${asCode(`{root}${all.line}`)}`,
   });
   throw new Failed(refusal, { offers: own.length > 0 ? [all, offer(`Only the ${kind}`, own)] : [all] });
 }

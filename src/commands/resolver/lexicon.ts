@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { CardText } from '../../core/chat/card.ts';
 import {
   type Command,
   type CommandOption,
@@ -39,7 +40,7 @@ export interface LexiconEntry {
 
 export interface Lexicon {
   readonly entries: readonly LexiconEntry[];
-  readonly limits: readonly { readonly cues: readonly Cue[]; readonly says: string }[];
+  readonly limits: readonly { readonly cues: readonly Cue[]; readonly says: CardText }[];
   readonly known: ReadonlySet<string>;
   readonly fillers: ReadonlySet<string>;
   readonly asking: ReadonlySet<string>;

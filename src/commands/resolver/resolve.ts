@@ -1,3 +1,4 @@
+import type { CardText } from '../../core/chat/card.ts';
 import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import { countTypos } from '../../core/text/closest-match.ts';
@@ -19,7 +20,7 @@ export type Resolution =
   /** The likeliest comes first. There are none if the line was not understood. */
   | { readonly offers: readonly Reading[] }
   /** Why the bot cannot do this. */
-  | { readonly limit: string };
+  | { readonly limit: CardText };
 
 const NEGATION = /\b(?:do not|don['’]?t|never|except|excluding|(?:all|everything) but)\b/i;
 const MAX_NAMESAKES = 3;

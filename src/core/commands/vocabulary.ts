@@ -1,3 +1,5 @@
+import type { CardText } from '../chat/card.ts';
+
 /** The words by which the resolver finds a command for a line that does not parse. `handlers/vocabulary/` has them. */
 
 /** What the bot can list for a person, and so recognise in their line. */
@@ -61,7 +63,7 @@ export interface Vocabulary {
   /** The key is the name of an option. With the name of a command before it, the entry is for that command alone. */
   readonly options: Readonly<Record<string, OptionWords>>;
   /** What people ask for and no command does. In these cues, `{guest}` and `{node}` stand for the name of one. */
-  readonly limits: readonly { readonly cues: string; readonly says: string }[];
+  readonly limits: readonly { readonly cues: string; readonly says: CardText }[];
   /** `help` has something to say about these words. */
   readonly topics: readonly string[];
   /** The duration from `now`, in epoch milliseconds, to a time such as `friday`. A past time has none. */

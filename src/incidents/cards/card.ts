@@ -5,7 +5,14 @@ import type { News, Severity } from '../../core/alerts/news.ts';
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText, Table, Tone } from '../../core/chat/card.ts';
-import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../../core/text/card-text.ts';
+import {
+  asCode,
+  cardEndTime,
+  cardText,
+  cardTextAsString,
+  cardTextParts,
+  cardTimeNear,
+} from '../../core/text/card-text.ts';
 import { formatDayNear, isSameDay } from '../../core/text/format.ts';
 import { isQuote, quoted, vmidAndName, vmidsIn } from '../../core/text/parts.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from '../grouping/ending.ts';
@@ -57,7 +64,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
   const back = returnedProblem(incident);
   if (back && !hasWorkLeft) {
     const lines = [
-      'This problem comes and goes, and is posted again if it lasts or gets worse. {root}alert list shows it.',
+      cardText`This problem comes and goes, and is posted again if it lasts or gets worse. ${asCode('{root}alert list')} shows it.`,
     ];
     return { title: `AGAIN: ${titleOf(withoutAge(back))}`, tone: TONES[incident.severity], lines };
   }

@@ -6,6 +6,7 @@ import { makeLexicon } from '../../../src/commands/resolver/lexicon.ts';
 import type { Reading } from '../../../src/commands/resolver/readings.ts';
 import { lineOf, resolveLine } from '../../../src/commands/resolver/resolve.ts';
 import { type KnownGuest, type Names, splitLine } from '../../../src/commands/resolver/words.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 
 export const registry = makeRegistry(commands, ['demo'], sharedOptions);
 export const lexicon = makeLexicon(registry, vocabulary);
@@ -58,7 +59,7 @@ export const resolved = (line: string): string => resolvedAmong(names, line);
 
 export function resolvedAmong(known: Names, line: string): string {
   const resolution = resolveLine(splitLine(line), lexicon, known);
-  if ('limit' in resolution) return `cannot: ${resolution.limit.split('. ')[0]}`;
+  if ('limit' in resolution) return `cannot: ${cardTextAsString(resolution.limit).split('. ')[0]}`;
   if ('answer' in resolution) return `= ${describe(resolution.answer)}`;
   return resolution.offers.map(describe).join(' | ') || 'nothing';
 }
