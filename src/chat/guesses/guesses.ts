@@ -14,7 +14,7 @@ import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
 import type { IncomingCommand } from '../../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { isGuestSelection, termsOfSelection } from '../../core/commands/guest-selection.ts';
-import type { Failed, Failure } from '../../core/failure.ts';
+import { type Failed, type Failure, failure, nextOf } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../../core/text/command-surroundings.ts';
@@ -136,10 +136,8 @@ function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexico
   const [words = []] = recogniseWords(typed, lexicon, names);
   const unclear = words.filter((word) => !word.isFiller && !namesSomething(word));
   const topic = unclear.flatMap(({ forms }) => forms).findLast((form) => lexicon.topics.has(form));
-  const card = failureCard({
-    ...refusal,
-    next: topic ? cardText`${asCode(`{root}help ${topic}`)} lists related commands` : refusal.next,
-  });
+  const next = topic ? cardText`${asCode(`{root}help ${topic}`)} lists related commands` : nextOf(refusal);
+  const card = failureCard(failure(refusal.kind, { ...refusal, next }));
   const text = truncate((unclear.length > 0 ? unclear : words).map((word) => word.typed).join(' '), MAX_UNUSED_LENGTH);
   return { ...card, lines: [cardText`Bascule did not understand “${text}”.`, ...(card.lines ?? [])] };
 }
