@@ -46,7 +46,9 @@ export async function startMutatingProxy(): Promise<MutatingProxy> {
         answer.on('end', () => {
           const text = Buffer.concat(chunks).toString('utf8');
           const path = (incoming.url ?? '').split('?', 1)[0] ?? '';
-          const made = [...proxy.instead].find(([end]) => path.endsWith(end))?.[1](JSON.parse(text));
+          const rewrite = [...proxy.instead].find(([end]) => path.endsWith(end))?.[1];
+          // A file from a backup is not JSON.
+          const made = path.endsWith('/file-restore/download') ? undefined : rewrite?.(JSON.parse(text));
           if (made !== undefined) {
             const { status = 200, headers = {}, text: body = String(made) } = typeof made === 'string' ? {} : made;
             outgoing.writeHead(status, headers as Record<string, string>).end(body);
