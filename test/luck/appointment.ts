@@ -86,7 +86,7 @@ export class Appointment {
     ].map(({ at }) => at);
   }
 
-  /** Plays the time from the approval on. `change` says whether a colleague could change what was planned. */
+  /** Plays the time from the approval on. `change` says whether a colleague could make a change that forbids the run. */
   async approach(id: string, asker: Name, change: () => boolean): Promise<void> {
     const world = this.#world;
     await world.settled();

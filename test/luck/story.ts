@@ -252,8 +252,8 @@ class Story {
     return true;
   }
 
-  /** A guest on another node needs other calls than those that were approved. */
-  #moveOneOf({ isMet, vmids }: Wish): boolean {
+  /** A guest on another node needs other calls than those that were approved. Returns whether that forbids the run. */
+  #moveOneOf({ isMet, text, vmids }: Wish): boolean {
     const { simulator } = this.#world;
     const moved = vmids
       .map((vmid) => simulator.world.guest(vmid)!)
@@ -261,7 +261,8 @@ class Story {
     if (!moved) return false;
     this.#tell(`  a colleague moves ${moved.vmid}`);
     this.#promises.noteColleague(moved, 'moves');
-    return true;
+    // A removal still runs its approved steps, or any change would be a veto.
+    return !text.startsWith('ssh revoke');
   }
 
   /** Resolves the first request as it has ended. */

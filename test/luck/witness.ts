@@ -112,12 +112,13 @@ export class Witness {
     return this.#wish.vmids.flatMap((vmid) => {
       const has = (mark: string, text = result) => new RegExp(`^(${mark}).*\\b${vmid}\\b`, 'm').test(text);
       const isBegun = this.#begun.has(vmid);
-      // On the card of a single guest, and in the details below the buttons, a tick stands for a step.
-      const isTicked = this.#wish.vmids.length > 1 && has('✓', result.split('\n[')[0]);
+      // On the card of a single guest, and in the details below the buttons, a mark stands for a step.
+      const marksGuests = this.#wish.vmids.length > 1;
+      const isTicked = marksGuests && has('✓', result.split('\n[')[0]);
       if (this.#lacksChange(vmid) && (isTicked || (result.startsWith('✅') && (isBegun || !has('')))))
         return [`${vmid} lacks its change, but is shown as done`];
       if (isBegun && vmid !== this.begun.at(-1) && !has('✓|⚠|Done')) return [`${vmid} is done, but not shown so`];
-      if (isBegun && has('Not begun')) return [`${vmid} was begun, but is not shown so`];
+      if (isBegun && marksGuests && has('Not begun')) return [`${vmid} was begun, but is not shown so`];
       return has('') ? [] : [`the result leaves out ${vmid}`];
     });
   }
