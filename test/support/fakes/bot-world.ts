@@ -105,6 +105,8 @@ export interface World extends Readonly<Record<Name, Somebody>> {
   restart(between?: () => void | Promise<void>): Promise<void>;
   /** Resolves when no schedule and no run is under way and nothing is on its way to Slack. */
   settled(): Promise<void>;
+  /** Lets one wait fail as soon as the bot has come to rest, in a world that can tell. */
+  giveUp(): GiveUp | undefined;
   /** Runs a schedule now, whenever it is due, and waits until all that came of it is done and told. */
   runs(schedule: string): Promise<void>;
   /** One round of the watch over whatever is due by the bot's clock, its news told; nothing is polled otherwise. */
@@ -212,11 +214,15 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
   const standstill = new Standstill({
-    delivered: slack.delivered,
+    events: () =>
+      [logged, simulator.requests, slack.world.calls, options.discord?.world.calls ?? []].reduce(
+        (sum, { length }) => sum + length,
+        slack.delivered(),
+      ),
     requests: () => open.store.requests({ limit: 200 }),
   });
-  // Requests can also come from a second chat, a forged delivery or another bot, which nothing here counts.
-  const giveUp = () => (options.discord || options.http || options.store ? undefined : standstill.giveUp());
+  // Another bot on the same store, or one that polls by itself, may post at any time.
+  const giveUp = () => (options.store || options.polls ? undefined : standstill.giveUp());
   const clock = turnedClock((ms) => {
     standstill.disturb();
     slack.clock.advance(ms);
@@ -299,6 +305,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       open = await openBot(parts);
     },
     settled,
+    giveUp,
     async runs(schedule) {
       await open.bot.schedules.settled();
       await open.bot.schedules.run('off', schedule);
@@ -549,8 +556,6 @@ const discordOf = (
 
 export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*…\nThe answer follows here\./.test(text);
 
-const BUTTONS_OF_REQUESTS = ['Approve', 'Deny', RUN_IT, `${RUN_IT}…`, CANCEL_REQUEST];
-
 export function somebody(
   slack: FakeSlack,
   id: string,
@@ -565,7 +570,7 @@ export function somebody(
   const withButton = (wanted: string | RegExp, holds = ''): Promise<SlackMessage> => {
     const fits = (label: string) => (typeof wanted === 'string' ? label === wanted : wanted.test(label));
     const find = () => messages().findLast((one) => labels(one).some(fits) && slack.visibleText(one).includes(holds));
-    const ifHopeless = BUTTONS_OF_REQUESTS.some(fits) ? giveUp?.() : undefined;
+    const ifHopeless = giveUp?.();
     const explain = ({ message }: Error) => {
       throw new Error(`${name} never got a button ${wanted} (${message}), but:\n${sees().join('\n----\n')}`);
     };
@@ -589,7 +594,8 @@ export function somebody(
   const clicks = async (label: string, on?: string | SlackMessage) => {
     await acked(user.clicks(typeof on === 'object' ? on : await withButton(label, on), label));
   };
-  const waitForCard = async (what: string, parts: string[], among: () => string[], ifHopeless?: GiveUp) => {
+  const waitForCard = async (what: string, parts: string[], among: () => string[]) => {
+    const ifHopeless = giveUp?.();
     const find = () => among().findLast((text) => parts.every((part) => text.includes(part)));
     try {
       return await slack.waitFor(() => find() ?? ifHopeless?.().then(() => undefined));
@@ -605,8 +611,8 @@ export function somebody(
       .filter(({ blocks }) => asksForDecision(blocks))
       .map((message) => slack.visibleText(message));
   return {
-    ...waitsByWords(reads, (...parts) => waitForCard('a refusal with ', parts, sees, giveUp?.())),
-    seesRequest: (...parts) => waitForCard('a waiting request with ', parts, requests, giveUp?.()),
+    ...waitsByWords(reads),
+    seesRequest: (...parts) => waitForCard('a waiting request with ', parts, requests),
     reads,
     clicks,
     runsIt: (on) => clicks(RUN_IT, on),

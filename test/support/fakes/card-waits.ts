@@ -20,11 +20,8 @@ export interface CardWaits {
 export const asksForDecision = (drawn: unknown): boolean => /\w\.(approve|deny)\.\w{8}"/.test(JSON.stringify(drawn));
 
 /** Refusals and alerts have no such mark, so they are told by the words that the product exports. */
-export const waitsByWords = (
-  reads: (...parts: string[]) => Promise<string>,
-  readsAnswer = reads,
-): Omit<CardWaits, 'seesRequest'> => ({
-  seesRefusal: (...parts) => readsAnswer(NOT_ALLOWED, ...parts),
-  seesRefusalOf: (what, ...parts) => readsAnswer(`${what} ${NOT_ALLOWED}`, ...parts),
+export const waitsByWords = (reads: (...parts: string[]) => Promise<string>): Omit<CardWaits, 'seesRequest'> => ({
+  seesRefusal: (...parts) => reads(NOT_ALLOWED, ...parts),
+  seesRefusalOf: (what, ...parts) => reads(`${what} ${NOT_ALLOWED}`, ...parts),
   seesAlert: (kind, subject, ...parts) => reads(`${KINDS[kind].label}: ${subject}`, ...parts),
 });

@@ -26,22 +26,24 @@ export function atDiscord(discord: FakeDiscord, world: World): (name: string) =>
     const sees = () => messages().map((message) => discord.visibleText(message));
     const has = (message: DiscordMessage, label: string) =>
       JSON.stringify(message.components).includes(`"label":"${label}"`);
-    const withButton = (label: string) =>
-      discord.waitFor(() => messages().findLast((message) => has(message, label)), `a button ${label} for ${name}`);
-    const waitForCard = async (parts: string[], fits: (message: DiscordMessage) => boolean = () => true) => {
-      const find = () =>
-        messages()
-          .filter(fits)
-          .map((message) => discord.visibleText(message))
-          .findLast((text) => parts.every((part) => text.includes(part)));
+    const waitForMessage = async (what: string, fits: (message: DiscordMessage) => boolean) => {
+      const ifHopeless = world.giveUp();
       try {
-        return await discord.waitFor(find, parts.join(', '));
-      } catch {
+        return await discord.waitFor(() => messages().findLast(fits) ?? ifHopeless?.().then(() => undefined));
+      } catch (error) {
+        const [why] = (error as Error).message.split('; seen:');
         const log = world.logged.slice(-15).join('');
-        throw new Error(
-          `${name} never saw ${JSON.stringify(parts)} on Discord, but:\n${sees().join('\n----\n')}\n${log}`,
-        );
+        throw new Error(`${name} never saw ${what} on Discord (${why}), but:\n${sees().join('\n----\n')}\n${log}`);
       }
+    };
+    const withButton = (label: string) => waitForMessage(`a button ${label}`, (message) => has(message, label));
+    const waitForCard = async (parts: string[], fits: (message: DiscordMessage) => boolean = () => true) => {
+      let text = '';
+      await waitForMessage(JSON.stringify(parts), (message) => {
+        text = discord.visibleText(message);
+        return fits(message) && parts.every((part) => text.includes(part));
+      });
+      return text;
     };
     const clicks = async (label: string) => {
       await user.clicks(await withButton(label), label).acked();

@@ -1,6 +1,9 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { awaitedLater } from '../awaited-later.ts';
+import { startDiscord } from '../platforms/discord.ts';
 import { openWorld, type World } from './bot-world.ts';
+import { atDiscord } from './discord-people.ts';
+import { QUIET_ROUNDS } from './standstill.ts';
 
 let world: World;
 beforeEach(async () => {
@@ -17,7 +20,7 @@ async function roundsPass(): Promise<void> {
     rounds += 1;
     tick();
   };
-  await world.slack.waitFor(() => rounds > 6);
+  await world.slack.waitFor(() => rounds > QUIET_ROUNDS + 2);
 }
 
 test('a wait for a request gives up when the line was refused, and shows the refusal', async () => {
@@ -29,6 +32,18 @@ test('waits for a refusal and for the button of a request give up when the line 
   await world.oscar.says('ct stop 999');
   await expect(world.oscar.seesRefusal()).rejects.toThrow(/no request was made.*999/s);
   await expect(world.oscar.runsIt()).rejects.toThrow(/no request was made.*999/s);
+});
+
+test('waits for other words, for an alert and on Discord give up, also while a request waits for people', async () => {
+  await world.close();
+  const discord = await startDiscord();
+  onTestFinished(() => discord.stop());
+  world = await openWorld({ discord, watch: true });
+  await world.polls();
+  await world.oscar.says('ct stop 120');
+  const alice = atDiscord(discord, world)('alice');
+  const waits = [world.alice.reads('CT 121'), world.alice.seesAlert('node-lost', 'ovh2'), alice.seesRefusal()];
+  await Promise.all(waits.map((wait) => expect(wait).rejects.toThrow(/\(ct stop\), is waiting/)));
 });
 
 test('a wait for a state gives up when the request has ended otherwise', async () => {

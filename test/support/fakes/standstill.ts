@@ -1,42 +1,42 @@
 import type { Bot } from '../../../src/bot.ts';
 import type { RequestRecord, RequestState } from '../../../src/core/plans/request.ts';
 
-const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+/** A request that waits for people does not move by itself. */
+const MOVING: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
 
-/** The first round may have begun earlier, and the second may be the one in which a finished run triggers a schedule. */
-const ROUNDS = 3;
+/** A minute of a real bot, and little more than a second here. One round may hand work to the next. */
+export const QUIET_ROUNDS = 12;
 
-/** Called at each look of a wait for a request. Throws if no request can appear or change any more. */
+/** Called at each look of a wait. Throws if no card can appear or change any more. */
 export type GiveUp = () => Promise<void>;
 
 interface StandstillParts {
-  /** How many lines, clicks and forms the chat has handed to the bot. */
-  delivered(): number;
+  /** Grows with everything that happens on a wire or in the log. */
+  events(): number;
   /** The newest first. */
   requests(): Promise<readonly RequestRecord[]>;
 }
 
 /**
- * Finds out that a wait for a request, its button or a refusal is hopeless. Requests come from people, open requests, schedules and selftests,
- * and all four must be at rest. Only the bot's own progress is counted and never time, so a busy machine delays the
- * verdict but cannot change it. In case of doubt there is no verdict, and the wait takes its usual time.
+ * Finds out that a wait is hopeless. Cards come from answers, runs, polls, schedules and selftests, and all of them must
+ * be at rest, with nothing left in the outbox. The bot's own rounds are counted instead of time, so a busy machine
+ * delays the verdict. A test that waits for the clock has to turn it.
  */
 export class Standstill {
   readonly #parts: StandstillParts;
-  /** A delivery that only opens a form is never counted here, which leaves the rest of that test without a verdict. */
-  #answered = 0;
+  #underWay = 0;
+  #disturbances = 0;
   #rounds = 0;
-  #isAnswerLast = false;
   #hasSelftest = false;
 
   constructor(parts: StandstillParts) {
     this.#parts = parts;
   }
 
-  watch({ outbox, receiver, schedules, selftests }: Bot): void {
+  watch({ incidents, offerChecks, outbox, poller, receiver, runner, schedules, selftests }: Bot): void {
     this.disturb();
-    receiver.command = this.#counted(receiver.command.bind(receiver));
-    receiver.click = this.#counted(receiver.click.bind(receiver));
+    this.#follow(receiver, 'command', 'click', 'prompt', 'form', 'check');
+    this.#follow(poller, 'poll', 'hear');
     const pressed = selftests.pressed.bind(selftests);
     selftests.pressed = (...given) => {
       this.#hasSelftest = true;
@@ -48,51 +48,48 @@ export class Standstill {
       tick();
       if (isInRound) return;
       isInRound = true;
-      void Promise.all([schedules.settled(), outbox.settled()]).then(() => {
+      const workers = [schedules, runner, incidents, offerChecks, outbox];
+      void Promise.allSettled(workers.map((worker) => worker.settled())).then(() => {
         this.#rounds += 1;
         isInRound = false;
       });
     };
   }
 
-  /** After a start or a turn of the clock the bot may act by itself. There is no verdict until it has answered again. */
+  /** The quiet rounds are counted anew, as after a turn of the clock. */
   disturb(): void {
-    this.#isAnswerLast = false;
+    this.#disturbances += 1;
   }
 
   /** Each wait needs one of its own. */
   giveUp(): GiveUp {
-    let since: { readonly rest: string | undefined; readonly round: number } | undefined;
-    let lookedIn: number | undefined;
+    let quiet = { events: -1, since: 0 };
     return async () => {
-      const round = this.#rounds;
-      // Only a further round can bring the verdict, and a look reads every request.
-      if (round === lookedIn) return;
-      lookedIn = round;
-      const rest = await this.#rest();
-      if (rest === undefined || rest !== since?.rest) since = { rest, round: this.#rounds };
-      else if (round - since.round >= ROUNDS) throw new Error(`nothing is under way any more: ${rest}`);
+      const events = this.#disturbances + this.#parts.events();
+      if (events !== quiet.events || this.#underWay > 0 || this.#hasSelftest) quiet = { events, since: this.#rounds };
+      if (this.#rounds - quiet.since < QUIET_ROUNDS) return;
+      const requests = await this.#parts.requests();
+      if (requests.some(({ state }) => MOVING.includes(state))) return this.disturb();
+      const [newest] = requests;
+      const last = newest
+        ? `the newest request, ${newest.id} (${newest.command}), is ${newest.state}`
+        : 'no request was made';
+      throw new Error(`nothing is under way any more, and ${last}`);
     };
   }
 
-  #counted<T>(answer: (input: T) => Promise<void>): (input: T) => Promise<void> {
-    return (input) =>
-      answer(input).finally(() => {
-        this.#answered += 1;
-        this.#isAnswerLast = true;
-      });
-  }
-
-  /** Describes how things have come to rest, or is undefined if they have not. */
-  async #rest(): Promise<string | undefined> {
-    const answered = this.#answered;
-    if (!this.#isAnswerLast || this.#hasSelftest) return undefined;
-    const requests = await this.#parts.requests();
-    if (answered !== this.#parts.delivered() || requests.some(({ state }) => OPEN.includes(state))) return undefined;
-    const [newest] = requests;
-    const last = newest
-      ? `the newest request, ${newest.id} (${newest.command}), is ${newest.state}`
-      : 'no request was made';
-    return `every line and click is answered (${answered}), and ${last}`;
+  #follow<Name extends string>(part: Record<Name, (...given: never[]) => Promise<unknown>>, ...names: Name[]): void {
+    for (const name of names) {
+      const work = part[name].bind(part);
+      part[name] = async (...given) => {
+        this.#underWay += 1;
+        try {
+          return await work(...given);
+        } finally {
+          this.#underWay -= 1;
+          this.disturb();
+        }
+      };
+    }
   }
 }
