@@ -2,7 +2,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import { lengthOfLines } from '../../core/chat/card-limits.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
-import { nameGuests, numberGuests, replaceName, sayOnce } from '../../core/text/say-once.ts';
+import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
 import { inPieces, type PlanContent } from '../cards/plan-layout.ts';
 
@@ -35,8 +35,10 @@ export function joinContents(
   const names = nameGuests(guests);
   const areNamesLong = lengthOfLines([names, ...dangers.map(({ says }) => cardTextAsString(says))]) > ROOM_FOR_NAMES;
   const ownTitles = members.map(({ plan }) => ({ guest: plan.target, says: plan.title }));
-  const titleSaysAll = ownTitles.every((title) => replaceName(title, `${members.length} guests`) === joint.title);
-  const titles = titleSaysAll ? [] : sayOnce(ownTitles, members.length, 'each');
+  const titleSaysAll = ownTitles.every(
+    (title) => fillSlots(title, { guest: `${members.length} guests` }) === joint.title,
+  );
+  const titles = titleSaysAll ? [] : sayOnce(ownTitles, members.length, { guest: 'each' });
   let order: readonly CardText[] = members.map(({ plan }, n) => `${n + 1}. ${plan.title}`);
   if (members.length > MOST_ROWS) order = [areNamesLong ? numberGuests(guests) : names, ...titles];
   const onFailure = triesEveryGuest(joint) ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';

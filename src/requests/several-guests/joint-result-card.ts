@@ -7,9 +7,9 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
-import { sayOnce } from '../../core/text/say-once.ts';
+import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 import { failureInWords } from '../cards/failed-cards.ts';
 import { type RequestCardContext, requestFooter } from '../cards/plan-card.ts';
@@ -68,7 +68,7 @@ export function jointResultCard(
     ...listGuests('Done, with warnings', warned),
     ...listGuestsByState(guests.filter(({ vmid }) => !warned.some((guest) => guest.vmid === vmid))),
     ...leadingLinesWithin(text, ROOM_FOR_TEXT),
-    `… This card is shortened. Every step: ${scene.root}run show ${id}`,
+    cardText`… This card is shortened. Every step: ${asCode(`${scene.root}run show ${id}`)}`,
   ];
   return { ...fitted, lines: [...lines, ...next] };
 }
@@ -133,11 +133,11 @@ function resultLines(done: readonly DoneGuest[], total: number): readonly CardTe
 }
 
 function joinTexts(done: readonly DoneGuest[], part: 'lines' | 'details', total: number): readonly CardText[] {
-  const texts = done.flatMap(({ card, request, vmid }) =>
-    (card[part] ?? []).map((says) => ({ guest: request.plan.target, says, vmid })),
+  const texts = done.flatMap(({ card, request }) =>
+    (card[part] ?? []).map((says) => ({ guest: request.plan.target, says })),
   );
   // A command for one guest stays as it is, so that it can be copied.
-  const commands = texts.filter(({ says, vmid }) => new RegExp(`vmid:${vmid}\\b`).test(cardTextAsString(says)));
+  const commands = texts.filter(hasOwnCommand);
   const facts = texts.filter((text) => !commands.includes(text));
   return [...sayOnce(facts, total).flatMap(inPieces), ...commands.map(({ says }) => says)];
 }
@@ -173,10 +173,12 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
   );
   const rest = inState(repeatable, 'stopped', 'not-begun');
   const failed = inState(repeatable, 'failed', 'refused');
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   const offers: CommandOffer[] = [];
   if (state === 'in-doubt') {
-    lines.push(`Next: check what is unknown in Proxmox, then close this: ${root}run cancel id:${id}`);
+    lines.push(
+      cardText`Next: check what is unknown in Proxmox, then close this: ${asCode(`${root}run cancel id:${id}`)}`,
+    );
     lines.push('Until then, other changes to a guest with an unknown result wait.');
     // The run keeps its names, such as that of a snapshot, and the locks of the unknown guests.
     const held = inState(guests, 'unknown').flatMap(({ request }) => request.plan.locks);
@@ -186,9 +188,9 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
   }
   if (rest.length > 0) {
     const offer = { ...sameRequestFor(rest, typed), label: 'Go on with the rest' };
-    const line = `To go on with the rest: ${root}${offer.line}`;
+    const line = cardText`To go on with the rest: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
-    if (line.length <= LONGEST_CARD_LINE) lines.push(line);
+    if (cardTextAsString(line).length <= LONGEST_CARD_LINE) lines.push(line);
   }
   const retried = failed[0] && failed.length === 1 ? failed[0].vmid : countOf(failed.length, 'guest');
   if (failed.length > 0) offers.push({ ...sameRequestFor(failed, typed), label: `Retry ${retried}` });
