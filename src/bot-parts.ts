@@ -31,10 +31,12 @@ import { Notices } from './messages/notices.ts';
 import { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { EmergencyOverride } from './requests/emergency-override.ts';
+import type { LastCheck } from './requests/last-check.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests, type RequestsParts } from './requests/requests.ts';
 import { ChangeHold } from './runs/change-hold.ts';
+import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
@@ -174,5 +176,24 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
     requests,
     changeHold,
     isUnchecked,
+  };
+}
+
+/** What the runner needs from the rest of the bot. */
+export function makeRunnerHooks(
+  { messages, people, planning }: RequestPipeline,
+  recheck: LastCheck,
+  onRequestChanged: (id: string) => Promise<void>,
+): RunnerHooks {
+  return {
+    lastCheck: (request, steps) => recheck.check(request, steps),
+    changed: async (id, line) => {
+      if (line !== undefined) return messages.draw(id, line);
+      await messages.changed(id);
+      await onRequestChanged(id);
+    },
+    stepEnded: (request, step, lines) => messages.stepEnded(request, step, lines),
+    whyNodeMayBeOn: (cluster, off, unseen) => planning.whyNodeMayBeOn(cluster, off, unseen),
+    nameOf: (id) => people.nameOf(id),
   };
 }

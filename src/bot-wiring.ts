@@ -1,5 +1,5 @@
 import { examinePeople } from './access/departed-people.ts';
-import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
+import { type BotParts, buildRequestPipeline, makeRunnerHooks, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
 import { withNamedOptions } from './commands/named-options.ts';
 import { commandNamed } from './commands/registry.ts';
@@ -40,7 +40,6 @@ import { closeIfCardIsAhead } from './restart/close-request.ts';
 import { StartCheck } from './restart/start-check.ts';
 import { DowntimeTracker, readAbsence } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
-import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { Selftests } from './selftest/selftests.ts';
 import type { LeaderSide } from './spread/leader.ts';
@@ -83,7 +82,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     clusters: given.clusters,
     store,
     clock,
-    seen: () => ({ ...seen, backupJobs }),
+    seen: () => ({ lastSeen: seen.lastSeen, isSilent: seen.isSilent, remoteStorages: seen.remoteStorages, backupJobs }),
   })
     .map((connection) => withKnownDamage(connection, { servers: config.pbs, lostBackups, incompleteBackups }))
     .map((connection) => ({
@@ -159,15 +158,44 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
 
   const pbs = new Map((given.pbs ?? []).map((connection) => [connection.name, connection]));
   const nodes = new Map(given.ssh.map(({ cluster, reader }) => [cluster, reader]));
-  const polling = { config, clusters, pbs, nodes, kubernetes, askAddress, store, clock, log, onBroken };
-  const poller: Poller = new Poller({ ...polling, onNews: leader.news });
+  const poller: Poller = new Poller({
+    config,
+    clusters,
+    pbs,
+    nodes,
+    kubernetes,
+    askAddress,
+    store,
+    clock,
+    log,
+    onBroken,
+    onNews: leader.news,
+  });
   // With `spread`, the owner of each cluster has a poller and a runner for it, and `poller` is not started.
   const url = config.spread && 'url' in config.store ? config.store.url : undefined;
   const loadNames = () => names.load();
   const spread =
     url === undefined
       ? undefined
-      : new Spread({ ...polling, url, notices, ssh, side: runnerHooks, leader, loadNames, polls: given.polls });
+      : new Spread({
+          config,
+          clusters,
+          pbs,
+          nodes,
+          kubernetes,
+          askAddress,
+          store,
+          clock,
+          log,
+          onBroken,
+          url,
+          notices,
+          ssh,
+          side: runnerHooks,
+          leader,
+          loadNames,
+          polls: given.polls,
+        });
   // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
   const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
   const runner = new Runner({
@@ -202,7 +230,17 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     adminsOn,
     nameOf: (id) => people.nameOf(id),
     testPagers: (incident) => pagers.test(incident),
-    ...seen,
+    lastGood: seen.lastGood,
+    lastSeen: seen.lastSeen,
+    isSilent: seen.isSilent,
+    marks: seen.marks,
+    size: seen.size,
+    guests: seen.guests,
+    vitals: seen.vitals,
+    outcomes: seen.outcomes,
+    systems: seen.systems,
+    nodesUp: seen.nodesUp,
+    remoteStorages: seen.remoteStorages,
   });
   const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;
   const [firstChat] = chats;
@@ -350,25 +388,6 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     postLastMessage: (fault: StoreFault) => postLastMessage({ config, chats, adminsOn, clock, log }, fault),
     selftests,
     schedules,
-  };
-}
-
-/** What the runner needs from the rest of the bot. */
-function makeRunnerHooks(
-  { messages, people, planning }: RequestPipeline,
-  recheck: LastCheck,
-  onRequestChanged: (id: string) => Promise<void>,
-): RunnerHooks {
-  return {
-    lastCheck: (request, steps) => recheck.check(request, steps),
-    changed: async (id, line) => {
-      if (line !== undefined) return messages.draw(id, line);
-      await messages.changed(id);
-      await onRequestChanged(id);
-    },
-    stepEnded: (request, step, lines) => messages.stepEnded(request, step, lines),
-    whyNodeMayBeOn: (cluster, off, unseen) => planning.whyNodeMayBeOn(cluster, off, unseen),
-    nameOf: (id) => people.nameOf(id),
   };
 }
 
