@@ -2,7 +2,7 @@ import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { type GuestConfig, parsePropertyString, withProperties } from '../../../src/core/pve/guest-config.ts';
 import type { SettingChange, SettingRow, SettingSurroundings, SettingTiming } from './row.ts';
-import { rowOfSetting, SETTINGS_BY_NAME } from './table.ts';
+import { rowOfSetting, settingRowsFor } from './table.ts';
 
 /** Translates between the rows of the table and the lines of a guest's configuration. */
 
@@ -35,8 +35,7 @@ export function linesWithSettings(typed: ReadonlyMap<string, string>, config: Gu
 
 /** The rows to which these lines give another value. */
 export function settingChangesOf(lines: GuestConfig, config: GuestConfig, type: GuestType): readonly SettingChange[] {
-  const rows = [...SETTINGS_BY_NAME].filter(([, { types }]) => types.includes(type));
-  return rows.flatMap(([name, row]) =>
+  return settingRowsFor(type).flatMap(([name, row]) =>
     Object.entries(lines)
       .filter(([key]) => (row.cardProperty ? /^net\d+$/.test(key) : key === name))
       .map(([key, line]) => ({

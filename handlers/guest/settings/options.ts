@@ -2,14 +2,13 @@ import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { CommandOption } from '../../../src/core/commands/command.ts';
 import { defineOption, optional, quoteTyped } from '../../options/define.ts';
 import type { SettingRow } from './row.ts';
-import { SETTINGS_BY_NAME, type SettingName } from './table.ts';
+import { type SettingName, settingRowsFor } from './table.ts';
 
 export type TypedSettings = { readonly [K in SettingName]?: string | undefined };
 
 /** One option for each row, or for those of one type of guest. */
 export function settingOptions(type?: GuestType) {
-  const rows = [...SETTINGS_BY_NAME].filter(([, { types }]) => type === undefined || types.includes(type));
-  const options = Object.fromEntries(rows.map(([name, row]) => [name, optionOfRow(name, row)]));
+  const options = Object.fromEntries(settingRowsFor(type).map(([name, row]) => [name, optionOfRow(name, row)]));
   return options as Record<SettingName, CommandOption<string | undefined>>;
 }
 

@@ -43,7 +43,7 @@ const IN_BASCULE = {
 const lookUp = <T>(table: Readonly<Record<string, T>>, name: string): T | undefined =>
   Object.entries(table).find(([names]) => names.split(' ').includes(name.replace(/\d+$/, '#')))?.[1];
 
-export const placeOfSetting = (name: string): string | undefined => lookUp({ ...NEVER_SET, ...IN_PROXMOX }, name);
+export const placeOfSetting = (name: string): string | undefined => lookUp(NEVER_SET, name) ?? lookUp(IN_PROXMOX, name);
 
 /** Throws if Proxmox has a setting of this name. Its value is never repeated, since that may be a password. */
 export function refuseOtherSetting(name: string, what: string): void {
@@ -54,9 +54,10 @@ export function refuseOtherSetting(name: string, what: string): void {
 }
 
 export function refuseSettingOfProxmox(name: string, what: string): void {
-  const place = placeOfSetting(name);
+  const neverSet = lookUp(NEVER_SET, name);
+  const place = neverSet ?? lookUp(IN_PROXMOX, name);
   if (!place) return;
-  const why = lookUp(NEVER_SET, name)
+  const why = neverSet
     ? 'This setting can give access or reach the node, so it is never changed from chat'
     : 'Bascule does not change this setting';
   fail('conflict', { what, why, next: `change it in Proxmox: ${place}` });

@@ -1,3 +1,4 @@
+import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
@@ -185,6 +186,10 @@ export const SETTING_ROWS = {
 export type SettingName = keyof typeof SETTING_ROWS;
 
 export const SETTINGS_BY_NAME: ReadonlyMap<string, SettingRow> = new Map(Object.entries(SETTING_ROWS));
+
+/** Without a type, all rows. */
+export const settingRowsFor = (type?: GuestType) =>
+  [...SETTINGS_BY_NAME].filter(([, { types }]) => type === undefined || types.includes(type));
 
 /** A released row is never removed, so a stored plan finds its rows too. */
 export const rowOfSetting = ({ name }: { readonly name: string }): SettingRow => SETTINGS_BY_NAME.get(name)!;
