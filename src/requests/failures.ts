@@ -44,9 +44,7 @@ export function notAllowedFailure(
   const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
   const lines = [...(part?.lines ?? []), reason];
   if (doubt) lines.push(doubt);
-  let advice = next;
-  if (part?.instead !== undefined) advice += `. For the other guests alone: ${part.instead}`;
-  return { kind: 'forbidden', what, why: lines.join('\n'), next: advice };
+  return { kind: 'forbidden', what, why: lines.join('\n'), next };
 }
 
 function rolesInWords(roles: readonly string[]): string {

@@ -40,7 +40,7 @@ export function describeRefusedPart({
   const countsAs = `it counts as ${refused.action.replace('.', ' ')} (${refused.context.risk}).`;
   if (!isRaised) return { lines: [`For ${label(guest)} ${countsAs}`] };
   // Nobody expects this risk of the command, and no card of the plan is there to explain it. So the refusal does.
-  const { guests = [], risks, forSome } = plan;
+  const { command, guests = [], risks, forSome } = plan;
   const hasSameEffect = (other: ChangedGuest) =>
     other.vmid === guest.vmid || other.actions.some((effect) => effect.action === refused.action);
   const affected = guests.filter(hasSameEffect);
@@ -56,9 +56,8 @@ export function describeRefusedPart({
   const lines = [heading, ...dangers.slice(0, MAX_DANGERS)];
   if (dangers.length > MAX_DANGERS) lines.push(`… and ${dangers.length - MAX_DANGERS} more.`);
 
-  const otherVmids = guests.filter((other) => !hasSameEffect(other)).map(({ vmid }) => vmid);
-  if (forSome === undefined || otherVmids.length === 0) return { lines };
-  return { lines, instead: `${forSome}${otherVmids.join(',')}` };
+  if (forSome === undefined) return { lines };
+  return { lines, others: guests.filter((other) => !hasSameEffect(other)).map(({ vmid }) => ({ command, vmid })) };
 }
 
 interface JudgedMember {

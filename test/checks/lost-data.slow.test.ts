@@ -49,8 +49,9 @@ test('an operator is told for which guests a job deletes backups, and how to add
   await world.oscar.says('backup cover vmid:110,115,120');
   const card = await world.oscar.seesRefusal('For 2 guests it counts as backup retention');
   expect(card).toMatch(/^Backup job .* will delete 3 backups of CT 110 metabase on backups\.$/m);
-  expect(card).toContain('backup cover job:backup-nightly vmid:115');
   expect(card.match(/operator/g)).toHaveLength(1);
+  await world.oscar.clicks('Ask for the other guest');
+  expect(await world.oscar.reads('to backup job backup-nightly')).toContain('CT 115');
 });
 
 test('an operator backs a guest up, and then adds it to the job alone', async () => {

@@ -102,7 +102,7 @@ const part = { lines: ['For 104'], why: 'of the part' };
 // biome-ignore format: this is a table
 test.each<[Partial<PolicyVerdict>, string[], RegExp, RegExp, RegExp[]]>([
   [{ policies: ['a', 'b'] }, [], /^whole$/, /^ask$/, [/a, b$/]],
-  [{ part: { ...part, instead: 'keep 105' } }, [], /^For 104\nof the part$/, /^ask\. .*keep 105$/, []],
+  [{ part }, [], /^For 104\nof the part$/, /^ask$/, []],
   [{ unpermitted: true }, [], /no role/, /^ask$/, [/^whole$/]],
   [{ unpermitted: true }, ['operator'], /an operator/, /^ask$/, [/whole/]],
   [{ unpermitted: true, part }, ['viewer'], /^For 104\n.* a viewer/, /^ask$/, []],

@@ -231,22 +231,22 @@ describe('a refusal of one part of a plan', () => {
   const forSome = 'keep vmids:';
 
   // biome-ignore format: this is a table
-  test.each<[string, object, boolean, Partial<Plan>, RegExp[] | undefined, string?]>([
+  test.each<[string, object, boolean, Partial<Plan>, RegExp[] | undefined, number[]?]>([
     ['the node that was asked for', ofNode('ct.start'), false, { target: { kind: 'node', id: 'ovh1', name: 'ovh1' } }, undefined],
     ['another action on it', ofNode('node.reboot'), false, { target: { kind: 'node', id: 'ovh1', name: 'ovh1' } }, [/ovh1 .* node reboot/]],
     ['a node that was not asked for', ofNode('ct.start'), false, {}, [/ovh1/]],
     ['the guest that was asked for', ofGuest('ct.start', 103), false, {}, undefined],
     ['another guest', ofGuest('ct.start', 1), false, {}, [/also changes #1/]],
     ['another action', ofGuest('ct.stop', 1), false, { risks: dangers(1) }, [/#1 .* ct stop \(disruptive\)\.$/]],
-    ['one with more risk', ofGuest('ct.stop', 1), true, { guests: [guest(1)], forSome }, [/^For #1 .*\)\.$/]],
+    ['one with more risk', ofGuest('ct.stop', 1), true, { guests: [guest(1)], forSome }, [/^For #1 .*\)\.$/], []],
     ['its dangers, the brief ones first', ofGuest('ct.stop', 1), true, { guests: [guest(1), guest(2)], risks: [danger(1, 'a'), danger(2, 'b'), danger(1, 'c', 'C')] }, [/If it ran/, /^C$/, /^a$/]],
     ['four dangers', ofGuest('ct.stop', 1), true, { guests: [guest(1)], risks: dangers(4) }, [/If/, /d0/, /d1/, /d2/, /d3/]],
     ['five dangers', ofGuest('ct.stop', 1), true, { guests: [guest(1)], risks: dangers(5) }, [/If/, /d0/, /d1/, /d2/, /d3/, /1 more/]],
-    ['several guests', ofGuest('ct.stop', 1), true, { guests: [guest(1), guest(2, stops), guest(3, { ...stops, isHidden: true }), guest(4), guest(5)], forSome }, [/^For 2 guests/], 'keep vmids:4,5'],
+    ['several guests', ofGuest('ct.stop', 1), true, { guests: [guest(1), guest(2, stops), guest(3, { ...stops, isHidden: true }), guest(4), guest(5)], forSome }, [/^For 2 guests/], [4, 5]],
     ['a hidden guest and a visible one', ofGuest('ct.stop', 1), true, { guests: [guest(1, { isHidden: true }), guest(2, stops)] }, [/^For #2/]],
-  ])('%s', (...[, refused, isRaised, plan, lines, instead]) => {
+  ])('%s', (...[, refused, isRaised, plan, lines, others]) => {
     const part = describeRefusedPart({ plan: { ...PLAN, ...plan }, action: 'ct.start', refused: refused as never, isRaised, label });
-    expect(part).toEqual(lines && { lines: matching(lines), instead });
+    expect(part).toEqual(lines && { lines: matching(lines), others: others?.map((vmid) => ({ command: PLAN.command, vmid })) });
   });
 });
 

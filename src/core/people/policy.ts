@@ -172,9 +172,7 @@ export interface RefusedPart {
   readonly lines: readonly string[];
   /** What the policy itself said. */
   readonly why: string;
-  /** The command that does the same for only the guests that were not refused. */
-  readonly instead?: string;
-  /** In a request for several guests, those that were not refused. */
+  /** The guests that were not refused, if the same request can be made for them alone. */
   readonly others?: readonly GuestWithCommand[];
 }
 

@@ -76,10 +76,7 @@ export interface Plan<I extends Intent = AnyIntent> {
    * What the plan's steps do besides its own command. Policies are asked about each as if it had been requested alone.
    */
   readonly also?: readonly AdditionalAction[];
-  /**
-   * The beginning of a command that does the same for only some of the guests; their vmids are appended to it. It is
-   * not part of the fingerprint.
-   */
+  /** Set if `vmid:` can narrow the request to some of its guests. The text is not read, nor part of the fingerprint. */
   readonly forSome?: string;
   /**
    * Every guest that the plan changes. It is part of the fingerprint. Plans stored by an earlier version have no such
