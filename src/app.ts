@@ -16,12 +16,12 @@ import { vocabulary } from '../handlers/vocabulary/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
 import { roleTable } from './access/people.ts';
 import { Bot, type BotParts } from './bot.ts';
+import type { BasicParts } from './config/basic-parts.ts';
 import { readDefaults } from './config/defaults.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
 import { readSiteScripts } from './config/site-scripts.ts';
 import type { PbsConnection } from './core/backups/pbs.ts';
-import type { Chat } from './core/chat/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster/cluster.ts';
 import type { Command } from './core/commands/command.ts';
@@ -32,7 +32,6 @@ import { githubLoginSetting } from './core/people/github.ts';
 import type { PolicyJudge } from './core/people/policy.ts';
 import { SCRIPT_LIST_COMMAND, SCRIPT_OUTPUT_COMMAND, scriptAsCommand } from './core/site/site-scripts.ts';
 import { createAuditSealer } from './core/store/audit-chain.ts';
-import type { Store } from './core/store/store.ts';
 import type { KubernetesConnection } from './core/systems/kubernetes.ts';
 import { withKnownBackups } from './monitoring/known-backups/index.ts';
 
@@ -141,10 +140,7 @@ export function auditSealer(keys: string): AuditSealerFactory {
   };
 }
 
-export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examineDisk'> {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
-  readonly store: Store;
+export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examineDisk'>, BasicParts {
   readonly clusters: readonly ClusterConnection[];
   /** Without it, no node is asked anything over SSH. */
   readonly ssh?: readonly SshConnection[];
@@ -152,13 +148,10 @@ export interface AssemblyParts extends Pick<BotParts, 'monitorsItself' | 'examin
   readonly commands?: readonly Command[];
   /** By default all schedules run. Tests pass their own. */
   readonly schedules?: readonly Schedule[];
-  readonly clock: Clock;
   readonly pbs?: readonly PbsConnection[];
   readonly polls?: 'always' | 'by hand';
   /** The clock for GitHub's timeouts, by default `clock`. Tests pass one, since their own clocks run fast. */
   readonly wires?: Clock;
-  readonly log: Log;
-  readonly onBroken: (error: unknown) => void;
 }
 
 function connectGithub({ config, store, clock, log, wires }: AssemblyParts) {

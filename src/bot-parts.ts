@@ -4,16 +4,13 @@ import { SecondFactor } from './access/second-factor.ts';
 import { SeenNames } from './access/seen-names.ts';
 import type { AliasResolver } from './commands/parse.ts';
 import { makeRegistry, type SharedOptions } from './commands/registry.ts';
-import type { Config } from './config/schema.ts';
+import type { BasicParts } from './config/basic-parts.ts';
 import type { PbsConnection } from './core/backups/pbs.ts';
 import type { PlanCheck } from './core/changes/check.ts';
-import type { Chat } from './core/chat/chat.ts';
-import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster/cluster.ts';
 import type { Command } from './core/commands/command.ts';
 import type { Schedule } from './core/commands/schedule.ts';
 import type { Vocabulary } from './core/commands/vocabulary.ts';
-import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/node-program/nodes.ts';
 import { withOldProgramGuard } from './core/old-programs/volume-guard.ts';
 import type { Github } from './core/people/github.ts';
@@ -21,7 +18,6 @@ import type { PolicyJudge } from './core/people/policy.ts';
 import type { SecondFactorChecker } from './core/people/second-factors.ts';
 import type { Defaults } from './core/site/defaults.ts';
 import type { DoctorFinding } from './core/site/doctor-finding.ts';
-import type { Store } from './core/store/store.ts';
 import type { KubernetesConnection } from './core/systems/kubernetes.ts';
 import type { ProbeAddress } from './core/systems/web-probes.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
@@ -40,11 +36,8 @@ import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { isRequestUnchecked, mayCardBeNewer } from './runs/unchecked.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
-export interface BotParts {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
+export interface BotParts extends BasicParts {
   readonly clusters: readonly ClusterConnection[];
-  readonly store: Store;
   readonly judge: PolicyJudge;
   readonly commands: readonly Command[];
   readonly checks: readonly PlanCheck[];
@@ -52,8 +45,6 @@ export interface BotParts {
   readonly sharedOptions: SharedOptions;
   readonly aliases: AliasResolver;
   readonly vocabulary: Vocabulary;
-  readonly clock: Clock;
-  readonly log: Log;
   readonly github: Github;
   /** SSH to the nodes of the clusters that have it, from `connectNodes` in adapters/ssh. */
   readonly ssh: readonly SshConnection[];
@@ -71,8 +62,6 @@ export interface BotParts {
   readonly monitorsItself?: boolean;
   /** Looks at the disk that holds the store. */
   readonly examineDisk?: () => readonly DoctorFinding[];
-  /** Is called when the journal is out of reach or another process leads. This process must then end and start again. */
-  readonly onBroken: (error: unknown) => void;
 }
 
 export type RequestPipeline = ReturnType<typeof buildRequestPipeline>;

@@ -1,17 +1,10 @@
+import type { GithubKey } from '../../src/core/people/github.ts';
 import { sshKeyFingerprint } from '../../src/core/people/ssh-key-fingerprint.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { ACCEPTED_KEY_TYPES, MalformedSshData, parseKeyBlob } from './ssh-key-blob.ts';
 
-/** A key that may be written into an authorized_keys file. */
-export interface SshKey {
-  readonly type: string;
+export interface SshKey extends GithubKey {
   readonly base64: string;
-  /** It is written as OpenSSH prints it: `SHA256:` and base64 without padding. */
-  readonly fingerprint: string;
-  /** The size as `ssh-keygen -l` prints it. */
-  readonly bits?: number;
-  /** `type base64`: one line of printable ASCII without options, comment or line end. */
-  readonly line: string;
   /** It marks RSA of 2048 to 3071 bits, which is accepted only where the config allows it. */
   readonly weak?: true;
 }

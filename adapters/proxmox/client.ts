@@ -28,12 +28,16 @@ export type ProxmoxEvent =
   | { readonly kind: 'pin-mismatch'; readonly url: string; readonly seen: string };
 
 export interface ProxmoxClientOptions {
+  /** Bascule's name for the cluster. */
   readonly name: string;
+  /** Each reads like `https://ovh1.example:8006`. With several, the next is asked when one fails. */
   readonly urls: readonly string[];
+  /** The token reads `user@realm!id=secret`. */
   readonly token: string;
   readonly tls: TlsTrust;
-  readonly timings?: Partial<ProxmoxTimeouts>;
   readonly onEvent?: (event: ProxmoxEvent) => void;
+  /** Network timeouts count real milliseconds. */
+  readonly timings?: Partial<ProxmoxTimeouts>;
 }
 
 /** A successful answer has `data`, and a paged list has `total` beside it. */

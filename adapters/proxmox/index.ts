@@ -1,30 +1,19 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
-import { ProxmoxClient, type ProxmoxEvent } from './client.ts';
+import { ProxmoxClient, type ProxmoxClientOptions } from './client.ts';
 import { findLastStart, findOutdatedInList, hasLeftBackupLock, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
 import { answersAnywhere } from './hanging-entry.ts';
 import { probedCluster } from './probe.ts';
 import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
 import { DEFAULT_TASK_POLLING, type TaskPolling } from './tasks.ts';
-import type { TlsTrust } from './tls.ts';
-import type { ProxmoxTimeouts } from './wire.ts';
 import { ProxmoxWriter } from './writer.ts';
 
 export type { ProxmoxEvent } from './client.ts';
 
-export interface ProxmoxOptions {
-  /** Bascule's name for the cluster. */
-  readonly name: string;
-  /** Each reads like `https://ovh1.example:8006`. With several, the next is asked when one fails. */
-  readonly urls: readonly string[];
-  /** The token reads `user@realm!id=secret`. */
-  readonly token: string;
-  readonly tls: TlsTrust;
+export interface ProxmoxOptions extends ProxmoxClientOptions {
   readonly clock: Clock;
-  readonly onEvent?: (event: ProxmoxEvent) => void;
-  /** Network timeouts count real milliseconds. The pauses while a task is followed count those of `clock`. */
-  readonly timings?: Partial<ProxmoxTimeouts>;
+  /** The pauses while a task is followed count the milliseconds of `clock`. */
   readonly patience?: Partial<TaskPolling>;
 }
 

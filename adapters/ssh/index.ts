@@ -8,7 +8,7 @@ import type {
   NodeRequestLimits,
 } from '../../src/core/node-program/nodes.ts';
 import { DEFAULT_SSH_TIMINGS, PersistentSshConnection, type SshLog, type SshTimings, tunnelTo } from './connection.ts';
-import type { SshHost } from './login.ts';
+import type { SshCredentials, SshHost } from './login.ts';
 import { NodeProgramClient } from './node-program-client.ts';
 import { Timeouts } from './timeouts.ts';
 
@@ -17,14 +17,9 @@ export { NODE_PROGRAM_PATH } from './node-paths.ts';
 export { quoteArgs } from './quote.ts';
 export type { NodeProgramInfo, NodeProgramTransport, NodeRequest, NodeRequestLimits, SshHost, SshLog, SshTimings };
 
-export interface SshAccessOptions {
+export interface SshAccessOptions extends SshCredentials {
   /** The keys are the nodes' own names. */
   readonly nodes: Readonly<Record<string, SshHost>>;
-  readonly user: string;
-  /** The private key as text. Give either this or `agent`. */
-  readonly key?: string;
-  /** The socket of an SSH agent. */
-  readonly agent?: string;
   /** The jump host for all nodes. The same key or agent logs in there, as `jump.user`. */
   readonly jump?: SshHost & { readonly user: string };
   /** The node program's SHA-256 in hex. It is compared once per connection, before the first request. */

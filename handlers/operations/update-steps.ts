@@ -1,5 +1,5 @@
 import { HOUR } from '../../src/core/basics/time-units.ts';
-import type { NeedrestartAnswer, NodeUpdates } from '../../src/core/node-program/node-updates.ts';
+import type { NeedrestartAnswer, NodeUpdates, UpdateStatus } from '../../src/core/node-program/node-updates.ts';
 import type { Json, NodeCall, PlannedStep } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
@@ -30,13 +30,8 @@ export function installUpdatesStep(
   };
 }
 
-/** What the step of an installation has stored once it has ended, well or not. The fields are those of `UpdateStatus`. */
-export interface InstallOutcome {
-  readonly touched: boolean;
-  readonly rebootDue: boolean | null;
-  readonly keptConfigs: readonly string[];
-  readonly needrestart: NeedrestartAnswer | null;
-}
+/** What the step of an installation has stored once it has ended, well or not. */
+export type InstallOutcome = Pick<UpdateStatus, 'touched' | 'rebootDue' | 'keptConfigs' | 'needrestart'>;
 
 /** Returns undefined if the step has not seen the end of an installation, as when the node refused to begin one. */
 export function installOutcomeOf(result: Json | undefined): InstallOutcome | undefined {

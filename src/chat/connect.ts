@@ -1,9 +1,8 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatListener, Platform } from '../core/chat/chat.ts';
 import { isChatService } from '../core/chat/platforms.ts';
-import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
-import type { Log } from '../core/log.ts';
 import { within } from '../core/waiting/within.ts';
 
 /** Seconds to wait before each of the first retries, and before every later one. */
@@ -14,11 +13,8 @@ const DELAY_AFTER_REFUSAL = 5 * MINUTE;
 /** The start waits no longer for a platform that hangs. */
 const FIRST_TRY_MS = toMs(10);
 
-export interface ConnectingParts {
-  readonly chats: readonly Chat[];
+export interface ConnectingParts extends Pick<BasicParts, 'chats' | 'clock' | 'log'> {
   readonly receiver: ChatListener;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Aborting it ends the retries. */
   readonly signal: AbortSignal;
 }

@@ -1,11 +1,9 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, MenuEntry } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
-import type { Clock } from '../core/clock.ts';
 import type { Notice } from '../core/commands/schedule.ts';
 import { Failed, type Failure } from '../core/failure.ts';
-import type { Log } from '../core/log.ts';
 import { formatStamp } from '../core/plans/plan.ts';
 import { within } from '../core/waiting/within.ts';
 import type { Notices } from '../messages/notices.ts';
@@ -17,16 +15,11 @@ const LATER_RETRY_DELAY = 10 * MINUTE;
 /** The start waits no longer for the first try. */
 const FIRST_TRY_MS = toMs(5);
 
-export interface RegisteringParts {
-  readonly chats: readonly Chat[];
-  readonly config: Config;
+export interface RegisteringParts extends Pick<BasicParts, 'config' | 'chats' | 'clock' | 'log' | 'onBroken'> {
   readonly menu: readonly MenuEntry[];
-  readonly clock: Clock;
-  readonly log: Log;
   /** Aborting it ends the retries. */
   readonly signal: AbortSignal;
   readonly notices: Pick<Notices, 'post'>;
-  readonly onBroken: (error: unknown) => void;
 }
 
 /**

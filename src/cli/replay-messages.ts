@@ -10,7 +10,7 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
 import { makeLog } from '../core/log.ts';
-import type { Store } from '../core/store/store.ts';
+import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
 import { formatIsoDateTime } from '../core/text/format.ts';
 import { Incidents } from '../incidents/incidents.ts';
@@ -30,12 +30,7 @@ import { readConfigWithStoreSecrets } from './store-config.ts';
 
 /** This file makes the messages of a recording with the same code that posts them, on a store in memory. */
 
-interface ShownMessage {
-  readonly key: string;
-  readonly at: number;
-  readonly place: ChatPlace;
-  readonly card: Card;
-}
+type ShownMessage = Pick<OutboxMessage, 'key' | 'at' | 'place' | 'card'>;
 
 export async function replayFiles(paths: readonly string[], { json, config }: OptionValues): Promise<0 | 2> {
   const out: ReplayOutput = { line: print, complain: (text) => void process.stderr.write(`${text}\n`) };

@@ -1,18 +1,14 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatFindings, ChatPlace, Platform } from '../core/chat/chat.ts';
 import { isChatService, PLATFORMS } from '../core/chat/platforms.ts';
-import type { Clock } from '../core/clock.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import type { DeliveryFailures } from '../messages/delivery-failures.ts';
 import { substitutesOf } from '../messages/fallback.ts';
 import { alertPlaces, channelPlace, isDirectMessage, placeKey, placeOfSetting } from '../messages/places.ts';
 
-export interface ChatHealthParts {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
+export interface ChatHealthParts extends Pick<BasicParts, 'config' | 'chats' | 'clock'> {
   readonly failures: Pick<DeliveryFailures, 'blockedAt' | 'refusalAt' | 'hasGivenUpAt'>;
-  readonly clock: Clock;
 }
 
 /** While nothing is refused, a platform is asked only this often. */

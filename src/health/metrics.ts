@@ -6,6 +6,7 @@ import type { Clock } from '../core/clock.ts';
 import type { RequestState } from '../core/plans/request.ts';
 import type { Store, StoreCounts } from '../core/store/store.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
+import type { PollCounts } from '../monitoring/poller-types.ts';
 import type { WebhookCounts } from '../monitoring/webhooks.ts';
 import { formatPrometheus, type MetricFamily, type MetricSample } from './prometheus.ts';
 
@@ -24,19 +25,9 @@ export interface MetricParts {
 
 /** The part of the poller that metrics read. */
 export interface MonitoringFigures {
-  counts(): ReadonlyMap<string, PollFigures>;
+  counts(): ReadonlyMap<string, PollCounts>;
   /** Returns undefined before the first check of the cluster. */
   memory(cluster: string): MemoryForMetrics | undefined;
-}
-
-/** `looks` counts checks, `missed` those without an answer, and `broken` answers that could not be processed. Times are milliseconds. */
-export interface PollFigures {
-  readonly looks: number;
-  readonly missed: number;
-  readonly seenAt: number;
-  readonly lag: number;
-  readonly broken: number;
-  readonly news: number;
 }
 
 export interface MemoryForMetrics {
@@ -143,7 +134,7 @@ function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonl
     const memory = monitoring.memory(cluster);
     if (memory) memories.push({ cluster, memory });
   }
-  const perCluster = (pick: (figures: PollFigures) => number) =>
+  const perCluster = (pick: (figures: PollCounts) => number) =>
     counts.map(([cluster, figures]) => ({ labels: { cluster }, value: pick(figures) }));
   const seen = counts.filter(([, { seenAt }]) => seenAt > 0);
   return [

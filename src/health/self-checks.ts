@@ -1,29 +1,22 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { PbsConnection } from '../core/backups/pbs.ts';
 import { HOUR, MINUTE } from '../core/basics/time-units.ts';
-import type { Chat } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import type { Github } from '../core/people/github.ts';
 import type { DoctorFinding, SelfCheck } from '../core/site/doctor-finding.ts';
-import type { Store } from '../core/store/store.ts';
 import { examineCertificates, examineClusterToken, examinePbsToken } from './api-access.ts';
 import type { ChatHealth } from './chat-health.ts';
 import { examineOwnClock } from './clocks.ts';
 import { githubLoginCheck } from './github-logins.ts';
 import { secondCopyFindings } from './second-copy.ts';
 
-export interface SelfCheckParts {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
+export interface SelfCheckParts extends Pick<BasicParts, 'config' | 'chats' | 'store' | 'clock'> {
   readonly chatHealth: ChatHealth;
   readonly clusters: readonly ClusterConnection[];
   readonly pbs?: readonly PbsConnection[];
   readonly examineDisk?: () => readonly DoctorFinding[];
   readonly examinePeople: SelfCheck['look'];
   readonly github: Github;
-  readonly store: Store;
-  readonly clock: Clock;
 }
 
 /** Lists the checks of `bascule doctor` whose result can change while the bot runs. */

@@ -1,11 +1,9 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { adviceLines, worded } from '../core/alerts/advice.ts';
 import { type DetectedNews, endsAs, type News } from '../core/alerts/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
 import type { DoctorFinding, FindingAlert, SelfCheck } from '../core/site/doctor-finding.ts';
 import type { Store } from '../core/store/store.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
@@ -15,15 +13,11 @@ import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
 import { type OpenTroubles, type TrackingRules, type Trouble, trackTroubles } from '../monitoring/systems/tracking.ts';
 
-export interface SelfMonitorParts {
-  readonly config: Config;
+export interface SelfMonitorParts extends Pick<BasicParts, 'config' | 'clock' | 'log' | 'onBroken'> {
   readonly checks: readonly SelfCheck[];
   readonly store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly outbox: Pick<Outbox, 'show'>;
   readonly onNews: (cluster: string, news: readonly News[]) => Promise<void>;
-  readonly onBroken: (error: unknown) => void;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 type Told = Pick<FindingAlert, 'title' | 'over' | 'severity' | 'parts' | 'alsoAt'> & Pick<DoctorFinding, 'about'>;

@@ -1,12 +1,9 @@
 import { hostname } from 'node:os';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { adviceLines, worded } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
-import type { Chat } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
 import type { StoreFault } from '../core/store/store.ts';
 import { quoted } from '../core/text/parts.ts';
 import { placeKey } from '../messages/places.ts';
@@ -21,12 +18,8 @@ import {
   withRouteMentions,
 } from './routes.ts';
 
-interface LastMessageParts {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
+interface LastMessageParts extends Pick<BasicParts, 'config' | 'chats' | 'clock' | 'log'> {
   readonly adminsOn: AdminLookup;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 const TITLE = 'Bascule STOPPED: it cannot write its store';

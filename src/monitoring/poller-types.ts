@@ -1,18 +1,14 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { News } from '../core/alerts/news.ts';
 import type { PbsConnection } from '../core/backups/pbs.ts';
-import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import type { Log } from '../core/log.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
-import type { Store } from '../core/store/store.ts';
 import type { KubernetesConnection } from '../core/systems/kubernetes.ts';
 import type { ProbeAddress } from '../core/systems/web-probes.ts';
 import type { CorosyncLinkReader } from './link-poller.ts';
 
 /** The pollers are given these when they are created. */
-export interface PollerParts {
-  readonly config: Config;
+export interface PollerParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly pbs: ReadonlyMap<string, PbsConnection>;
   /** It has an entry for each cluster whose nodes can be asked over SSH. */
@@ -20,13 +16,8 @@ export interface PollerParts {
   /** The key is the name of the Proxmox cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   readonly askAddress?: ProbeAddress;
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly log: Log;
   /** It must tolerate the same news twice, and resolves once that is stored. An empty list means that the first poll is done. */
   readonly onNews: (cluster: string, news: readonly News[]) => Promise<void>;
-  /** It is called when the store is unreachable, or another process leads. */
-  readonly onBroken: (error: unknown) => void;
 }
 
 export interface PollCounts {

@@ -1,10 +1,9 @@
 import { z } from 'zod';
 import type { People } from '../access/people.ts';
 import { overrideVote } from '../access/policy-questions.ts';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import { Failed, type Failure, failure } from '../core/failure.ts';
 import { describePolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers, titleInSentence } from '../core/plans/plan-title.ts';
@@ -21,13 +20,10 @@ import { announcementPlaces, mentionsOnPlatform, placeKey, sharedPlaces } from '
 import { buttonRef } from './cards/plan-card.ts';
 import type { Planning } from './planning.ts';
 
-export interface EmergencyOverrideParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface EmergencyOverrideParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly people: People;
   readonly planning: Planning;
   readonly outbox: Outbox;
-  readonly clock: Clock;
 }
 
 /** Reviews are stored as records of this kind. The name means "break glass", and stays since it is stored. */

@@ -1,17 +1,15 @@
 import type { People } from '../access/people.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { Card, CardDecision } from '../core/chat/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
-import type { Log } from '../core/log.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { noteWithWarnings, type RequestRecord, type RequestState, type StepRecord } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
-import type { Store, StoredOffer, StoredStep } from '../core/store/store.ts';
+import type { StoredOffer, StoredStep } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { linesAtMost } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
@@ -48,9 +46,7 @@ const OPEN_STATES = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] as
 const ENDED_STATES = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'] as const;
 const STATES_THAT_NEED_PEOPLE: ReadonlySet<RequestState> = new Set(['waiting', 'failed', 'in-doubt']);
 
-export interface RequestMessagesParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface RequestMessagesParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log'> {
   readonly people: People;
   readonly registry: CommandRegistry;
   readonly planning: Planning;
@@ -60,8 +56,6 @@ export interface RequestMessagesParts {
   /** Such a card is left as it is, since the chat may know more than the store. */
   readonly mayCardBeNewer?: (request: RequestRecord) => Promise<boolean>;
   readonly whyHeld?: (plan: RequestRecord['plan']) => string | undefined;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Called when somebody has voted, or a request has another state. */
   readonly onChanged?: () => void;
 }

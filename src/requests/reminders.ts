@@ -1,13 +1,11 @@
 import type { People } from '../access/people.ts';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { toSeconds } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import type { Store } from '../core/store/store.ts';
 import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, lacksOtherAdmin, peopleNotToMention } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
@@ -15,15 +13,12 @@ import { statusLine } from './missing-votes.ts';
 import { personLosingAccess } from './own-removal.ts';
 import type { Planning } from './planning.ts';
 
-export interface RemindersParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface RemindersParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly people: People;
   readonly planning: Planning;
   readonly messages: RequestMessages;
   /** Such a request may have been decided without the store knowing. */
   readonly isUnchecked?: (id: string) => Promise<boolean>;
-  readonly clock: Clock;
 }
 
 type Stage = 'remind' | 'escalate';

@@ -1,9 +1,8 @@
 import type { People } from '../access/people.ts';
 import type { VerifiedCode } from '../access/second-factor.ts';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Actor, ChatPlace, Reply } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand, ControlContext } from '../core/commands/command.ts';
 import { Failed, type Failure, fail, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
@@ -13,7 +12,7 @@ import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import { isScriptUnderWay, stopLacksSecondPerson } from '../core/plans/script-stop.ts';
-import type { NewAuditEntry, Store } from '../core/store/store.ts';
+import type { NewAuditEntry } from '../core/store/store.ts';
 import { expiredWhileWaitingNote } from '../runs/queue.ts';
 import { draftRequest, refusalAuditEntries, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
@@ -23,16 +22,13 @@ import { acceptsOwnProof } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
 import { ReservationLost } from './reservation-lost.ts';
 
-export interface RequestsParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface RequestsParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly people: People;
   readonly planning: Planning;
   readonly messages: RequestMessages;
   readonly override: EmergencyOverride;
   /** Such a request may have ended without the store knowing, so it is neither approved nor expired. */
   readonly isUnchecked?: (id: string) => Promise<boolean>;
-  readonly clock: Clock;
   /** Wakes the runner. */
   readonly onApproved: () => void;
   readonly onNotRun?: (id: string) => Promise<void>;

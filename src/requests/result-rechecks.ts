@@ -1,34 +1,26 @@
 import type { People } from '../access/people.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { canonicalJson } from '../core/basics/json.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import type { ChangeCommand, ResultLapse } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
-import type { Log } from '../core/log.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import type { Store } from '../core/store/store.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { escalationPlaces, placeKey } from '../messages/places.ts';
 import { readStoredLapse, standingResultsLike, storeLapse } from './cards/ended-results.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
 
-export interface ResultRechecksParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface ResultRechecksParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'> {
   readonly registry: CommandRegistry;
   readonly people: People;
   readonly planning: Planning;
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly messages: RequestMessages;
   readonly outbox: Outbox;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly onBroken: (error: unknown) => void;
 }
 
 type ResultCheck = NonNullable<ChangeCommand['recheck']>;

@@ -1,4 +1,4 @@
-import type { Config } from '../config/schema.ts';
+import type { BasicParts } from '../config/basic-parts.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { CardDecision } from '../core/chat/card.ts';
 import type { Chat, ChatHistory, ChatPlace, ShownCard } from '../core/chat/chat.ts';
@@ -13,11 +13,7 @@ import { approvalPlaces, escalationPlaces, placeKey, sharedPlaces } from '../mes
 
 /** The store is written before the chat, so a card that is ahead of the store proves that the store is an older copy. */
 
-export interface CardReadingParts {
-  readonly config: Config;
-  readonly store: Store;
-  readonly chats: readonly Chat[];
-}
+export type CardReadingParts = Pick<BasicParts, 'config' | 'chats' | 'store'>;
 
 /**
  * - `ended`: the card shows a result or a decision that the store lacks.

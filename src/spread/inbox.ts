@@ -1,15 +1,11 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { toMs } from '../core/basics/time-units.ts';
-import type { Clock } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
 import type { LetterAddress } from '../core/store/spread.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 
-export interface InboxParts {
+export interface InboxParts extends Pick<BasicParts, 'clock' | 'log' | 'onBroken'> {
   readonly store: Pick<Store, 'letters'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly onBroken: (error: unknown) => void;
 }
 
 /** A letter that could not be handled is read again after this time. */

@@ -1,20 +1,13 @@
 import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { configuredRolesOfPerson } from '../../access/explain-policy.ts';
+import { configuredRolesOfPerson, type PolicyExplanationInput } from '../../access/explain-policy.ts';
 import { planAspects } from '../../access/plan-aspects.ts';
 import { initialCircumstances, policyQuestion } from '../../access/policy-questions.ts';
-import type { Config } from '../../config/schema.ts';
 import { EFFECT_NAMES } from '../../core/changes/change-effects.ts';
 import { configuredServices, type Platform } from '../../core/chat/platforms.ts';
-import type { Command } from '../../core/commands/command.ts';
 import { fail } from '../../core/failure.ts';
-import {
-  describePolicyNeed,
-  type PolicyJudge,
-  type PolicyResource,
-  type PolicyVerdict,
-} from '../../core/people/policy.ts';
+import { describePolicyNeed, type PolicyResource, type PolicyVerdict } from '../../core/people/policy.ts';
 import type { PlanDangerCode } from '../../core/plans/danger-codes.ts';
 import { describeUnknownDangerCode, isPlanDangerCode } from '../../core/plans/dangers.ts';
 
@@ -82,13 +75,7 @@ export interface PolicyTestResult {
   readonly wrong?: string;
 }
 
-export interface PolicyTestContext {
-  readonly config: Config;
-  readonly judge: PolicyJudge;
-  /** This maps every role to itself and all roles that it includes. */
-  readonly roles: ReadonlyMap<string, readonly string[]>;
-  readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
-}
+export type PolicyTestContext = Pick<PolicyExplanationInput, 'config' | 'judge' | 'roles' | 'commands'>;
 
 /** Reads the cases of one YAML file. Throws Failed when it is not one. */
 export function readPolicyCases(text: string, file: string): readonly Case[] {

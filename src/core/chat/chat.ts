@@ -26,11 +26,8 @@ export interface ChatPlace {
 }
 
 /** A message that was posted. It is stored as JSON, so that the message can be edited after a restart. */
-export interface PostedMessage {
-  readonly platform: Platform;
-  readonly channel: string;
+export interface PostedMessage extends ChatPlace {
   readonly message: string;
-  readonly thread?: string;
   /** It tells people which part of the card the platform did not accept: `@here is missing: …`. */
   readonly note?: string;
   /** An edit gives the key again, since Slack replaces the metadata as a whole. It is not stored. */

@@ -1,7 +1,9 @@
 /** A key that may be written into an authorized_keys file. */
 export interface GithubKey {
   readonly type: string;
+  /** It is written as OpenSSH prints it: `SHA256:` and base64 without padding. */
   readonly fingerprint: string;
+  /** The size as `ssh-keygen -l` prints it. */
   readonly bits?: number;
   /** The key as `type base64`: one line of printable ASCII without options, comment or line end. */
   readonly line: string;

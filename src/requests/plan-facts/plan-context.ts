@@ -2,13 +2,13 @@ import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../../acce
 import type { People } from '../../access/people.ts';
 import type { ReadOnlyMode } from '../../access/read-only.ts';
 import type { CommandRegistry } from '../../commands/registry.ts';
+import type { BasicParts } from '../../config/basic-parts.ts';
 import { botHome } from '../../config/bot-home.ts';
 import type { Config } from '../../config/schema.ts';
 import type { NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { PlanCheck } from '../../core/changes/check.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { PLATFORMS } from '../../core/chat/platforms.ts';
-import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, VisibleCluster } from '../../core/cluster/cluster.ts';
 import type { PlanContext, RequestHistory, ShowProgress } from '../../core/commands/command.ts';
 import type { PlanUnderWay } from '../../core/commands/command-contexts.ts';
@@ -19,7 +19,6 @@ import type { Person } from '../../core/people/person.ts';
 import type { PolicyJudge, WhyHeldBack } from '../../core/people/policy.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import type { Defaults } from '../../core/site/defaults.ts';
-import type { Store } from '../../core/store/store.ts';
 import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';
@@ -28,9 +27,7 @@ import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import { readPlansUnderWay, readSetEarlier } from '../under-way.ts';
 import { readNodeOutage } from './outages.ts';
 
-export interface PlanningParts {
-  readonly config: Config;
-  readonly store: Store;
+export interface PlanningParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly judge: PolicyJudge;
   readonly registry: CommandRegistry;
   readonly checks: readonly PlanCheck[];
@@ -41,7 +38,6 @@ export interface PlanningParts {
   readonly github: Github;
   readonly people: People;
   readonly readOnly: ReadOnlyMode;
-  readonly clock: Clock;
   /** Returns the systems of a cluster, such as Ceph or a SAN, as monitoring last saw them. */
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly orders: (cluster: string) => Promise<NodeOrders>;

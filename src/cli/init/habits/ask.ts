@@ -1,18 +1,10 @@
-import type { InitValues } from '../flags.ts';
-import type { Prompter, RootScripts } from '../types.ts';
+import type { InitRun, Prompter } from '../types.ts';
 import { proposeHabits } from './propose.ts';
 import { HABIT_QUESTIONS, readHabitAnswer } from './questions.ts';
 import { HABITS, type Habit, type HabitProposal, type SettledHabits, type SiteSurvey } from './types.ts';
 import type { WrittenHabits } from './written.ts';
 
-export interface HabitAnswerSources {
-  readonly flags: InitValues;
-  /** A script may give the token here. */
-  readonly env?: NodeJS.ProcessEnv;
-  /** Somebody is at a terminal. */
-  readonly canAsk: boolean;
-  readonly rootScripts?: RootScripts | undefined;
-}
+export type HabitAnswerSources = Pick<InitRun, 'flags' | 'env' | 'canAsk' | 'rootScripts'>;
 
 /** Shows the proposals, and lets a person take them all or change any. It returns every habit, the written ones too. */
 export async function askForHabits(
