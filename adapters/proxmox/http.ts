@@ -1,4 +1,5 @@
 import type { Dispatcher } from 'undici';
+import { parseJson } from '../../src/core/basics/json.ts';
 
 /** This file puts the parameters of a call on the wire, and takes its answer off it. */
 
@@ -16,17 +17,6 @@ export function encodeApiParams(params: ApiParams): string {
   for (const [name, value] of Object.entries(params))
     form.append(name, String(typeof value === 'boolean' ? Number(value) : value));
   return form.toString();
-}
-
-/**
- * The result is undefined for what is not JSON: 401 and 595 to 599 have none, and the caller refuses a 200 without it.
- */
-export function parseApiBody(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 const decoder = new TextDecoder();
@@ -49,7 +39,8 @@ export function dispatchApiCall(dispatcher: Dispatcher, call: Dispatcher.Dispatc
         chunks.push(chunk);
       },
       onResponseEnd() {
-        const body = parseApiBody(decoder.decode(Buffer.concat(chunks)));
+        // 401 and 595 to 599 have no JSON, and the caller refuses a 200 without it.
+        const body = parseJson(decoder.decode(Buffer.concat(chunks)));
         resolve({ status, reason: status === 200 ? reason : rereadAsUtf8(reason), body });
       },
       onResponseError: (_, error) => reject(error),

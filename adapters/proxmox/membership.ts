@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterMember, Membership } from '../../src/core/cluster/cluster.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import { type ClusterStatusRow, type CorosyncNodeRow, QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
 import { ClusterNodesAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
@@ -61,7 +61,7 @@ interface PendingOpinion {
 }
 
 async function askAboutQdevice(client: ReadOnlyClient, url: string): Promise<QdeviceOpinion | undefined> {
-  const qdevice = await orFallback(fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url), undefined);
+  const qdevice = await unlessFailed(() => fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url));
   return qdevice && { url, qdevice };
 }
 
@@ -146,28 +146,13 @@ async function firstToAnswer(client: ReadOnlyClient): Promise<NodeReport> {
 }
 
 async function askNode(client: ReadOnlyClient, url: string): Promise<NodeReport> {
-  const votes = orFallback<readonly CorosyncNodeRow[]>(
-    fetchAnswer(client, apiReads.clusterNodes(), ClusterNodesAnswer, url),
-    [],
-  );
-  const qdevice = orFallback<NodeReport['qdevice']>(
-    fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url),
-    'unknown',
-  );
+  // When votes or the QDevice cannot be read, `votesKnown` or `qdeviceUnknown` says so, and the rest still counts.
+  const votes = unlessFailed(() => fetchAnswer(client, apiReads.clusterNodes(), ClusterNodesAnswer, url));
+  const qdevice = unlessFailed(() => fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url));
   const status = await fetchClusterStatus(client, url);
   // A stand-alone host has no corosync configuration to read.
   if (!status.some((row) => row.type === 'cluster')) return { url, status, votes: [], qdevice: NO_QDEVICE };
-  return { url, status, votes: await votes, qdevice: await qdevice };
-}
-
-/** When votes or the QDevice cannot be read, `votesKnown` or `qdeviceUnknown` says so, and the rest still counts. */
-async function orFallback<T>(question: Promise<T>, fallback: T): Promise<T> {
-  try {
-    return await question;
-  } catch (error) {
-    if (error instanceof Failed) return fallback;
-    throw error;
-  }
+  return { url, status, votes: (await votes) ?? [], qdevice: (await qdevice) ?? 'unknown' };
 }
 
 const nodeRows = (report: NodeReport) =>

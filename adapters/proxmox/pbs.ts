@@ -1,6 +1,7 @@
 import type { Observation } from '../../src/core/alerts/news.ts';
 import type { PbsConnection } from '../../src/core/backups/pbs.ts';
 import { MIB } from '../../src/core/basics/byte-units.ts';
+import { parseJson } from '../../src/core/basics/json.ts';
 import { DAY, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -127,12 +128,8 @@ function mergeTaskLists(endpoint: string, answers: readonly PbsObservation[]): P
 
 function parseAnswer({ status, statusText, text }: HttpAnswer) {
   if (status !== 200) return { status, error: (text.trim() || statusText || `HTTP ${status}`).slice(0, 300) };
-  try {
-    const body = JSON.parse(text) as { data?: unknown } | null;
-    if (typeof body === 'object' && body !== null && 'data' in body) return { status, data: body.data };
-  } catch {
-    // The error below covers this too.
-  }
+  const body = parseJson(text);
+  if (typeof body === 'object' && body !== null && 'data' in body) return { status, data: body.data };
   return { status, error: 'the answer is not JSON with data: something other than PBS may be in front of it' };
 }
 

@@ -1,15 +1,9 @@
 import { Agent, type Dispatcher } from 'undici';
 import { MIB } from '../../src/core/basics/byte-units.ts';
+import { parseJson } from '../../src/core/basics/json.ts';
 import type { ApiAttempt } from './errors.ts';
 import { type HangingNodes, subjectOfPath } from './hanging-nodes.ts';
-import {
-  type ApiParams,
-  type ApiResponse,
-  dispatchApiCall,
-  encodeApiParams,
-  parseApiBody,
-  statusLineOf,
-} from './http.ts';
+import { type ApiParams, type ApiResponse, dispatchApiCall, encodeApiParams, statusLineOf } from './http.ts';
 import { MAX_READ_CONNECTIONS, type ReadSlots } from './read-slots.ts';
 import { wasConnectionCut } from './retry.ts';
 import { createTlsConnector, type TlsTrust } from './tls.ts';
@@ -105,7 +99,7 @@ export class ProxmoxWire {
     const response = await this.#readAgent.request(this.#requestOptions(base, attempt, params));
     const status = statusLineOf(response);
     if (status.status !== 200)
-      return { ...status, body: parseApiBody(await response.body.text()), bytes: new Uint8Array() };
+      return { ...status, body: parseJson(await response.body.text()), bytes: new Uint8Array() };
     const chunks: Buffer[] = [];
     let length = 0;
     for await (const chunk of response.body) {
@@ -124,7 +118,7 @@ export class ProxmoxWire {
     const response = await this.#streamAgent.request(this.#requestOptions(base, attempt, params));
     const status = statusLineOf(response);
     if (status.status === 200) return { ...status, body: undefined, pieces: response.body };
-    return { ...status, body: parseApiBody(await response.body.text()), pieces: response.body };
+    return { ...status, body: parseJson(await response.body.text()), pieces: response.body };
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,5 @@
 import type { types } from '@slack/bolt';
+import { parseJson } from '../../src/core/basics/json.ts';
 import type { ButtonForm, ButtonFormField } from '../../src/core/chat/card.ts';
 import type { CommandForm, CompletionChoice, FormField } from '../../src/core/chat/chat.ts';
 import {
@@ -195,12 +196,8 @@ function encodeMetadata(memory: ModalMetadata): string {
 
 /** Reads back what {@link commandView} or {@link promptView} stored; undefined for anything else. */
 export function readModalMetadata(metadata: string): ModalMetadata | undefined {
-  try {
-    const value = JSON.parse(metadata) as ModalMetadata;
-    return typeof value?.channel === 'string' ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(metadata) as ModalMetadata | undefined;
+  return typeof value?.channel === 'string' ? value : undefined;
 }
 
 /** One field's state as Slack sends it. */

@@ -1,5 +1,6 @@
 import { webApi } from '@slack/bolt';
 import { z } from 'zod';
+import { parseJson } from '../../src/core/basics/json.ts';
 import { type Card, offersAction, withoutPlanFile } from '../../src/core/chat/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -203,17 +204,9 @@ const refusalSchema = z.object({ ok: z.literal(false), error: z.string().default
 
 /** Slack's error code, which is either JSON as from the Web API or the whole body; undefined if it took the message. */
 function readErrorCode(status: number, answer: string): string | undefined {
-  const code = refusalSchema.safeParse(parseIfJson(answer)).data?.error;
+  // A response_url also answers in plain text, such as `ok`.
+  const code = refusalSchema.safeParse(parseJson(answer)).data?.error;
   if (code !== undefined || status < 300) return code;
   if (/^[a-z_]{3,60}$/.test(answer)) return answer;
   return `HTTP ${status}`;
-}
-
-/** A response_url also answers in plain text, such as `ok`. */
-function parseIfJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

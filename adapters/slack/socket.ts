@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
 import { WebSocket } from 'ws';
+import { parseJson } from '../../src/core/basics/json.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import { type Failure, failure } from '../../src/core/failure.ts';
@@ -310,11 +311,7 @@ function closeConnection({ socket }: Connection): Promise<void> {
 }
 
 function parseMessage(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value !== 'object' || value === null) return undefined;
-    return value as Record<string, unknown>;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  if (typeof value !== 'object' || value === null) return undefined;
+  return value as Record<string, unknown>;
 }

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
 import type { CardView } from './render.ts';
 
 /** One entry of the stream, as it is kept and as the page gets it. */
@@ -54,7 +55,7 @@ export function createPageMessages(limit = 1_000, now: () => number = Date.now):
 
   const put = (message: PageMessage) => {
     messages.set(message.id, message);
-    dropOldest(messages, limit);
+    forgetOldest(messages, limit);
     for (const listener of listeners) listener(message);
   };
 
@@ -69,7 +70,7 @@ export function createPageMessages(limit = 1_000, now: () => number = Date.now):
       const { id, channel, thread } = message;
       const posted = { id, channel, thread };
       if (key !== undefined) keys.set(key, posted);
-      dropOldest(keys, MAX_KEYS);
+      forgetOldest(keys, MAX_KEYS);
       put(message);
       return posted;
     },
@@ -96,11 +97,4 @@ export function createPageMessages(limit = 1_000, now: () => number = Date.now):
 
 export function maySee(person: string, message: Pick<PageMessage, 'only'>): boolean {
   return message.only === undefined || message.only === person;
-}
-
-function dropOldest<K>(map: Map<K, unknown>, limit: number): void {
-  for (const key of map.keys()) {
-    if (map.size <= limit) return;
-    map.delete(key);
-  }
 }

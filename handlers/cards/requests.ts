@@ -4,6 +4,7 @@ import {
   CLOSED_AS_UNKNOWN,
   isClosedAsUnknown,
   noteWithWarnings,
+  REQUEST_STATE_LABELS,
   type RequestRecord,
   type RequestStanding,
   type RequestState,
@@ -23,16 +24,8 @@ import { quoteWord } from '../../src/core/text/quote-word.ts';
 export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
-  waiting: 'waiting for approval',
-  approved: 'approved, not started yet',
-  running: 'running',
-  undoing: 'being undone',
-  done: 'done',
-  failed: 'failed',
+  ...REQUEST_STATE_LABELS,
   'in-doubt': 'result unknown',
-  denied: 'denied',
-  withdrawn: 'cancelled',
-  expired: 'expired',
   superseded: 'replaced by a newer plan',
 };
 

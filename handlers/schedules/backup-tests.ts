@@ -4,10 +4,10 @@ import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { RequestState } from '../../src/core/plans/request.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
+import { OPEN_REQUEST_STATES } from '../cards/requests.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',
@@ -18,7 +18,6 @@ export const backupTests = defineSchedule({
   run: (context) => run(context),
 });
 
-const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 /** Guests whose test is refused are passed over, and come again when all others had their turn. */
 const MAX_TRIED = 20;
 
@@ -26,7 +25,7 @@ const MAX_TRIED = 20;
 const turnsSchema = z.record(z.string(), z.number());
 
 async function run({ requestCommand, clock, reader, recall, remember, requests }: ScheduleContext): Promise<void> {
-  const open = await requests(OPEN_STATES);
+  const open = await requests(OPEN_REQUEST_STATES);
   if (open.some(({ command }) => command === 'backup test')) return;
   const turns = turnsSchema.safeParse(await recall()).data ?? {};
   const guests = await reader.guests();

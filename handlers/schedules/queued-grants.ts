@@ -7,10 +7,10 @@ import { fail } from '../../src/core/failure.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
-import type { RequestState } from '../../src/core/plans/request.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
+import { OPEN_REQUEST_STATES } from '../cards/requests.ts';
 import { whyVmIsClosed } from '../ssh/accounts/guest-accounts.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import type { KeySyncIntent } from '../ssh/github/plan-queued-removal.ts';
@@ -35,7 +35,6 @@ const triedSchema = z.record(z.string(), z.strictObject({ run: z.string(), at: z
 const RETRY_AFTER_MS = toMs(30 * MINUTE);
 /** The agent of a VM answers only once the VM has booted. For this long its silence is no failure. */
 const VM_BOOT_TIME = 10 * MINUTE;
-const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster, reader } = context;
@@ -50,7 +49,7 @@ async function run(context: ScheduleContext): Promise<void> {
     ),
   );
   const guests = await reader.guests();
-  const heldLocks = new Set((await context.requests(OPEN_STATES)).flatMap(({ plan }) => strictLocks(plan)));
+  const heldLocks = new Set((await context.requests(OPEN_REQUEST_STATES)).flatMap(({ plan }) => strictLocks(plan)));
   for (const entry of entries) {
     const queued = readQueued(entry);
     const guest = guests.find(({ vmid }) => vmid === queued.grant.vmid);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { parseJson } from '../core/basics/json.ts';
 import type { Actor, ChatPlace } from '../core/chat/chat.ts';
 import type { FailureKind } from '../core/failure.ts';
 import type { Probe } from '../core/plans/probe.ts';
@@ -30,11 +31,7 @@ export type SelftestWish = z.infer<typeof selftestWishSchema>;
 
 export function readSelftestWish(text: string | undefined): SelftestWish | undefined {
   if (!text) return undefined;
-  try {
-    return selftestWishSchema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return selftestWishSchema.safeParse(parseJson(text)).data;
 }
 
 /** The steps in their order, with what people call them. */

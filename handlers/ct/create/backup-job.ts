@@ -1,6 +1,6 @@
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from '../../backup/job-changes/steps.ts';
@@ -46,12 +46,7 @@ export async function planInitialBackupJob(
   const [onlyJob] = enabled;
   const hasDefault = onlyJob && enabled.length === 1 && !onlyJob.pool && (onlyJob.node ?? guest.node) === guest.node;
   if (coveringIds.length > 0 || wanted === false || !hasDefault) return coveredBy(coveringIds);
-  try {
-    return await planJoining(onlyJob, guest, context, what);
-  } catch (error) {
-    if (error instanceof Failed) return coveredBy([]);
-    throw error;
-  }
+  return (await unlessFailed(() => planJoining(onlyJob, guest, context, what))) ?? coveredBy([]);
 }
 
 function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | undefined {

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
@@ -72,13 +72,9 @@ export async function readStateOfJob(
   guest: Guest,
   { reader }: PlanContext,
 ): Promise<ReplicationState | undefined> {
-  try {
-    return (await reader.replicationState(guest.node)).find((state) => state.id === job.id);
-  } catch (error) {
-    // Lost changes are saved while nodes are down; not knowing the age must not prevent it.
-    if (!(error instanceof Failed)) throw error;
-    return undefined;
-  }
+  // Lost changes are saved while nodes are down; not knowing the age must not prevent it.
+  const states = await unlessFailed(() => reader.replicationState(guest.node));
+  return states?.find((state) => state.id === job.id);
 }
 
 export function describeLastSync(state: ReplicationState | undefined, context: PlanContext): string {

@@ -2,7 +2,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { CompletionChoice } from '../../core/chat/chat.ts';
 import type { VisibleCluster } from '../../core/cluster/cluster.ts';
 import type { CompletionSource } from '../../core/commands/command.ts';
-import { Failed } from '../../core/failure.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import { within } from '../../core/waiting/within.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { ClusterContents } from '../targets/cluster-contents.ts';
@@ -65,13 +65,8 @@ export async function suggestInEach(
 ): Promise<CompletionChoice[]> {
   const ask = async (view: VisibleCluster): Promise<ChoiceInCluster[]> => {
     const cluster = view.name;
-    try {
-      const choices = (await within(PATIENCE_MS, suggest(view))) ?? [];
-      return choices.map(({ label, value }) => ({ cluster, label: `${label} (cluster ${cluster})`, value }));
-    } catch (error) {
-      if (error instanceof Failed) return [];
-      throw error;
-    }
+    const choices = (await unlessFailed(() => within(PATIENCE_MS, suggest(view)))) ?? [];
+    return choices.map(({ label, value }) => ({ cluster, label: `${label} (cluster ${cluster})`, value }));
   };
   return withoutTwins((await Promise.all(views.filter(({ name }) => !memories.isSilent(name)).map(ask))).flat());
 }

@@ -1,7 +1,7 @@
 import { type PolicyGuest, policyQuestion } from '../../access/policy-questions.ts';
 import type { RequestViewer } from '../../access/visible-requests.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
-import { Failed } from '../../core/failure.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import { type GuestVisibility, SEES_ALL } from '../../core/people/guest-visibility.ts';
 import type { Person } from '../../core/people/person.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -57,12 +57,7 @@ export function viewerOf(person: Person, place: ChatPlace, parts: ViewerParts): 
 async function knownGuests(cluster: string, { clusters, incidents }: ViewerParts): Promise<readonly KnownGuest[]> {
   const remembered = incidents.knownGuests(cluster);
   if (remembered.length > 0) return remembered;
-  try {
-    return (await clusters.get(cluster)?.reader().guests()) ?? [];
-  } catch (error) {
-    if (error instanceof Failed) return [];
-    throw error;
-  }
+  return (await unlessFailed(async () => clusters.get(cluster)?.reader().guests())) ?? [];
 }
 
 /** A guest that is gone is in no pool and has no tag. */

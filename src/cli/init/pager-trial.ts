@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { z } from 'zod';
 import { isHttpsOrLoopback, PAGER_SERVICES } from '../../config/schema-pagers.ts';
+import { parseJson } from '../../core/basics/json.ts';
 import { describeFileError } from '../../core/text/file-problem.ts';
 import { visibleLine } from '../../core/text/untrusted.ts';
 import { callPager, type PagerResult, sendPagerRequest } from '../../incidents/pager-call.ts';
@@ -132,7 +133,7 @@ async function withTelegramChat(prompter: Prompter, pasted: PagerTarget): Promis
   const { body, says, isTaken, status } = result;
   if (status === undefined) return { problem: `Telegram was not reached: ${says}.` };
   if (status === 401) return { problem: `Telegram does not know this token: ${says}. Copy it again from @BotFather.` };
-  const chats = (parseBody(updatesSchema, body)?.result ?? [])
+  const chats = (updatesSchema.safeParse(parseJson(body ?? '')).data?.result ?? [])
     .flatMap((update) => Object.values(update))
     .flatMap((event) => chatHolder.safeParse(event).data?.chat ?? []);
   const rows = new Set(chats.map(({ id, title, first_name }) => `  ${id}  ${visibleLine(title ?? first_name ?? '')}`));
@@ -164,7 +165,7 @@ async function joinMatrixRoom(prompter: Prompter, pasted: PagerTarget): Promise<
   const { target, result } = await callWithLoginAndCa(prompter, { ...pasted, url, headers }, (tried) =>
     sendPagerRequest(tried, { url: matrixEndpointUrl(url, 'join', room), json: {} }),
   );
-  const roomId = parseBody(z.object({ room_id: z.string() }), result.body)?.room_id;
+  const roomId = z.object({ room_id: z.string() }).safeParse(parseJson(result.body ?? '')).data?.room_id;
   if (roomId === undefined) return { problem: `The room was not joined: ${result.says}.${adviceForJoin(result)}` };
   return { target: { ...target, fields: { room: roomId } } };
 }
@@ -194,15 +195,6 @@ function askForRoom(prompter: Prompter): Promise<string> {
     canBeLeft: true,
     check: async (typed) => (/^[!#]\S+$/.test(typed) ? undefined : 'It begins with # or !'),
   });
-}
-
-function parseBody<T>(schema: z.ZodType<T>, body = ''): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(body)).data;
-  } catch {
-    // What is no JSON has none of what the caller looks for, and the caller says so.
-    return undefined;
-  }
 }
 
 /** Sends a test alert and resolves it at once. */

@@ -1,7 +1,7 @@
 import type { ClusterReader } from '../cluster/cluster.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
-import { Failed } from '../failure.ts';
+import { Failed, unlessFailed } from '../failure.ts';
 import { completePlan, dangerKey, type Plan, type PlanBody, type PlanDanger } from '../plans/plan.ts';
 import { titleInSentence } from '../plans/plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
@@ -110,13 +110,7 @@ export function onlyEndsAccess(changes: readonly PlanChange[]): boolean {
 /** Access through the jump host must end even while the cluster does not answer and none of its guests can be read. */
 async function endsAccessWhileUnreachable(changes: readonly PlanChange[], reader: ClusterReader): Promise<boolean> {
   if (!onlyEndsAccess(changes)) return false;
-  try {
-    await reader.guests();
-    return false;
-  } catch (error) {
-    if (error instanceof Failed) return true;
-    throw error;
-  }
+  return (await unlessFailed(() => reader.guests())) === undefined;
 }
 
 async function markHiddenGuests(guests: readonly ChangedGuest[], { everything, reader }: PlanContext) {

@@ -2,7 +2,7 @@ import type { ArchivedGuest } from '../backups/backups.ts';
 import { GIB } from '../basics/byte-units.ts';
 import type { ClusterReader } from '../cluster/cluster.ts';
 import type { GuestDetail } from '../cluster/guests.ts';
-import { Failed } from '../failure.ts';
+import { unlessFailed } from '../failure.ts';
 import { readDiskSize } from '../pve/disk-size.ts';
 import { parseGuestSetup, VOLUME_KEY } from '../pve/guest-config.ts';
 import { isCdOrCloudInit } from '../pve/volumes.ts';
@@ -142,10 +142,5 @@ async function readArchivedGuest(
   volid: string,
   reader: ClusterReader,
 ): Promise<ArchivedGuest | 'unknown'> {
-  try {
-    return await reader.backupGuest(node, volid);
-  } catch (error) {
-    if (error instanceof Failed) return 'unknown';
-    throw error;
-  }
+  return (await unlessFailed(() => reader.backupGuest(node, volid))) ?? 'unknown';
 }

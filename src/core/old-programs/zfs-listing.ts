@@ -1,5 +1,5 @@
-import type { ClusterReader, Volume } from '../cluster/cluster.ts';
-import { Failed } from '../failure.ts';
+import type { ClusterReader } from '../cluster/cluster.ts';
+import { unlessFailed } from '../failure.ts';
 import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../node-program/nodes.ts';
 import { parseZfsVolid, readConfiguredVolumes } from '../pve/zfs-volumes.ts';
 
@@ -50,9 +50,9 @@ export async function readOldZfsListing<Zfs extends ListedVolumes>(
     return readConfiguredVolumes(guest, node, sources);
   };
   // If either cannot be read, the listing alone still shows two data sets of one name.
-  const [volumes, pools] = await Promise.all([
-    withFallback<readonly Volume[]>(readConfiguredDisks(), []),
-    withFallback(reader.zfsPools(), new Map<string, string>()),
+  const [volumes = [], pools = new Map<string, string>()] = await Promise.all([
+    unlessFailed(readConfiguredDisks),
+    unlessFailed(() => reader.zfsPools()),
   ]);
   const disks: Disk[] = [];
   for (const { key, volid } of volumes) {
@@ -80,15 +80,6 @@ export async function readOldZfsListingByFiles(
     volumes.push({ dataset, volume });
   }
   return { ...listing, zfs: { ...listing.zfs, volumes } };
-}
-
-async function withFallback<T>(reading: Promise<T>, fallback: T): Promise<T> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (error instanceof Failed) return fallback;
-    throw error;
-  }
 }
 
 const isAttached = ({ key }: Disk): boolean => !key.startsWith('unused');

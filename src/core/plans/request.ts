@@ -22,7 +22,7 @@ export type RequestState =
   | 'expired'
   | 'superseded';
 
-const STATE_LABELS: Readonly<Record<RequestState, string>> = {
+export const REQUEST_STATE_LABELS: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',
   approved: 'approved, not started yet',
   running: 'running',
@@ -48,7 +48,7 @@ export const CLOSED_AS_UNKNOWN = 'closed, result unknown';
 
 /** Describes a state in words that can follow "the request is". */
 export const describeRequestState = (request: RequestStanding): string =>
-  isClosedAsUnknown(request) ? CLOSED_AS_UNKNOWN : STATE_LABELS[request.state];
+  isClosedAsUnknown(request) ? CLOSED_AS_UNKNOWN : REQUEST_STATE_LABELS[request.state];
 
 /** A request to change a cluster. Its run and all its audit records have the same id. Times are epoch milliseconds. */
 export interface RequestRecord {

@@ -3,7 +3,7 @@ import { isBookkeeping } from '../../core/changes/parts.ts';
 import { changesOfStep } from '../../core/changes/step-changes.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, Node } from '../../core/cluster/cluster.ts';
-import { Failed } from '../../core/failure.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import type { PlannedStep } from '../../core/plans/plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import type { RunJournal } from '../steps/journal.ts';
@@ -107,12 +107,7 @@ export class LostNodes {
 
   /** A cluster that does not answer says nothing about its nodes. The steps and their checks meet that themselves. */
   async #readNodes(): Promise<readonly Node[]> {
-    try {
-      return await this.#connection.reader().nodes();
-    } catch (error) {
-      if (error instanceof Failed) return [];
-      throw error;
-    }
+    return (await unlessFailed(() => this.#connection.reader().nodes())) ?? [];
   }
 
   #noteMissing({ name, hastate }: Node): void {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseProxmoxAnswer, parseProxmoxAnswerInSlices } from '../../../adapters/proxmox/fetch-answer.ts';
-import { parseApiBody } from '../../../adapters/proxmox/http.ts';
+import { parseJson } from '../../../src/core/basics/json.ts';
 import { ResourcesAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 
@@ -39,5 +39,5 @@ test('a row that lacks a needed field is refused, in a short answer and in a lon
 test('a long answer that is cut off or damaged is no answer, never a shorter list', () => {
   const text = JSON.stringify({ data: rows });
   for (const broken of [text.slice(0, -2), text.replace(':"300",', ':<"300",'), `${text}x`])
-    expect(parseApiBody(broken)).toBeUndefined();
+    expect(parseJson(broken)).toBeUndefined();
 });
