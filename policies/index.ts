@@ -8,8 +8,7 @@ import { allPolicyActions, buildPolicySchema, type PolicyAction } from './schema
 import { readPreparsedPolicies } from './shipped.ts';
 import { type ConfiguredNames, remarksOnUnknownNames } from './unknown-names.ts';
 
-export type { PolicyRemark } from './lint.ts';
-export { expandRoles, type RoleConfig } from './roles.ts';
+export { expandRoles } from './roles.ts';
 export { BUILT_IN_ACTIONS, type PolicyAction } from './schema.ts';
 export type { ConfiguredNames } from './unknown-names.ts';
 

@@ -25,9 +25,8 @@ import { verifySshSignature } from './signature.ts';
 import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
 import { GithubWebPages } from './web-pages.ts';
 
-export { type CachedLogin, cachedLoginSchema, type LoginCache } from './cache.ts';
+export type { CachedLogin } from './cache.ts';
 export { parseSshKey, type RefusedSshKey, type SshKey } from './keys.ts';
-export { checkGithubLogin } from './urls.ts';
 
 /** An event for the log. It never holds the token. */
 export interface GithubLogEntry {

@@ -20,9 +20,8 @@ import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
 import { createUserNameLookup, isDeactivated } from './user-names.ts';
 
-export type { SlackEvent, SlackLog } from './log.ts';
-export { type SlackConnectionMode, type SlackManifest, slackManifest } from './manifest.ts';
-export { renderCard, type SlackMessageBody } from './render.ts';
+export type { SlackEvent } from './log.ts';
+export { slackManifest } from './manifest.ts';
 
 export interface SlackOptions {
   readonly botToken: string;

@@ -1,21 +1,14 @@
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
-import type {
-  ChangedHostKey,
-  NodeProgramInfo,
-  NodeProgramTransport,
-  NodeRequest,
-  NodeRequestLimits,
-} from '../../src/core/node-program/nodes.ts';
+import type { ChangedHostKey, NodeProgramTransport } from '../../src/core/node-program/nodes.ts';
 import { DEFAULT_SSH_TIMINGS, PersistentSshConnection, type SshLog, type SshTimings, tunnelTo } from './connection.ts';
 import type { SshCredentials, SshHost } from './login.ts';
 import { NodeProgramClient } from './node-program-client.ts';
 import { Timeouts } from './timeouts.ts';
 
-export { FORCED_COMMAND, MAX_REQUEST_SECONDS } from './forced-command.ts';
+export { FORCED_COMMAND } from './forced-command.ts';
 export { NODE_PROGRAM_PATH } from './node-paths.ts';
-export { quoteArgs } from './quote.ts';
-export type { NodeProgramInfo, NodeProgramTransport, NodeRequest, NodeRequestLimits, SshHost, SshLog, SshTimings };
+export type { NodeProgramTransport };
 
 export interface SshAccessOptions extends SshCredentials {
   /** The keys are the nodes' own names. */

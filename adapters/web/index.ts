@@ -17,8 +17,6 @@ import { pageRefusal, sendRefusal } from './responses.ts';
 import { createPageRoutes } from './routes.ts';
 import { type PanelPoller, pollPanel } from './switches.ts';
 
-export type { DemoChannel, DemoPerson } from './context.ts';
-export type { PageLog } from './conversation.ts';
 export type { Guide, GuideStep, GuideView } from './guide.ts';
 
 export interface WebOptions {

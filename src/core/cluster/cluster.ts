@@ -49,7 +49,6 @@ export type {
   RawLxcLine,
   Snapshot,
   Snapshots,
-  Snippet,
   Volume,
 } from './guests.ts';
 export type { ClusterMember, Membership, Node, NodeDetail } from './membership.ts';
