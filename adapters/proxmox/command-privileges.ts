@@ -1,11 +1,7 @@
-import { type RequiredPrivileges, shownCommandName } from '../../src/core/commands/command.ts';
+import { type Command, type RequiredPrivileges, shownCommandName } from '../../src/core/commands/command.ts';
 
 /** Each command declares what it needs of Proxmox. The functions here add that up for a token. */
-export interface CommandWithPrivileges {
-  readonly name: string;
-  readonly shownAs?: string;
-  readonly privileges?: readonly RequiredPrivileges[];
-}
+export type CommandWithPrivileges = Pick<Command, 'name' | 'shownAs' | 'privileges'>;
 
 /** The privileges of such a command are given only when somebody asks for it by name. */
 export const hasPrivilegesOnRequest = ({ privileges = [] }: CommandWithPrivileges): boolean =>

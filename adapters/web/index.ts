@@ -4,18 +4,18 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { Chat, ChatListener, DemoPanel } from '../../src/core/chat/chat.ts';
 import type { DrawPicture } from '../../src/core/chat/picture.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { DemoChannel, DemoPerson } from './context.ts';
+import type { DemoChannel, DemoPerson, PageContext } from './context.ts';
 import { createPageConversation, type PageConversation, type PageLog } from './conversation.ts';
-import { createEventStreams, type EventStreams } from './event-streams.ts';
+import { createEventStreams } from './event-streams.ts';
 import { createPageGuard, isLoopbackHost, newPageKey } from './guard.ts';
-import { type Guide, type GuideProgress, trackGuideProgress } from './guide.ts';
+import { type Guide, trackGuideProgress } from './guide.ts';
 import { createPageMessages, type PageMessages } from './messages.ts';
 import { readPageFiles } from './page-files.ts';
 import { createPictures, type Pictures } from './pictures.ts';
 import { render } from './render.ts';
 import { pageRefusal, sendRefusal } from './responses.ts';
 import { createPageRoutes } from './routes.ts';
-import { type PanelPoller, pollPanel } from './switches.ts';
+import { pollPanel } from './switches.ts';
 
 export type { Guide, GuideStep, GuideView } from './guide.ts';
 
@@ -94,13 +94,9 @@ export function createWeb(options: WebOptions): Web {
   };
 }
 
-interface Running {
-  readonly listener: ChatListener;
+interface Running extends Pick<PageContext, 'listener' | 'streams' | 'panel' | 'guide'> {
   readonly url: string;
   readonly server: ReturnType<typeof createServer>;
-  readonly streams: EventStreams;
-  readonly panel: PanelPoller | undefined;
-  readonly guide: GuideProgress | undefined;
 }
 
 async function startServer(

@@ -3,6 +3,7 @@ import type { PlannedSizes } from '../core/changes/change.ts';
 import { configuredServices, type Platform } from '../core/chat/platforms.ts';
 import type { Command } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
+import type { Person } from '../core/people/person.ts';
 import {
   describePolicyNeed,
   type PolicyJudge,
@@ -40,11 +41,7 @@ export interface AssumedCircumstances {
   readonly cluster?: string | undefined;
 }
 
-interface Asker {
-  readonly name: string;
-  readonly id: string;
-  readonly roles: readonly string[];
-}
+type Asker = Pick<Person, 'name' | 'id' | 'roles'>;
 
 /** Writes the lines of `bascule policy explain`: what the policies would answer now, what is missing, and which say so. */
 export function policyExplanationLines({

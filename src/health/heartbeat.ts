@@ -1,14 +1,11 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
-import type { Clock } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
 import { describeConnectionError } from '../core/network/explain.ts';
 import { requestStatus } from '../core/network/http.ts';
 
-export interface HeartbeatParts {
+export interface HeartbeatParts extends Pick<BasicParts, 'clock' | 'log'> {
   /** The outside monitor at this URL raises the alarm when no call comes. Its path may be a secret, so it is never logged. */
   readonly url: string;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Whether this process leads, is connected to its chats and can post alerts, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
   /** Counts the checks of clusters since the start. It returns undefined if no cluster is monitored. */

@@ -1,11 +1,10 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { Config } from '../config/schema.ts';
 import { cardIdOf, type Escalation, type Incident, type TestAlertResult } from '../core/alerts/incident.ts';
 import type { Severity } from '../core/alerts/news.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
-import type { Clock } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store/store.ts';
 import type { Notices } from '../messages/notices.ts';
 import { leadOf } from './across-clusters/shared-card.ts';
@@ -27,12 +26,10 @@ import type { Pager, PagerMessage } from './pagers/services/format.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { routeQuietUntil, whyRouteRejects } from './routes.ts';
 
-export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'> {
+export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'>, Pick<BasicParts, 'clock' | 'log'> {
   readonly config: Pick<Config, 'pagers' | 'clusters'>;
   readonly store: Pick<Store, 'incidents' | 'setting' | 'saveSetting'>;
   readonly notices: Pick<Notices, 'post'>;
-  readonly clock: Clock;
-  readonly log: Log;
   readonly card: (incident: Incident, escalation?: Escalation, alerts?: readonly Incident[]) => Promise<Card>;
   /** Returns the alerts that share a card with this one, itself among them. */
   readonly onCardOf?: (incident: Incident) => readonly Incident[];

@@ -1,8 +1,7 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { Observation } from '../core/alerts/news.ts';
 import { toMs, toSeconds } from '../core/basics/time-units.ts';
-import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
-import type { Log } from '../core/log.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
 import { QUORUM_FACTS_ENDPOINT } from './conditions/corosync-links.ts';
 import { nodeFailureAsAnswer, nodeQuestionEndpoint } from './systems/readings.ts';
@@ -18,11 +17,9 @@ export interface KnownLinks {
   wholeAt(node: string): number | undefined;
 }
 
-interface NodeLinksParts {
+interface NodeLinksParts extends Pick<BasicParts, 'clock' | 'log'> {
   readonly cluster: string;
   readonly nodes: CorosyncLinkReader;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 /**

@@ -1,12 +1,12 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { BasicParts } from '../config/basic-parts.ts';
 import type { Config } from '../config/schema.ts';
 import type { MonitoringStore, Observation } from '../core/alerts/news.ts';
 import { MIB } from '../core/basics/byte-units.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import { type Clock, createThrottle } from '../core/clock.ts';
-import type { Log } from '../core/log.ts';
+import { createThrottle } from '../core/clock.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
 import { maskObservation } from './detectors/mask-observation.ts';
 import { readNotification } from './detectors/notification-text.ts';
@@ -17,14 +17,12 @@ import { readNotification } from './detectors/notification-text.ts';
  * cluster is polled. A process on standby stores the body for the leader.
  */
 
-export interface WebhooksParts {
+export interface WebhooksParts extends Pick<BasicParts, 'clock' | 'log'> {
   readonly config: Pick<Config, 'clusters' | 'pbs'>;
   readonly where: { readonly host: string; readonly port: number };
   readonly hear: (observation: Observation) => Promise<void>;
   readonly store: Pick<MonitoringStore, 'queueWebhook' | 'nextWebhook' | 'forgetWebhook'>;
   readonly leading: () => boolean;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 /** Each webhook that came in is counted in one of these. */

@@ -1,5 +1,3 @@
-import type { People } from '../access/people.ts';
-import type { BasicParts } from '../config/basic-parts.ts';
 import { toSeconds } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
@@ -8,18 +6,14 @@ import { titleForApprovers } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, lacksOtherAdmin, peopleNotToMention } from './approvers.ts';
-import type { RequestMessages } from './messages.ts';
 import { statusLine } from './missing-votes.ts';
 import { personLosingAccess } from './own-removal.ts';
-import type { Planning } from './planning.ts';
+import type { RequestsParts } from './requests.ts';
 
-export interface RemindersParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
-  readonly people: People;
-  readonly planning: Planning;
-  readonly messages: RequestMessages;
-  /** Such a request may have been decided without the store knowing. */
-  readonly isUnchecked?: (id: string) => Promise<boolean>;
-}
+export type RemindersParts = Pick<
+  RequestsParts,
+  'config' | 'store' | 'clock' | 'people' | 'planning' | 'messages' | 'isUnchecked'
+>;
 
 type Stage = 'remind' | 'escalate';
 

@@ -1,5 +1,3 @@
-import type { People } from '../access/people.ts';
-import type { CommandRegistry } from '../commands/registry.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
 import { canonicalJson } from '../core/basics/json.ts';
 import type { Card } from '../core/chat/card.ts';
@@ -8,19 +6,15 @@ import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import type { ChangeCommand, ResultLapse } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import type { Outbox } from '../messages/outbox.ts';
 import { escalationPlaces, placeKey } from '../messages/places.ts';
 import { readStoredLapse, standingResultsLike, storeLapse } from './cards/ended-results.ts';
-import type { RequestMessages } from './messages.ts';
-import type { Planning } from './planning.ts';
+import type { RequestMessages, RequestMessagesParts } from './messages.ts';
 
-export interface ResultRechecksParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'> {
-  readonly registry: CommandRegistry;
-  readonly people: People;
-  readonly planning: Planning;
+export interface ResultRechecksParts
+  extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'>,
+    Pick<RequestMessagesParts, 'registry' | 'people' | 'planning' | 'outbox'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly messages: RequestMessages;
-  readonly outbox: Outbox;
 }
 
 type ResultCheck = NonNullable<ChangeCommand['recheck']>;

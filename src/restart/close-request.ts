@@ -1,20 +1,17 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { toMs } from '../core/basics/time-units.ts';
-import type { Clock } from '../core/clock.ts';
 import { isBeforeSetTime } from '../core/plans/due.ts';
 import { describeWhatStepsMade, manualCleanupLines } from '../core/plans/leftover-lines.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import type { Store } from '../core/store/store.ts';
 import { within } from '../core/waiting/within.ts';
 import { isKeyOfRequest, requestCardKey } from '../messages/keys.ts';
 import { NEVER_POSTED, type Outbox } from '../messages/outbox.ts';
 import type { RequestMessages } from '../requests/messages.ts';
 import { type CardEvidence, type CardReadingParts, readPostedCards } from './shown-cards.ts';
 
-export interface ClosingParts {
-  readonly store: Store;
+export interface ClosingParts extends Pick<BasicParts, 'store' | 'clock'> {
   readonly outbox: Outbox;
   readonly messages: RequestMessages;
-  readonly clock: Clock;
 }
 
 /**

@@ -1,9 +1,9 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import type { ShownCard } from '../core/chat/chat.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import { unlessFailed } from '../core/failure.ts';
-import type { Log } from '../core/log.ts';
 import { hasMissedSetTime, isApprovedForSetTime } from '../core/plans/due.ts';
 import { isNodeMaintenance } from '../core/plans/locks.ts';
 import { isNodeCall } from '../core/plans/plan.ts';
@@ -40,14 +40,12 @@ import {
 } from './shown-cards.ts';
 import { readOwnTasks, withoutJournaledTasks } from './unknown-tasks.ts';
 
-export interface StartCheckParts extends ForgottenCardParts {
+export interface StartCheckParts extends ForgottenCardParts, Pick<BasicParts, 'log' | 'onBroken'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly downtime: DowntimeTracker;
   readonly anchors: AuditAnchors;
   readonly changeHold: ChangeHold;
   readonly incidents: Incidents;
-  readonly log: Log;
-  readonly onBroken: (error: unknown) => void;
 }
 
 /** The start waits so long for answers. Later ones count all the same. */

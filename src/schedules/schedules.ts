@@ -1,3 +1,4 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { nextCronTime } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
@@ -11,11 +12,9 @@ import { noticePlaces } from '../messages/places.ts';
 import { Roundups } from './roundups.ts';
 import { runSchedule, type ScheduleRunParts } from './run.ts';
 
-export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'> {
+export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'>, Pick<BasicParts, 'onBroken'> {
   readonly outbox: Outbox;
   readonly schedules: readonly Schedule[];
-  /** Called when the store is out of reach, or another process leads. */
-  readonly onBroken: (error: unknown) => void;
 }
 
 /** A stored due time that is nearer than this is trusted without working it out again. */

@@ -1,3 +1,4 @@
+import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { ButtonClick } from '../core/chat/chat.ts';
 import { Failed, fail } from '../core/failure.ts';
@@ -22,11 +23,9 @@ import {
 import { surveySite } from './survey.ts';
 import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverLines, selftestNotice } from './texts.ts';
 
-export interface SelftestsParts extends SelftestParts {
+export interface SelftestsParts extends SelftestParts, Pick<BasicParts, 'onBroken'> {
   /** Reads the wish that a terminal has written last. */
   readonly wished: () => Promise<string | undefined>;
-  /** Called when the store is out of reach, or another process leads. */
-  readonly onBroken: (error: unknown) => void;
 }
 
 /** The pause between two moves while the selftest waits. */

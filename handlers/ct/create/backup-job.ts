@@ -1,4 +1,4 @@
-import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
+import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -15,11 +15,7 @@ export interface InitialBackupPlan {
 
 const coveredBy = (backupJobs: readonly string[]): InitialBackupPlan => ({ intent: { backupJobs }, steps: [] });
 
-interface NewContainer {
-  readonly vmid: number;
-  readonly node: string;
-  readonly pool?: string;
-}
+type NewContainer = Pick<Guest, 'vmid' | 'node' | 'pool'>;
 
 /**
  * `wanted` is the id of a job, false for none, or undefined for the only job there is. That default is a convenience:

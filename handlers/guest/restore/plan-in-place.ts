@@ -37,20 +37,17 @@ import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './ol
 import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
 import { doubtfulBackupDangers, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
-import { chooseRestoreStorage } from './storage.ts';
+import { chooseRestoreStorage, type RestoreStorage } from './storage.ts';
 
 /** This file plans a restore under the old vmid: over the guest that has it, or anew where that was destroyed. */
 
 type Context = PlanContext<GuestRestoreIntent>;
 
-interface Source {
+interface Source extends RestoreStorage {
   readonly node: string;
   readonly archived: ArchivedGuest;
   readonly backup: Backup;
   readonly unread: readonly Fact[];
-  readonly storage: Storage;
-  readonly guards: readonly PlanGuard[];
-  readonly risks: readonly PlanDanger[];
   readonly params: Readonly<Record<string, string | number>>;
 }
 

@@ -1,6 +1,6 @@
 import type { CompletionChoice } from '../../core/chat/chat.ts';
-import type { GuestType } from '../../core/cluster/cluster.ts';
 import type { ListedKind, ValueKind } from '../../core/commands/vocabulary.ts';
+import type { GuestRef } from '../../core/pve/guest-label.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
 import { isNumberWithUnit } from '../option-kinds.ts';
 import { tokenizeCommand } from '../tokens.ts';
@@ -8,11 +8,7 @@ import type { Lexicon } from './lexicon.ts';
 
 /** This file finds all that each word of a line may be. Only a reading decides between them. */
 
-export interface KnownGuest {
-  readonly vmid: number;
-  readonly name: string;
-  readonly node: string;
-  readonly type: GuestType;
+export interface KnownGuest extends GuestRef {
   /** The nodes of its cluster that are online. */
   readonly neighbours: readonly string[];
   /** Its `cores`, and its `memory` in MiB, where they are known. */

@@ -55,10 +55,7 @@ export interface IncomingCommand {
 export type Reply = (card: Card, key?: string) => Promise<PostedMessage | undefined>;
 
 /** A person pressed a button. */
-export interface ButtonClick {
-  readonly delivery: string;
-  readonly actor: Actor;
-  readonly place: ChatPlace;
+export interface ButtonClick extends Pick<IncomingCommand, 'delivery' | 'actor' | 'place'> {
   readonly ref: string;
   /** What was typed into the button's form, by field, if it has one. Fields that were left empty may be missing. */
   readonly answers?: Readonly<Record<string, string>>;

@@ -108,15 +108,15 @@ export interface NodeOutage {
   readonly fencedAt?: number;
 }
 
-export interface PlanContext<I extends Intent = AnyIntent> extends CommandContext {
+export interface PlanContext<I extends Intent = AnyIntent>
+  extends CommandContext,
+    Pick<ReadContext, 'defaults' | 'bot' | 'nodes' | 'kept' | 'github' | 'factor' | 'findPerson' | 'people'> {
   /** It shows only what the asker may see. */
   readonly reader: VisibleCluster;
   /**
    * It shows all that the bot's token sees. It is for checks such as uniqueness, and its answers must never be shown.
    */
   readonly everything: ClusterReader;
-  readonly defaults: Defaults;
-  readonly bot: BotLocation;
   /** The names that other requests have reserved ({@link Plan.reserves}). Those of this request are not among them. */
   readonly reserved: ReadonlySet<string>;
   /**
@@ -138,9 +138,6 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
   readonly storeDoubt?: StoreDoubt | undefined;
   /** It is there only when a schedule asks. */
   readonly heldBack?: WhyHeldBack;
-  readonly nodes: NodeReader;
-  /** It reads the records that the bot keeps, such as grants and silences. */
-  readonly kept: KeptRecords;
   /** The copies that Proxmox does not make, of all guests. Only what concerns a guest of the plan may be shown. */
   readonly copies?: ZfsCopyReport;
   /** It returns undefined if monitoring has never missed the node. */
@@ -149,14 +146,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
   keepOffOrders(): Promise<readonly KeepOffOrder[]>;
   /** Earlier requests and runs, as `file undo` needs them. It shows only what the asker may see. */
   readonly records: Pick<RequestHistory, 'run' | 'request' | 'requests'>;
-  readonly github: Pick<Github, 'keys'>;
-  /** A person's second factor, if they have one. It holds nothing of the secret. */
-  factor(person: string): Promise<Enrolment | undefined>;
   /** Where a person's roles come from. Roles that everybody has are left out. */
   rolesOf(person: string): Promise<readonly RoleSource[]>;
-  findPerson: FindPerson;
-  /** Everybody who is listed in the config or linked to a GitHub login, as schedules see them. */
-  people(): Promise<readonly { readonly id: string; readonly name: string; readonly github?: string }[]>;
   /** Every configured cluster that the asker may see, for plans that reach beyond one, such as `person remove`. */
   readonly clusters: readonly ReachableCluster[];
   /** The Backup Servers of the config, if the asker may see their cluster. */

@@ -1,16 +1,12 @@
 import type { Card, CommandOffer } from '../chat/card.ts';
 import type { Clock } from '../clock.ts';
 import type { VisibleCluster } from '../cluster/cluster.ts';
-import type { NodeReader } from '../node-program/nodes.ts';
-import type { Github } from '../people/github.ts';
 import type { WhyHeldBack } from '../people/policy.ts';
 import type { Json } from '../plans/plan.ts';
 import type { RequestRecord } from '../plans/request.ts';
-import type { Defaults } from '../site/defaults.ts';
-import type { BotLocation, ClusterSite } from '../site/locations.ts';
-import type { KeptRecords } from '../store/kept-records.ts';
 import type { StoreDoubt } from '../store/store-doubt.ts';
 import type { SystemReport } from '../systems/systems.ts';
+import type { ReadContext } from './command-contexts.ts';
 
 /**
  * Work that runs on a schedule. It reads, posts notices and requests commands as `Automation::<name>`. It has no
@@ -44,25 +40,18 @@ export interface Schedule {
   run(context: ScheduleContext): Promise<void> | Promise<'postponed' | undefined>;
 }
 
-export interface ScheduleContext {
+export interface ScheduleContext
+  extends Pick<ReadContext, 'nodes' | 'kept' | 'github' | 'defaults' | 'sites' | 'bot' | 'people'> {
   readonly cluster: string;
   readonly clock: Clock;
   readonly zone: string;
   /** What people type before a command: `/pve ` or `/`. */
   readonly root: string;
   readonly reader: VisibleCluster;
-  readonly nodes: NodeReader;
-  readonly kept: KeptRecords;
-  readonly github: Pick<Github, 'keys'>;
-  readonly defaults: Defaults;
-  readonly sites: readonly ClusterSite[];
-  readonly bot: BotLocation;
   /** The systems as monitoring last saw them. It is undefined before monitoring has checked. */
   readonly systems?: readonly SystemReport[];
   /** The requests of this cluster that are still open, or ended a short while ago. */
   requests(states: readonly RequestRecord['state'][]): Promise<readonly RequestRecord[]>;
-  /** Everybody who is listed in the config or linked to a GitHub login. */
-  people(): Promise<readonly { readonly id: string; readonly name: string; readonly github?: string }[]>;
   /**
    * Requests a command in the schedule's name. It returns the request, or the reason why there is none: the budget is
    * used up, a policy refused, or there is nothing to do.

@@ -117,8 +117,9 @@ export interface NextBoot {
   readonly warnings: readonly { readonly code: string; readonly says: string }[];
 }
 
-/** What became of one `update.install`. */
-export interface UpdateStatus {
+/** What became of one `update.install`. The fields of {@link NodeUpdates} are as they are now. */
+export interface UpdateStatus
+  extends Pick<NodeUpdates, 'rebootDue' | 'rebootFor' | 'needrestart' | 'bootId' | 'uptime'> {
   /** `absent`: it never began. `failed` also stands for an installation that a reboot or a kill has cut off. */
   readonly state: 'absent' | 'running' | 'done' | 'failed';
   /** The cause of a failure. */
@@ -134,12 +135,6 @@ export interface UpdateStatus {
   readonly unfinished: readonly string[];
   /** The path of the whole log on the node. The node also tells its last lines, which the bot does not take. */
   readonly logFile: string | null;
-  /** These five are as they are now, and mean the same as in {@link NodeUpdates}. */
-  readonly rebootDue: boolean | null;
-  readonly rebootFor: readonly string[];
-  readonly needrestart: NeedrestartAnswer | null;
-  readonly bootId: string;
-  readonly uptime: number;
 }
 
 /** What Proxmox's own checker for the next major version found. */

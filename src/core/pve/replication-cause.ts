@@ -6,11 +6,7 @@ import { firstErrorLines, joinErrorLines } from './error-lines.ts';
 
 /** Says why a replication job fails and what helps, for alerts and commands alike. */
 
-interface FailedRun {
-  readonly source?: string | undefined;
-  readonly target: string;
-  readonly error?: string | undefined;
-}
+type FailedRun = Pick<ReplicationState, 'source' | 'target' | 'error'>;
 
 interface KnownCause {
   /** This names the cause in `rootCause` of `replay --json`, and groups jobs. Cards show the quote instead. */

@@ -104,12 +104,7 @@ export interface Store extends IncidentStore, MonitoringStore {
   stopAsked(request: string): Promise<boolean>;
 
   /** Queues `card` as the content of a message. A newer card replaces an older one. */
-  queueMessage(message: {
-    readonly key: string;
-    readonly place: ChatPlace;
-    readonly card: Card;
-    readonly at: number;
-  }): Promise<void>;
+  queueMessage(message: Pick<OutboxMessage, 'key' | 'place' | 'card' | 'at'>): Promise<void>;
   /** The messages whose latest card has not been delivered. */
   undelivered(): Promise<readonly OutboxMessage[]>;
   message(key: string): Promise<OutboxMessage | undefined>;

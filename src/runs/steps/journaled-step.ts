@@ -3,7 +3,7 @@ import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../co
 import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { Failed } from '../../core/failure.ts';
 import { operationOf } from '../../core/operations/index.ts';
-import type { Effect, Probe } from '../../core/plans/plan.ts';
+import type { PlannedStep, Probe } from '../../core/plans/plan.ts';
 import { shortenQuotedCommand } from '../../core/pve/error-lines.ts';
 import type { StoredStep } from '../../core/store/store.ts';
 import { throwIfInterrupted, unlessInterrupted } from '../interrupted.ts';
@@ -13,19 +13,8 @@ const MAX_OBSERVATIONS = 50;
 const OBSERVATION_PAUSE_MS = 3000;
 
 /** The call of one step or undo, and how to check it. A step may do only what its plan holds. */
-export interface StepWork {
-  readonly call: Effect;
-  readonly probe: Probe;
-  /** `refused`: Proxmox itself refuses a second such call, so a repeat is safe. `never`: it could do the work twice. */
-  readonly repeat: 'refused' | 'never';
-  /** This must become true after the call, within so many seconds, before the step counts as done. */
-  readonly settle?: { readonly probe: Probe; readonly seconds: number };
-  /** What people should do when `settle` did not become true in time. */
-  readonly otherwise?: string;
-  /** The answer to this becomes the result of a step that has worked. */
-  readonly observes?: Probe;
-  /** The call is for a guest that this run has made. */
-  readonly own?: true;
+export interface StepWork
+  extends Pick<PlannedStep, 'call' | 'probe' | 'repeat' | 'settle' | 'otherwise' | 'observes' | 'own'> {
   /** An earlier process has worked on this run, perhaps further than this copy of the store knows. */
   readonly isResumed?: boolean;
   /** The call undoes an earlier step. */

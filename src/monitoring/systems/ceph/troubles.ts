@@ -16,6 +16,7 @@ import {
   lostDataFinding,
 } from './findings.ts';
 import { type CephIdentity, PROXMOX_CEPH } from './identity.ts';
+import type { CephCallFailure } from './memory.ts';
 import { describeCephData } from './report.ts';
 import { CEPH_FLAGS_FORGOTTEN_AFTER, type CephAlertHistory, type LastCephStatus } from './state.ts';
 import {
@@ -39,11 +40,7 @@ export interface CephSnapshot {
   readonly tree: readonly CephTreeDisk[];
 }
 
-export interface CephSilence {
-  readonly since: number;
-  readonly at: number;
-  readonly why: string;
-}
+export type CephSilence = Pick<CephCallFailure, 'since' | 'at' | 'why'>;
 
 /** Ceph counts as silent after this many seconds without an answer. An election of monitors is shorter. */
 const SILENT_AFTER = 50;
