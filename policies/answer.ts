@@ -1,9 +1,7 @@
 import type { PolicyCircumstances } from '../src/core/people/policy.ts';
 
-/** Cedar's answer to one question. */
 export interface Answer {
   readonly allowed: boolean;
-  /** The ids of the policies that decided. */
   readonly policies: readonly string[];
   /** Errors in evaluating a policy. Any of them makes the answer a no. */
   readonly errors: readonly string[];

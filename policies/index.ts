@@ -16,7 +16,6 @@ export interface PolicyOptions {
   readonly preset: 'team' | 'strict' | 'solo';
   /** The configured roles; viewer, operator and admin are there in any case. */
   readonly roles: RoleConfig;
-  /** The actions of every command, with their risk. */
   readonly actions: readonly PolicyAction[];
   /** The folder with the site's own `*.cedar` files. */
   readonly siteDir?: string;

@@ -110,7 +110,6 @@ export function appliesToAction(constraint: ActionConstraint, names: ReadonlySet
   return true;
 }
 
-/** The type to which the head of a policy limits the resource, if it does. */
 export function resourceTypeInHead({ resource }: PolicyJson): string | undefined {
   if (resource.op === 'is') return resource.entity_type;
   if (resource.op !== '==' || !('entity' in resource)) return undefined;

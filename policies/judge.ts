@@ -63,12 +63,10 @@ export class CedarJudge implements PolicyJudge {
   readonly #labelReaders: readonly Policy[];
   readonly #policies: ReadonlyMap<string, Policy>;
   readonly #roles: ReadonlyMap<string, readonly string[]>;
-  /** The roles whose approvals some policy counts. */
   readonly #countedRoles: readonly string[];
   /** The ids of the policies that name the emergency override, `break-glass`. */
   readonly #overridePolicies: ReadonlySet<string>;
   readonly #riskByAction: ReadonlyMap<string, string>;
-  /** The actions for which some policy reads whether a guest is protected. */
   readonly #actionsReadingProtection: ReadonlySet<string>;
   /** Where no policy reads the time, every question names the same one, so that answers can be used again. */
   readonly #fixedTime: Partial<PolicyCircumstances>;

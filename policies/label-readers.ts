@@ -6,7 +6,6 @@ import { appliesToAction, attributesRead, mentionsOf, resourceTypeInHead } from 
 import type { LoadedPolicies, Policy } from './read.ts';
 import { actionAndGroups } from './schema.ts';
 
-/** The attributes in which guests and requests show labels. */
 const attributesOf = ({ name, pool, tags }: GuestLabels) =>
   new Map<string, unknown>([
     ['name', name],

@@ -4,13 +4,11 @@
 import type { PolicyCircumstances, PolicyNeed } from '../src/core/people/policy.ts';
 import { approvalsFrom } from './entities.ts';
 
-/** What the search needs to know of the policies. */
 export interface NeedsSearch {
   /** Asks the same question under other circumstances. An answer with an evaluation error is a no. */
   readonly isAllowed: (circumstances: PolicyCircumstances) => boolean;
   /** Every role, with all roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
-  /** The roles whose votes some policy counts. */
   readonly countedRoles: readonly string[];
   /** The least powerful role whose members may approve. The card names it when a policy counts people of any role. */
   readonly weakestApprover: () => string;

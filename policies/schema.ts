@@ -30,7 +30,6 @@ type ResourceType = 'Cluster' | 'Node' | 'Guest' | 'Request' | 'Bot';
 const ANY_RESOURCE: readonly ResourceType[] = ['Cluster', 'Node', 'Guest', 'Request', 'Bot'];
 
 export interface SchemaAction extends PolicyAction {
-  /** The types of resource that the action can be asked about. */
   readonly on: readonly ResourceType[];
 }
 

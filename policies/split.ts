@@ -1,4 +1,3 @@
-/** One policy as written, with its place in the file. */
 export interface PolicyText {
   readonly file: string;
   /** The line on which `text` begins, counted from 1. */

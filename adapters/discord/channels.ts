@@ -19,7 +19,6 @@ import { OPTIONAL_PERMISSIONS, REQUIRED_PERMISSIONS } from './invitation.ts';
 
 const NAME_A_TEXT_CHANNEL = 'name a text channel in the config';
 
-/** No message can be posted in a channel of these types. */
 const NO_MESSAGES: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.GuildForum, 'is a forum, where only threads can be posted'],
   [ChannelType.GuildMedia, 'is a media channel, where only threads can be posted'],
@@ -47,7 +46,6 @@ interface BotMember {
   readonly permissions: bigint;
 }
 
-/** Returns one finding for each channel, in their order. */
 export async function examineChannels(
   rest: REST,
   guildId: string,

@@ -8,7 +8,6 @@ export const EDIT_EVERY_MS = 2000;
 /** The pauses before a failed edit is tried again; discord.js has by then tried four times itself. */
 const RETRY_PAUSES_MS = [2000, 4000, 8000, 16_000];
 
-/** The edits that one message is waiting for. */
 interface Slot {
   readonly posted: PostedMessage;
   next?: Card;

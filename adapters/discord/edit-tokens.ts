@@ -12,7 +12,6 @@ import type { InteractionHandle } from './api.ts';
 /** Source: Discord's docs, "Receiving and Responding". */
 const TOKEN_LIFE_MS = toMs(15 * MINUTE);
 
-/** The way to edit one message with the token of an interaction. */
 export interface EditToken {
   readonly interaction: InteractionHandle;
   /** What the routes of that token call the message: `@original`, or the id of a follow-up. */
@@ -21,7 +20,6 @@ export interface EditToken {
   readonly isBlind: boolean;
 }
 
-/** The tokens, by the id of the message that each can edit. */
 export interface EditTokens {
   /** Each new interaction with a message makes it editable for another 15 minutes. */
   remember(message: string, token: EditToken): void;

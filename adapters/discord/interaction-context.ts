@@ -5,7 +5,6 @@ import type { EditTokens } from './edit-tokens.ts';
 import type { OfferedLabels } from './offered-labels.ts';
 import type { CardPoster } from './posts.ts';
 
-/** The parts of the adapter that every interaction is handled with. */
 export interface InteractionParts {
   readonly receiver: ChatListener;
   readonly api: DiscordApi;
@@ -16,10 +15,8 @@ export interface InteractionParts {
   readonly warn: (what: string, error: unknown) => void;
 }
 
-/** The parts, and what is known about one interaction. */
 export interface InteractionContext extends InteractionParts {
   readonly findCommand: (root: string, verb?: string) => MenuEntry | undefined;
   readonly labels: OfferedLabels;
-  /** Who sent the interaction, and where. */
   readonly origin: Pick<IncomingCommand, 'actor' | 'place'>;
 }

@@ -98,7 +98,6 @@ async function handleSlashCommand(context: InteractionContext, interaction: Chat
   await runCommand(context, interaction, { command, options }, entry?.private ?? true);
 }
 
-/** Somebody chose our command in the context menu of a person. */
 async function openPersonForm(context: InteractionContext, interaction: UserContextMenuCommandInteraction) {
   const person = interaction.targetId;
   const fields = await context.receiver.form(`${PERSON_COMMAND} person:<@${person}>`, context.origin);

@@ -37,7 +37,6 @@ const MAX_PAGES = 5;
 
 /** Discord compares nonces for "a few minutes"; for this long it is sure to know one. */
 const NONCE_LIFE_MS = toMs(2 * MINUTE);
-/** The failed tries of this many keys are remembered. */
 const MAX_FAILED_KEYS = 1000;
 
 /** Posts a card. With `mayBePosted`, it first looks for a message of an earlier try with the same key. */

@@ -16,7 +16,6 @@ export const THREAD_ARCHIVED = 50083;
 export const THREAD_EXISTS = 160004;
 export const THREAD_LOCKED = 160005;
 
-/** What becomes of a call that Discord refuses. */
 export interface DiscordRefusal {
   /** `unavailable`: worth another try. `not-found`: deleted. `conflict`: it stands, but cannot be edited any more. */
   readonly kind: FailureKind;
@@ -89,7 +88,6 @@ const REFUSALS: ReadonlyMap<number, DiscordRefusal> = new Map([
   [160007, refused('the server has too many open threads', 'close some threads')],
 ]);
 
-/** The channel is of a type that holds no messages. */
 export const isNoTextChannelCode = (code: number | undefined): boolean => code === 40058 || code === 50008;
 
 export const discordRefusal = (code: number | undefined): DiscordRefusal | undefined =>

@@ -58,7 +58,6 @@ export async function registerCommands(options: RegisterOptions, menu: readonly 
 const commandsRoute = (application: string, guild: string) =>
   Routes.applicationGuildCommands(checkSnowflake(application), checkSnowflake(guild));
 
-/** How the server's commands differ from the wanted ones. */
 export async function compareCommands(
   rest: REST,
   application: string,

@@ -168,7 +168,6 @@ function hasOverlongLine({ lines = [], details = [], code = [] }: Card): boolean
 
 const renderTitle = ({ title }: Card): string => escapeForDiscordWithin(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;
 
-/** The mentions with which the text of a message begins. */
 export const leadingMentions = (content: string): string => /^(<@&?\d+> ?)*/.exec(content)?.[0].trimEnd() ?? '';
 
 /** Where a message has text beside its embed, a push notification shows only that text. So mentions come with the title. */

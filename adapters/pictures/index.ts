@@ -6,8 +6,6 @@ import { drawCurves } from './curves.ts';
 import { svgDocument } from './svg.ts';
 import { drawTimeline } from './timeline.ts';
 
-/** Draws the pictures of cards as PNG. */
-
 /** The worker waits only this long for the next picture, because it holds tens of megabytes. */
 const IDLE_MS = 30_000;
 const TIMEOUT_MS = 30_000;

@@ -268,7 +268,6 @@ export class ProxmoxClient {
   }
 }
 
-/** This part of a client only reads. */
 export type ReadOnlyClient = Pick<
   ProxmoxClient,
   | 'name'

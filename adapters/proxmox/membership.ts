@@ -15,7 +15,6 @@ import { isAddressOf } from './still-answers.ts';
 
 type NodeRow = ClusterStatusRow & { readonly name: string };
 
-/** A report holds what one node answered. */
 interface NodeReport {
   readonly url: string;
   readonly status: readonly ClusterStatusRow[];
@@ -121,7 +120,6 @@ async function firstOpinion(
   return firstDefined(urls.map((url) => (url === witness?.url ? witness.answer : askAboutQdevice(client, url))));
 }
 
-/** This waits for the first answer that is not undefined, if there is one. */
 async function firstDefined<T>(answers: readonly Promise<T | undefined>[]): Promise<T | undefined> {
   const found = answers.map(async (answer) => (await answer) ?? Promise.reject(new Error('no answer')));
   return Promise.any(found).catch(() => undefined);

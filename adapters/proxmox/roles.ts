@@ -8,7 +8,6 @@ import { type CommandWithPrivileges, hasPrivilegesOnRequest, privilegesForComman
  */
 export interface PveRole {
   readonly name: string;
-  /** The role is given on this path. */
   readonly path: string;
   readonly privileges: readonly string[];
 }

@@ -26,7 +26,6 @@ export interface PveSetup {
   /** These commands change something and shall be possible. A bot that only reads has none. */
   readonly changes: readonly CommandWithPrivileges[];
   readonly major: number;
-  /** It says whether new containers are replicated. */
   readonly replicates: boolean;
   /** The reading token also gets the rights to make and delete backups. */
   readonly backupRights?: boolean;

@@ -11,7 +11,6 @@ export interface VmidSearch {
   readonly last: number | undefined;
   /** Such a vmid is known to be taken or not wanted, so Proxmox is not asked about it. */
   readonly unwanted: (vmid: number) => boolean;
-  /** Asks for the lowest vmid that Proxmox would give. */
   readonly lowest: () => Promise<number>;
 }
 

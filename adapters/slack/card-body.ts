@@ -7,8 +7,6 @@ import { elementLength, lineElements, textElements } from './rich-text.ts';
 import { tableElements } from './table.ts';
 import { fitCode, fitLines, fitPlainText, progressBar } from './text.ts';
 
-/** Renders what stands between the title and the buttons of a card. */
-
 type Block = types.KnownBlock;
 type RichElement = types.RichTextSection | types.RichTextPreformatted;
 

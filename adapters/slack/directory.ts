@@ -7,7 +7,6 @@ import { withSlack } from './new-app.ts';
 export interface SlackChannel {
   readonly id: string;
   readonly name: string;
-  /** Whether the bot is in it. */
   readonly isMember: boolean;
 }
 

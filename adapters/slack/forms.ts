@@ -101,7 +101,6 @@ export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.Mod
 
 const optionInputs = (field: FormField): types.InputBlock[] => withPicker(field, optionInput);
 
-/** The input of a field, after Slack's picker if it takes people. */
 function withPicker<F extends FormField | ButtonFormField>(
   field: F,
   input: (field: F) => types.InputBlock,
@@ -200,7 +199,6 @@ export function readModalMetadata(metadata: string): ModalMetadata | undefined {
   return typeof value?.channel === 'string' ? value : undefined;
 }
 
-/** One field's state as Slack sends it. */
 interface FieldState {
   readonly value?: string | null;
   readonly selected_option?: { readonly value: string } | null;

@@ -134,7 +134,6 @@ function close(server: Server): Promise<void> {
   });
 }
 
-/** Why a request is not Slack's, or undefined when it is. */
 function signatureProblem(request: IncomingMessage, raw: Buffer, secret: string, now: number): string | undefined {
   const signature = String(request.headers['x-slack-signature'] ?? '');
   const stamp = String(request.headers['x-slack-request-timestamp'] ?? '');

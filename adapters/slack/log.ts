@@ -14,7 +14,6 @@ const SECRETS = /\bx(?:ox[a-z]|app)-[\w-]+|\b(?:https|wss?):\/\/\S+/g;
 
 const redact = (text: string): string => text.replace(SECRETS, '[hidden]');
 
-/** What an unknown error says, without secrets. */
 export const redactedReason = (error: unknown): string =>
   redact(error instanceof Error ? error.message : String(error));
 

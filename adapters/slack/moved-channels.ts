@@ -28,7 +28,6 @@ export class MovedChannels {
     return id;
   }
 
-  /** The place with the id that the config has for its channel. */
   #configuredPlace({ channel, ...place }: ChatPlace): ChatPlace {
     const oldestId = [...this.#newIds.keys()].find((old) => this.current(old) === channel);
     return { ...place, channel: oldestId ?? channel };

@@ -47,7 +47,6 @@ function partElements(part: CardTextPart): Element[] {
   return [date, text(` (${part.left})`)];
 }
 
-/** Merges neighbouring plain texts into one element. */
 function mergeTexts(elements: readonly Element[]): Element[] {
   const merged: Element[] = [];
   for (const element of elements) {

@@ -35,7 +35,6 @@ interface Connection {
   leaving: boolean;
   /** When anything last arrived on it, by `performance.now()`. */
   heardAt: number;
-  /** When Slack's hello arrived on it. */
   helloAt: number;
 }
 

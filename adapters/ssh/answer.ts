@@ -10,7 +10,6 @@ import { runInOneGo } from '../../src/core/waiting/give-way.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
-/** What came back over one channel. */
 export interface ChannelOutput {
   readonly stdout: Buffer;
   /** Only the beginning is kept. */

@@ -14,7 +14,6 @@ import { checkLimits, type ExpectedLimits } from './doctor-limits.ts';
 import { FORCED_COMMAND } from './forced-command.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
-/** What the bot's config expects of a node. */
 export interface ExpectedNode {
   readonly account: string;
   /** The jump account, where people jump through this node. */

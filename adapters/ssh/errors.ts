@@ -4,7 +4,6 @@ import { Failed, type Failure, type FailureKind, failure } from '../../src/core/
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { isVerb, NODE_VERBS } from '../../src/core/verbs/index.ts';
 
-/** What a failure needs to know about its request. */
 export interface RequestSummary {
   readonly node: string;
   readonly verb: string;
@@ -128,7 +127,6 @@ export function explainLoginError(
   );
 }
 
-/** The request cannot be sent as it is. */
 export function invalidRequestError(request: RequestSummary, why: string, next: string): Failed {
   return new Failed(notSentFailure(request, why, next, 'bad-input'));
 }

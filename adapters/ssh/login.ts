@@ -31,7 +31,6 @@ export interface SshLoginOptions {
   readonly keepaliveMs: number;
   /** A stream through a jump host instead of a socket of our own. */
   readonly through?: Duplex;
-  /** It cancels the login. */
   readonly signal?: AbortSignal;
   readonly onChangedKey?: (expected: readonly string[], seen: string) => void;
 }

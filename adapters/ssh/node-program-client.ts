@@ -42,7 +42,6 @@ const MAX_HELLO_BYTES = MiB;
 
 const READ_ONLY: NodeRequestLimits = { looks: true };
 
-/** Sends requests to the node program on one node. */
 export class NodeProgramClient {
   readonly #name: string;
   readonly #sha256: string | undefined;

@@ -140,7 +140,6 @@ function isPublicCommand(line: string, menu: readonly MenuEntry[]): boolean {
   return entry !== undefined && !entry.private;
 }
 
-/** Writes a filled form as the command line that would have done the same. */
 function toCommandLine(command: string, options: Readonly<Record<string, string>>): string {
   const words = Object.entries(options).map(([name, value]) => {
     const needsQuotes = /[\s"]/.test(value);

@@ -13,7 +13,6 @@ export interface PageGuard {
   cookieForKey(key: string): string | undefined;
   /** Returns the token that this browser's posts must carry, or undefined when it never brought the key. */
   token(request: IncomingMessage): string | undefined;
-  /** Returns why this request is refused, or undefined when it is allowed. */
   findRefusal(request: IncomingMessage): GuardRefusal | undefined;
 }
 

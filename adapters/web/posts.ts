@@ -14,7 +14,6 @@ export type PostHandler = (body: unknown) => Promise<PostResult | PageRefusal>;
 const MAX_CHOICES = 25;
 const ACCEPTED: PostResult = { status: 202, body: { taken: true } };
 
-/** Returns the handlers of the page's POST requests, by path. */
 export function createPostHandlers(context: PageContext): ReadonlyMap<string, PostHandler> {
   const { listener, conversation, panel } = context;
   /** Runs `handle` only if the body fits the schema, and the person and channel that it names exist. */

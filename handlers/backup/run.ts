@@ -196,7 +196,6 @@ function describeLastBackup(stored: readonly Backup[], chosen: Storage, { clock 
   return `${age.says}, ${formatBytes(last.size)}`;
 }
 
-/** Storages on which a container's disks can be snapshotted. */
 const TYPES_WITH_SNAPSHOTS: ReadonlySet<string> = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
 
 /**

@@ -35,7 +35,6 @@ import { type PortComparison, planPortComparison } from './restore-test/ports.ts
 type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */
   readonly made: string;
-  /** Whether the services in the copy are checked. */
   readonly services: boolean;
   /** Whether the bot can reach the node of the copy at all. */
   readonly hasSsh?: boolean;

@@ -20,7 +20,6 @@ const WARNINGS = {
 
 export type BindMountTopic = keyof typeof WARNINGS;
 
-/** Gives the line for a card about one guest, or none if it has no bind mount. */
 export function bindMountWarning(guest: GuestDetail, topic: BindMountTopic): readonly string[] {
   const mounts = dataBindMountsOf(guest).map(({ key, mountpoint }) => `${key} ${mountpoint}`);
   if (mounts.length === 0) return [];
@@ -28,7 +27,6 @@ export function bindMountWarning(guest: GuestDetail, topic: BindMountTopic): rea
   return [`${WARNINGS[topic]}: ${shortList(mounts)} (${kind}).`];
 }
 
-/** Gives the line for a card about several guests. */
 export function bindMountWarningOfAll(guests: readonly GuestDetail[], topic: BindMountTopic): readonly string[] {
   const names = guests.filter((guest) => dataBindMountsOf(guest).length > 0).map(({ vmid, name }) => `${vmid} ${name}`);
   if (names.length === 0) return [];

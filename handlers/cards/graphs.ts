@@ -13,7 +13,6 @@ export const graphOption = optional(
   choiceOption(HISTORY_PERIODS, { summary: 'A picture of processor, memory, disk and network', example: 'graph:day' }),
 );
 
-/** The command that shows the guest or node, and the option that names it. */
 export type ShowCommand = Pick<CommandOffer, 'command' | 'options'>;
 
 export function graphOffers({ command, options }: ShowCommand, except?: HistoryPeriod): readonly CommandOffer[] {

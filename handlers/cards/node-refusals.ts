@@ -8,7 +8,6 @@ export interface NodeRefusal {
 export const describeNodeRefusal = ({ node, why }: NodeRefusal): string =>
   why.startsWith(`${node} `) ? why : `${node}: ${why}`;
 
-/** Gives one line for each reason, with the nodes that share it. */
 export function nodeRefusalLines(refusals: readonly NodeRefusal[]): readonly string[] {
   const groups = Map.groupBy(refusals, ({ node, why }) => why.replaceAll(node, '*'));
   return [...groups.values()].map(([first, ...rest]) => {

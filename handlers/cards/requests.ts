@@ -18,8 +18,6 @@ import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 
-/** This file puts requests and runs into words. */
-
 /** In these states something may still happen. */
 export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 

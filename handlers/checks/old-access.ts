@@ -82,7 +82,6 @@ async function findDangers(
   ];
 }
 
-/** Whether one grant allows all that another does. */
 function covers(grant: Grant, other: Grant): boolean {
   if (grant.person !== other.person || grant.user !== other.user || (other.sudo && !grant.sudo)) return false;
   const lastsAsLong = grant.until === undefined || (other.until !== undefined && other.until <= grant.until);

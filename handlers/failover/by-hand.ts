@@ -76,7 +76,6 @@ export function linesToMoveInHa(
 export interface ManualRestore extends ManualRecovery {
   /** The storage of its backups. */
   readonly backups: string;
-  /** The storage for its disks. */
   readonly storage: string;
 }
 

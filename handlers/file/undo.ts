@@ -123,7 +123,6 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
 interface UndoableRestore {
   readonly request: RequestRecord;
   readonly restore: FileRestoreIntent;
-  /** The call that restored it. */
   readonly call: NodeCall<'file.restore' | 'file.unpack'>;
   readonly names: RestoredFileNames;
 }

@@ -26,7 +26,6 @@ export function toGuestAddress(address: IpInNetwork): GuestAddress {
   return { cidr: `${ip}/${address.prefix}`, ip, prefix: address.prefix };
 }
 
-/** The address of a vmid, or why it has none. */
 export function deriveAddress(pattern: string, vmid: number): GuestAddress | { readonly problem: string } {
   const cidr = pattern.replaceAll('{vmid}', String(vmid));
   const isIpv6 = pattern.includes(':');
@@ -45,7 +44,6 @@ export function deriveAddress(pattern: string, vmid: number): GuestAddress | { r
   return problem === undefined ? toGuestAddress(address) : { problem };
 }
 
-/** Says why no guest can have this address in its network. */
 export function whyNoHostAddress(address: IpInNetwork): string | undefined {
   const { family, prefix, value } = address;
   if (prefix >= (family === 4 ? 31 : 127)) return undefined;

@@ -2,8 +2,6 @@ import type { BackupJob, GuestDetail, Storage, Volume } from '../../src/core/clu
 import { Failed } from '../../src/core/failure.ts';
 import { dataBindMountsOf } from './bind-mounts.ts';
 
-/** These functions say what a backup leaves out. */
-
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */
 export const volumesNotBackedUp = (volumes: readonly Volume[]): readonly string[] =>
   volumes

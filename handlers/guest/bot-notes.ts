@@ -13,7 +13,6 @@ const BOT_LINES: readonly RegExp[] = [
 
 export const isLineOfBot = (line: string): boolean => BOT_LINES.some((pattern) => pattern.test(line));
 
-/** Splits notes into the lines of the bot and those that people wrote. */
 export function splitNotes(notes: string): { readonly ofBot: string; readonly ofPeople: string } {
   const lines = notes.split('\n');
   return {

@@ -17,7 +17,6 @@ type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 /** A guest that has not been read by then counts as not searched. */
 const SEARCH_MS = toMs(5);
 
-/** The option for a guest that also takes its address. */
 export const orAddress = ({ summary, completes }: CommandOption<string>): CommandOption<string> =>
   defineOption({
     summary: `${summary}, or its address`,

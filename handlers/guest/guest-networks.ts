@@ -13,7 +13,6 @@ import { readOriginalOfCopy } from './restore/copy-notes.ts';
  * tell is left to the API. This file sees hidden guests too, so its answers are not for cards.
  */
 
-/** What the checks of a network need to know of another guest. */
 export interface NetworkedGuest extends Guest {
   readonly networks: readonly NetworkCard[];
   /** Its cards at the next start, if changes are pending and were read. */

@@ -18,12 +18,10 @@ import type { RoutedAddresses } from './routed-addresses.ts';
 /** This file reads which addresses guests and nodes have. It sees hidden guests too, so its answers are not for cards. */
 
 export interface TakenAddresses {
-  /** The guest that has each address. */
   readonly byIp: ReadonlyMap<string, Guest>;
   /** The addresses that more than one guest has. */
   readonly shared: ReadonlySet<string>;
   readonly ofNodes: ReadonlySet<string>;
-  /** The addresses that guests have as their gateway. */
   readonly gateways: ReadonlySet<string>;
   /** Nodes on which a guest could not be read. */
   readonly unread: readonly string[];

@@ -82,7 +82,6 @@ async function answer(context: ReadContext): Promise<Card> {
 
 const NOT_LINKED = 'NOT LINKED';
 
-/** Says where a person's login was linked. */
 function linkSource(login: string | undefined, link: GithubLink | undefined, isListed: boolean): string {
   if (!login) return NOT_LINKED;
   if (link?.login.toLowerCase() === login.toLowerCase()) return 'chat';

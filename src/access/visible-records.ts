@@ -5,7 +5,6 @@ import type { Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { firstVisibleRows } from './first-visible.ts';
 
-/** This matches the sequence number of an entry in the audit. */
 const ENTRY_NUMBER = /^[1-9]\d{0,14}$/;
 
 /** Gives the stored requests and the audit, as far as one person may see them. */

@@ -22,7 +22,6 @@ import { failAsUnknownRequest } from './visible-records.ts';
  */
 
 export interface RequestViewer {
-  /** The id of that person. */
   readonly id: string;
   /** No policy keeps any guest from them, so nothing has to be asked. */
   readonly seesAll: boolean;

@@ -15,7 +15,6 @@ const FIRST_TRY_MS = toMs(10);
 
 export interface ConnectingParts extends Pick<BasicParts, 'chats' | 'clock' | 'log'> {
   readonly receiver: ChatListener;
-  /** Aborting it ends the retries. */
   readonly signal: AbortSignal;
 }
 

@@ -17,7 +17,6 @@ const FIRST_TRY_MS = toMs(5);
 
 export interface RegisteringParts extends Pick<BasicParts, 'config' | 'chats' | 'clock' | 'log' | 'onBroken'> {
   readonly menu: readonly MenuEntry[];
-  /** Aborting it ends the retries. */
   readonly signal: AbortSignal;
   readonly notices: Pick<Notices, 'post'>;
 }

@@ -25,7 +25,6 @@ export function configLines({ config, written }: Pick<ConfigWithRemarks, 'config
   return blockLines({ ...config, store }, inFile, configOutline(), '');
 }
 
-/** Writes a line for each setting of a block. */
 function blockLines(value: object, written: unknown, settings: readonly Setting[], indent: string): readonly string[] {
   return Object.entries(value)
     .filter(([, item]) => item !== undefined)

@@ -18,11 +18,9 @@ import { print } from './print.ts';
  * taken over cannot come here, and the secret is shown nowhere else.
  */
 
-/** Enrolment talks to the person at the terminal through this. */
 export interface EnrolTerminal {
   say(text: string): void;
   ask(question: string): Promise<string>;
-  /** Their account on this machine. */
   readonly account: string;
 }
 

@@ -56,7 +56,6 @@ export function howToPrintScript(verb: string, env: NodeJS.ProcessEnv = process.
   return howToCall(verb, env);
 }
 
-/** Writes the line that starts the bot once all is set up. */
 export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
   isInImage(env) ? howToStartImage(env) : howToCall('start', env);
 

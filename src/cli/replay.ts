@@ -138,7 +138,6 @@ export interface ReplayStep extends DetectionResult {
 /** Lists all news that monitoring would find in a recording, in order. */
 export const replay = (recording: Recording): News[] => [...replaySteps(recording)].flatMap(({ news }) => news);
 
-/** Replays a recording answer by answer. */
 export function* replaySteps({ cluster, observations, polled }: Recording): Generator<ReplayStep> {
   let memory = blankDetectorMemory(cluster);
   const take = (seen: DetectionResult, at: number): ReplayStep => {

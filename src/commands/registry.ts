@@ -15,7 +15,6 @@ export interface CommandRegistry {
   readonly menu: readonly MenuEntry[];
 }
 
-/** Options that the registry adds to commands. */
 export interface SharedOptions {
   readonly cluster: CommandOption;
   /** It reads `vmid` where that selects several guests. */
@@ -49,7 +48,6 @@ export function makeRegistry(
   return { commands: byName, shortForms, menu: [...byName.values(), ...shortForms.values()].map(menuEntry) };
 }
 
-/** Finds a command or a short form. */
 export const commandNamed = ({ commands, shortForms }: CommandRegistry, name: string): Command | undefined =>
   commands.get(name) ?? shortForms.get(name);
 

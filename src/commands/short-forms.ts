@@ -25,7 +25,6 @@ const SUMMARIES: Readonly<Record<string, string>> = {
 
 const NOUNS = ['ct', 'vm', 'node'];
 
-/** Returns the short forms of these commands, by their verbs. */
 export function makeShortForms(commands: ReadonlyMap<string, Command>): ReadonlyMap<string, Command> {
   const shortForms = new Map<string, Command>();
   for (const [verb, summary] of Object.entries(SUMMARIES)) {

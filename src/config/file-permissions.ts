@@ -63,7 +63,6 @@ function onlyLooksOpen(path: string, env: NodeJS.ProcessEnv): boolean {
   }
 }
 
-/** Why a file must not be used for a secret, or undefined. */
 export function whySecretFileIsUnsafe(path: string): string | undefined {
   if (!pathOpenToAll(path, READ)) return undefined;
   return `every account of this machine can read ${path}: chmod 600 it`;

@@ -42,7 +42,6 @@ export function settingsBelow(settings: readonly Setting[], key: string): readon
   });
 }
 
-/** A single value as it stands in a config file. */
 export interface WrittenValue {
   readonly path: readonly string[];
   /** A text, a number, true, false or null. */

@@ -11,7 +11,6 @@ export type PagerService = (typeof PAGER_SERVICES)[number];
 /** People read these as their channel for alerts, so they get warnings too. */
 export const isOneWayChat = (service: PagerService | undefined): boolean => CHATS.some((chat) => chat === service);
 
-/** Returns the chat whose addresses look like this one. */
 export function chatOfAddress({ hostname, pathname }: URL): PagerService | undefined {
   if (/\/bot\d+:[\w-]+/.test(pathname)) return 'telegram';
   if (pathname.includes('/_matrix')) return 'matrix';

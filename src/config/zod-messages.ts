@@ -1,11 +1,8 @@
 import type { z } from 'zod';
 
-/** Turns zod's issues into words for the person who wrote the config. */
-
 /** Zod says this when no form of a union fits, unless the schema has a better message. */
 const DEFAULT_UNION_MESSAGE = 'Invalid input';
 
-/** What a setting must be, by the type that zod expects. */
 const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: 'text',
   number: 'a number',

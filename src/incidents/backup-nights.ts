@@ -31,7 +31,6 @@ export class BackupNightRecorder {
     this.#parts = parts;
   }
 
-  /** Records what the news of backup runs say about each guest. */
   async recordRuns(cluster: string, news: readonly News[], at: number): Promise<void> {
     const runs = news.filter(({ kind }) => hasTrait(kind, 'goodRun') || hasTrait(kind, 'failedRun'));
     const results: NightResult[] = [];

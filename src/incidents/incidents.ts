@@ -295,7 +295,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     });
   }
 
-  /** Returns the vmids of the guests that the incident is about. */
   guestsOf({ news }: Incident): readonly number[] {
     return [...new Set(news.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
   }

@@ -18,7 +18,6 @@ export interface IncidentMessagesParts {
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };
   readonly log: Log;
-  /** Whether the bot has a command of this name. */
   readonly known: (command: string) => boolean;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
   readonly setups?: Pick<ClusterSetups, 'fit'>;
@@ -44,7 +43,6 @@ export interface IncidentParts
   readonly store: Store;
   /** Returns the guests as monitoring last saw them, without templates. */
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
-  /** Returns the oldest copies of a cluster, as monitoring knows them. */
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
   /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
   readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;

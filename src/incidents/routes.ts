@@ -82,7 +82,6 @@ export function joinRoutes(earlier: AlertRoute, route: AlertRoute): AlertRoute {
 export const reachesSamePeople = (one: AlertRoute, other: AlertRoute): boolean =>
   other.mentions.every((id) => one.mentions.includes(id)) && (one.mentionAdmins === true || !other.mentionAdmins);
 
-/** Says why the route does not accept the incident, or returns undefined if it does. */
 export function whyRouteRejects(route: RouteFilters, incident: Incident, findGuest: GuestLookup): string | undefined {
   if (!hasSeverityAtLeast(incident.severity, route.severity)) {
     return `${incident.severity} is below the severity of this channel, ${route.severity}`;

@@ -71,7 +71,6 @@ export class ClusterMemory {
     );
   }
 
-  /** Lists the questions that the detectors of the systems want asked. */
   systemQuestions(): ReturnType<typeof systemQuestionsToAsk> {
     try {
       return systemQuestionsToAsk(this.loaded, toSeconds(this.#parts.clock.now()), this.#limits);

@@ -8,7 +8,6 @@ import { nodeFailureAsAnswer, nodeQuestionEndpoint } from './systems/readings.ts
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 
-/** What is known without asking. */
 export interface KnownLinks {
   readonly online: readonly string[];
   /** The seconds between two polls. */

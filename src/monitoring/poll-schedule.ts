@@ -123,7 +123,6 @@ export class PollSchedule {
     return due;
   }
 
-  /** Makes these endpoints due in the next poll. */
   makeDue(matches: (endpoint: string) => boolean): void {
     for (const endpoint of this.#dueAt.keys()) if (matches(endpoint)) this.#dueAt.delete(endpoint);
   }

@@ -7,7 +7,6 @@ import type { KubernetesConnection } from '../core/systems/kubernetes.ts';
 import type { ProbeAddress } from '../core/systems/web-probes.ts';
 import type { CorosyncLinkReader } from './link-poller.ts';
 
-/** The pollers are given these when they are created. */
 export interface PollerParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly pbs: ReadonlyMap<string, PbsConnection>;

@@ -44,7 +44,6 @@ export class Poller {
     this.#loops = Promise.all([...this.#pollers.values()].map((poller) => this.#loop(poller)));
   }
 
-  /** Polls whatever is due, now. */
   async poll(cluster: string): Promise<void> {
     await this.#pollers.get(cluster)?.poll();
     await this.#pollers.get(cluster)?.systems.settled();

@@ -31,7 +31,6 @@ const SHELF = 'glass';
 
 /** The stored review of one emergency override. Times are epoch milliseconds. */
 const reviewSchema = z.object({
-  /** Who used the override. */
   by: z.string(),
   at: z.number(),
   reason: z.string(),

@@ -38,7 +38,6 @@ import { commandPrefixAt, type Planning } from './planning.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
 export const LOG_EDIT_MS = 1000;
-/** The thread shows so many lines from the end of a step's log. */
 export const THREAD_LOG_LINES = 40;
 /** Cards of requests that ended longer ago are not redrawn when the bot starts. */
 const REDRAW_WITHIN_MS = toMs(DAY);

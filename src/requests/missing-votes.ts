@@ -9,8 +9,6 @@ import type { RequestCardContext } from './cards/plan-card.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { confirmationWord } from './forms.ts';
 
-/** These functions say for whom a request waits. */
-
 type Voters = Pick<RequestCardContext, 'approvers' | 'nameOf' | 'verdict'>;
 type ApprovalsNeed = Extract<PolicyNeed, { readonly kind: 'approvals' }>;
 

@@ -71,7 +71,6 @@ export class Planning {
     return readOnly.holdOn(cluster, mayBeRemoved) !== undefined;
   }
 
-  /** Narrows a reader to what this person may see of its cluster. */
   viewFor(person: Person, place: ChatPlace, reader: ClusterReader): VisibleCluster {
     const scene = this.scene(person, place, reader.name);
     const { clusters, judge } = this.#parts;
@@ -100,7 +99,6 @@ export class Planning {
     };
   }
 
-  /** Lists the names of the clusters that this person may know of. */
   visibleClusters(person: Person, place: ChatPlace): readonly string[] {
     const { clusters, judge } = this.#parts;
     return [...clusters.keys()].filter((cluster) =>

@@ -1,6 +1,5 @@
 import type { CardEvidence } from './shown-cards.ts';
 
-/** What is known about a request that was open at the start. */
 export interface RequestEvidence {
   readonly isProvenOlder: boolean;
   readonly isGapLong: boolean;

@@ -27,9 +27,7 @@ export interface RunnerHooks {
    * checks and policies are asked about the steps with these indices, and the request stays as it is.
    */
   lastCheck(request: RequestRecord, steps?: readonly number[]): Promise<LastCheckResult>;
-  /** Reports that something on the card of the request has changed. */
   changed(id: string, log?: string): Promise<void>;
-  /** Reports that a step or an undo has ended. */
   stepEnded(request: RequestRecord, step: StoredStep, log: readonly string[]): Promise<void>;
   /**
    * Says why guests of that node may be running there by now, or undefined if it is still off. No bot has monitored the

@@ -219,7 +219,6 @@ export interface SelftestProgress {
   readonly waiting: string;
 }
 
-/** The store's setting that holds the progress of the last selftest. */
 export const SELFTEST_PROGRESS_SETTING = 'selftest/progress';
 /** The store's setting that holds when the bot last heard a terminal. */
 export const SELFTEST_HEARD_SETTING = 'selftest/heard';

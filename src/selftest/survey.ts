@@ -31,7 +31,6 @@ type Skips = Partial<Record<SelftestStepName, SelftestObstacle | undefined>>;
 /** Any usual template fits on a disk of this size. */
 const LARGEST_DISK_GIB = 8;
 const STORAGE_TYPES_WITH_SNAPSHOTS = ['zfspool', 'btrfs', 'rbd', 'lvmthin'];
-/** The verbs of the node program that a step needs. */
 const REQUIRED_VERBS = {
   grant: ['ct.users', 'ct.user.ensure', 'ct.user.remove', 'ct.keys.set'],
   file: ['file.versions', 'file.show', 'file.restore'],

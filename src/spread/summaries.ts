@@ -97,7 +97,6 @@ interface ClusterSummary {
   readonly guests: ReadonlyMap<number, Guest>;
 }
 
-/** Holds the leader's copies of the summaries. */
 export class ClusterSummaries {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #byCluster = new Map<string, ClusterSummary>();

@@ -62,7 +62,6 @@ export async function readKnownGuestBackups(reader: ClusterReader, guest: Guest)
   return { backups, unread: unread.map((id) => ({ id })), onlyLogged };
 }
 
-/** Says in a few words which is the last successful backup of a guest. */
 export function lastBackupFact(label: string, read: Attempt<BackupsToDescribe>, now: number): Fact {
   const newest = newestUsableBackup(answerOf(read)?.backups ?? []);
   const value = describeAttempt(read, (all) => describeLastBackup(all, now));

@@ -22,7 +22,6 @@ export interface FileMove {
   readonly aside?: MovedItem;
 }
 
-/** A file, folder or link. */
 export interface MovedItem extends Pick<FileVersion, 'type' | 'mode' | 'uid' | 'gid' | 'links'> {
   /** The names below a folder. They are undefined where they cannot all be read. */
   below(): Promise<readonly string[] | undefined>;

@@ -23,7 +23,6 @@ export interface NodeLink {
   readonly vlan: number | undefined;
 }
 
-/** A guest's card on that link. */
 export interface NeighbourCard {
   readonly guest: NetworkedGuest;
   readonly card: NetworkCard;

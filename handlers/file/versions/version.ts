@@ -4,7 +4,6 @@ import type { FileVersion, FileVersions } from '../../../src/core/node-program/n
 import { countOf } from '../../../src/core/text/format.ts';
 import { readVersionLabel } from '../../options/files.ts';
 
-/** One version of a file, wherever it is. */
 export interface SourcedVersion {
   /** What `from:` takes: `live`, a snapshot's name, `ovh3:<snapshot>`, `pbs:<time>`, `vzdump:<time>`. */
   readonly name: string;
@@ -231,7 +230,6 @@ export function oneVersionPerContent(
   return [...best.values()];
 }
 
-/** Pairs each version with its label from {@link labelContents}. */
 export function withLabels(
   versions: readonly SourcedVersion[],
   labels: readonly string[],
@@ -347,7 +345,6 @@ export function listVersions(versions: readonly SourcedVersion[]) {
 export const withTypedLabel = (name: string, typed = name): string =>
   typed !== name && readVersionLabel(typed) ? `${readVersionLabel(typed) ?? typed} (${name})` : name;
 
-/** A version with its label. */
 export type Row = readonly [SourcedVersion, string];
 
 export const isUnopened = ({ type }: SourcedVersion): boolean => type === 'unopened';

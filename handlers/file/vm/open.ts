@@ -25,7 +25,6 @@ import {
   splitFileSystem,
 } from './file-systems.ts';
 
-/** A file that was found in a VM's backup. */
 export interface VmBackupFile extends FileOnFileSystem {
   readonly backup: Backup;
   readonly opened: OpenVmBackup;

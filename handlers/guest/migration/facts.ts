@@ -25,7 +25,6 @@ export interface MigrationFacts extends NodeEquipment {
   readonly visibleSids: ReadonlySet<string>;
   /** Models of processors by node, where they were asked for. */
   readonly processors: ReadonlyMap<string, string>;
-  /** Volumes that snapshots of the guest refer to. */
   readonly inSnapshots: readonly Volume[];
   /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
   readonly listedSizes: ReadonlyMap<string, number>;
@@ -43,7 +42,6 @@ export interface MigrationTarget extends PlacementVerdict {
   readonly replica?: ReplicationJob;
   /** Bytes that have to be copied, beyond what the replica has, and without the disks in `unknownSizes`. */
   readonly copies: number;
-  /** The bytes to copy, by storage. */
   readonly bytesByStorage: ReadonlyMap<string, number>;
   /** A disk that is copied has no fixed size, so `copies` is no upper limit. */
   readonly isOpenEnded: boolean;

@@ -8,7 +8,6 @@ import { maskRawLxcLine } from '../../../src/core/pve/raw-lxc-lines.ts';
 export const rawLinesNotRestored = (setup: GuestSetup | undefined): readonly RawLxcLine[] =>
   (setup?.rawLines ?? []).filter(({ key }) => key !== 'lxc.environment.runtime');
 
-/** Returns the raw lines that a guest has now, and its backup lacks. */
 export function rawLinesAddedSince(current: GuestSetup | undefined, archived: GuestSetup): readonly RawLxcLine[] {
   const isInBackup = ({ key, value }: RawLxcLine) =>
     archived.rawLines?.some((line) => line.key === key && line.value === value);

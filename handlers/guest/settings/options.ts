@@ -6,7 +6,6 @@ import { type SettingName, settingRowsFor } from './table.ts';
 
 export type TypedSettings = { readonly [K in SettingName]?: string | undefined };
 
-/** One option for each row, or for those of one type of guest. */
 export function settingOptions(type?: GuestType) {
   const options = Object.fromEntries(settingRowsFor(type).map(([name, row]) => [name, optionOfRow(name, row)]));
   return options as Record<SettingName, CommandOption<string | undefined>>;

@@ -18,7 +18,6 @@ export const nodeCommandOffer = (verb: string, command: string, node: string): C
 
 export const nodeReturnOffer = (node: string): CommandOffer => nodeCommandOffer('Return', 'node return', node);
 
-/** What the last drain of a node did, as its runs recorded it. */
 export interface LastDrain {
   /** The id of its newest run. */
   readonly run?: string;

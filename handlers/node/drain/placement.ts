@@ -19,7 +19,6 @@ export interface LeavingGuest {
   readonly facts: MigrationFacts;
   /** The guest is under HA, so HA does the move, also when the bot asks for it. */
   readonly managed: boolean;
-  /** The node to which the approved plan sends it. */
   readonly approvedTarget?: string;
   /** Where its own node is updated before it leaves, these are the nodes that are updated too. */
   readonly updated?: ReadonlySet<string>;
@@ -201,7 +200,6 @@ function isKeptTogether(leaving: LeavingGuest, other: LeavingGuest): boolean {
   return homeOf(leaving)?.together.includes(haSid(other.guest)) === true;
 }
 
-/** Returns the first obstacle of each target that has one. */
 function refusalsOf(targets: readonly MigrationTarget[]): readonly { readonly node: string; readonly why: string }[] {
   return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
 }

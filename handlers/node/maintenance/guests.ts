@@ -9,8 +9,6 @@ import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { yesNoOption } from '../../options/index.ts';
 
-/** This file reads and describes the guests of a node that is to be emptied or switched off. */
-
 export const guestsDownOption = yesNoOption('down', 'Shut down guests that cannot move; default: no');
 
 /** A run whose result is unknown still holds the lock of the nodes, and would keep this one waiting. */

@@ -9,7 +9,6 @@ export interface NodeUpdateRequest {
   readonly move: boolean | undefined;
 }
 
-/** What the turn of a node is planned with. */
 export interface TurnSetting {
   readonly wanted: NodeUpdateRequest;
   readonly settled: Probe;

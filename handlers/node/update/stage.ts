@@ -11,7 +11,6 @@ import { type NodeTurn, type NodeUpdateIntent, type TurnSetting, updateStepName 
 import type { NodeInOrder } from './order.ts';
 import { planRebootCycle, type RebootCycle } from './reboot-cycle.ts';
 
-/** The turn of one node. */
 export interface UpdateStage {
   readonly intent: NodeTurn;
   readonly updates: NodeUpdates;

@@ -2,8 +2,6 @@ import { fail } from '../../../src/core/failure.ts';
 import type { ProxyRules, SiteTemplate } from '../../../src/core/site/defaults.ts';
 import { quoteTyped } from '../../options/index.ts';
 
-/** Chooses among the templates of the config. */
-
 export const siteTemplatesOf = ({ template, templates }: ProxyRules): ReadonlyMap<string, SiteTemplate> =>
   new Map(Object.entries({ default: template, ...templates }));
 

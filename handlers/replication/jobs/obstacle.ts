@@ -9,7 +9,6 @@ import { assertNoOldDisks } from '../safeguards/newer-data.ts';
 
 type Site = Pick<Defaults, 'ct'>;
 
-/** The nodes to which the config replicates a guest of this node, in its order. */
 export const configuredTargets = ({ ct }: Site, node: string): readonly string[] =>
   ct.replicateTo.filter((name) => name.toLowerCase() !== node.toLowerCase());
 

@@ -9,7 +9,6 @@ import { findHaService } from '../../guest/ha-and-tags.ts';
 import { type RuleException, readRuleException } from '../exceptions/tag-and-notes.ts';
 import type { RuleFacts } from './facts.ts';
 
-/** A breach is one way in which a guest differs from a house rule. */
 export interface Breach {
   readonly rule: GuestRule;
   /** It is short: a table on a phone has room for 36 characters. */

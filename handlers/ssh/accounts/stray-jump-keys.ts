@@ -60,7 +60,6 @@ function permittedTargets({ options }: JumpKey): StrayJumpKey['opens'] {
   return targets.length > 0 ? targets : undefined;
 }
 
-/** Whether it gives access to a container with these addresses. */
 export const jumpKeyLeadsTo = ({ key, opens }: StrayJumpKey, addresses: readonly string[]): boolean =>
   key.unreadable === undefined &&
   (opens === undefined ||
@@ -73,5 +72,4 @@ export function describeStrayJumpKey({ key, opens }: StrayJumpKey): string {
   return `${key.fingerprint} ${shortKeyType(key.type ?? '')}${comment} opens ${opens?.join(', ') ?? 'every address'}`;
 }
 
-/** The id of the run that wrote the key, if it has a marker of the bot. */
 export const runIdOfJumpKey = ({ key }: StrayJumpKey): Grant['id'] | undefined => key.marker?.split(':')[1];

@@ -6,8 +6,6 @@ import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { kindAndVmid } from '../grants/granted-guest.ts';
 
-/** These functions compare a person's keys on GitHub with those that were granted. */
-
 /** `ssh keep` records the keys that GitHub had when somebody decided to leave the granted ones as they are. */
 export const keepDecisionSchema = z.strictObject({
   person: z.string(),

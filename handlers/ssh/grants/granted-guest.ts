@@ -30,7 +30,6 @@ export const kindAndVmid = ({ type = 'lxc', vmid }: OfGuest): string => guestLab
 
 export const containerOrVm = ({ type }: OfGuest): string => (type === 'qemu' ? 'VM' : 'container');
 
-/** The noun for several of them. */
 export const commonGuestNoun = (all: readonly OfGuest[]): string =>
   all.some(({ type }) => type === 'qemu') ? 'guest' : 'container';
 

@@ -100,7 +100,6 @@ export function jumpKeyLines(access: KeyLineFields): readonly string[] {
   return access.lines.map((key) => authorizedKeysLine(key, { ends, marker: jumpMarker(access), options }));
 }
 
-/** Turns a recorded grant into the form that steps are planned from. */
 export function toPlannedGrant({ until, ...grant }: Grant, node: string): PlannedGrant {
   return { ...grant, node, ends: until === undefined ? undefined : { until } };
 }

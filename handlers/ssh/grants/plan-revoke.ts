@@ -80,7 +80,6 @@ export async function filterVisibleAccess(
   return { held: visible, hidden: countAccounts(held) - countAccounts(visible) + staying.length };
 }
 
-/** Lists the recorded grants, and after them those in the queue. */
 export const allGrants = ({ grants, queued }: HeldAccess): readonly Grant[] => [
   ...grants,
   ...queued.map(({ grant }) => grant),
@@ -104,7 +103,6 @@ export interface Revocation {
   readonly why?: string;
   /** The jump host that cannot be reached now: access via it ends once it can be. */
   readonly unreachableJump?: string;
-  /** Whether the account is removed. */
   readonly remove: boolean;
   /** The container runs, and the account is not in it any more. */
   readonly absent?: true;
@@ -304,7 +302,6 @@ function dequeueAfter(
   ];
 }
 
-/** A grant that is only queued is revoked by taking it out of the queue. */
 export function dropQueuedGrantSteps(held: HeldAccess, suffix = ''): readonly PlannedStep[] {
   return queuedWithoutGrant(held).map((entry) => ({
     ...dequeueAccessStep(entry.grant, entry, `queue ${suffix}${entry.grant.vmid} ${entry.grant.user}`),

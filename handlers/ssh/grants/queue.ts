@@ -17,7 +17,6 @@ import { kindAndVmid } from './granted-guest.ts';
  * person and the vmid. Their plan is then exactly what the entry holds.
  */
 
-/** The name of the schedule that carries out the queue. */
 export const GRANT_QUEUE_SCHEDULE = 'queued-grants';
 
 export const queuedAccessSchema = z.strictObject({

@@ -6,8 +6,6 @@ import { describeKeptSudo, uncheckedSudoFacts } from '../accounts/sudo.ts';
 import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
 import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
 
-/** These lines tell people what becomes of each grant that is revoked. */
-
 export const grantStepSuffix = ({ vmid, user }: Pick<Grant, 'vmid' | 'user'>): string => `${vmid} ${user}`;
 
 export function revokedGuestLabel({ guest, grant }: Pick<Revocation, 'guest' | 'grant'>): string {

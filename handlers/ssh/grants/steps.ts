@@ -189,7 +189,6 @@ export interface RevokeStepOptions extends AccessStepOptions {
    * the jump host access ends then.
    */
   readonly account: Pick<CtUser, 'ours'> | 'gone' | undefined;
-  /** Whether the account is removed. */
   readonly remove: boolean;
   /** The account has the bot's sudo, which an old disk may have brought back without a grant. */
   readonly hasSudo?: boolean;

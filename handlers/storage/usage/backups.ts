@@ -10,7 +10,6 @@ const OLD_AFTER = 30 * DAY;
 /** So many of the newest stay, however old they are: the newest alone may be damaged. */
 const ALWAYS_KEPT = 3;
 
-/** Returns the rows for the backups that one vmid has on a storage. */
 export async function backupUsage(
   vmid: number | undefined,
   all: readonly StoredVolume[],

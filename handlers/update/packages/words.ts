@@ -29,7 +29,6 @@ export function describeOldServices(answer: NeedrestartAnswer | null): string | 
   return `old libraries are still in use by ${listAtMost(names, SHOWN_SERVICES)}, until a restart or a reboot.`;
 }
 
-/** Nodes of which the same is said share a line. */
 export function linesByNodes(said: readonly { readonly node: string; readonly says: string }[]): string[] {
   const bySaying = Map.groupBy(said, ({ says }) => says);
   return [...bySaying].map(([says, same]) => `${same.map(({ node }) => node).join(', ')}: ${says}`);

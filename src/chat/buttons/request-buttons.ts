@@ -14,8 +14,6 @@ import { refuseClick } from '../refusals/refusals.ts';
 import { type Clicker, type ClickFacts, gatherClickFacts } from './click-facts.ts';
 import { type Objection, objectionsToClick, UNKNOWN_BUTTON } from './objections.ts';
 
-/** The buttons on the card of a request: their forms, and what a click does. */
-
 type Answers = NonNullable<ButtonClick['answers']>;
 
 /**

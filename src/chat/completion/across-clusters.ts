@@ -7,8 +7,6 @@ import { within } from '../../core/waiting/within.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { ClusterContents } from '../targets/cluster-contents.ts';
 
-/** This file suggests values from several clusters at once. */
-
 /** Platforms drop suggestions that come late, so a slow cluster is left out. */
 const PATIENCE_MS = toMs(1);
 

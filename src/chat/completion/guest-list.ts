@@ -6,7 +6,6 @@ import { countOf } from '../../core/text/format.ts';
 /** Discord takes no longer value, and a list that was cut would name other guests. */
 const MAX_VALUE_LENGTH = 100;
 
-/** The tags and pools of these guests. */
 export function groupChoices(guests: readonly Guest[]): readonly CompletionChoice[] {
   const terms = (['tag', 'pool'] as const).flatMap((kind) =>
     guests.flatMap((guest) => groupNamesOf(guest, kind).map((name) => `${kind}:${name}`)),

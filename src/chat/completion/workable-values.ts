@@ -6,7 +6,6 @@ import type { Person } from '../../core/people/person.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 
-/** Who is typing which command, and the cluster as they see it. */
 export interface CommandBeingTyped {
   readonly command: Command;
   readonly query: CompletionQuery;

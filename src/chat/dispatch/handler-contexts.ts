@@ -78,7 +78,6 @@ export class HandlerContexts {
     );
   }
 
-  /** Whether an alert is also about the trouble of a guest that is hidden from this person. */
   async coversHiddenGuests(id: string, person: Person, place: ChatPlace): Promise<boolean> {
     const incident = await this.#parts.incidents.get(id);
     return concernsHiddenGuests(incident, await viewerOf(person, place, this.#parts).sight(incident.cluster));
@@ -232,7 +231,6 @@ export class HandlerContexts {
     });
   }
 
-  /** The names of the clusters that this person may know of. */
   visibleClusters(person: Person, place: ChatPlace): readonly string[] {
     return this.#parts.planning.visibleClusters(person, place);
   }

@@ -11,13 +11,11 @@ import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { chooseCluster } from '../targets/choose-cluster.ts';
 import { toLongForm } from '../targets/long-form.ts';
 
-/** A command as a form holds it. */
 export interface FilledCommand {
   readonly command: string;
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** The kinds of failure that other values may fix. */
 const FIXABLE_KINDS: ReadonlySet<FailureKind> = new Set(['bad-input', 'not-found', 'conflict']);
 
 /** A longer error at a field would cover the form. */

@@ -16,7 +16,6 @@ import { failWhichCluster, howToNameCluster } from './which-cluster.ts';
 export const clusterOfChannel = ({ channel }: ChatPlace, { config }: Pick<ChatParts, 'config'>): string | undefined =>
   Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
 
-/** The name of the bot's cluster, if it has exactly one. */
 export function onlyClusterName(clusters: ChatParts['clusters']): string | undefined {
   if (clusters.size !== 1) return undefined;
   return [...clusters.keys()][0];

@@ -15,7 +15,6 @@ import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages
 import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
-/** Lists every channel that the config names, on all platforms. */
 function configuredChannels(config: Config): readonly string[] {
   const clusters = Object.values(config.clusters);
   const { chat } = config.audit.anchor;
@@ -24,7 +23,6 @@ function configuredChannels(config: Config): readonly string[] {
   return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => placeOfSetting(place).channel)];
 }
 
-/** Lists the channels of the config whose ids have the shape of that service. */
 export function configuredChannelsOn(service: ChatService, config: Config): readonly string[] {
   return unique(configuredChannels(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
 }
@@ -61,7 +59,6 @@ const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonl
 
 const isChannelId = (text: string): boolean => CHAT_SERVICES.some((service) => PLATFORMS[service].channelId.test(text));
 
-/** These checks ask the chat services about everything that the config names there. */
 export function chatChecks(config: Config): DoctorCheck[] {
   const services = configuredServices(config);
   const hasService = services.length > 0;

@@ -12,7 +12,6 @@ import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** A node may have renewed its certificate, or the cluster its CA. `init` takes the new one once somebody has compared it. */
 
-/** A cluster or a backup server of the config. */
 interface ConfiguredServer {
   readonly setting: readonly ['clusters' | 'pbs', string];
   readonly urls: readonly string[];

@@ -174,7 +174,6 @@ async function probeAddresses(
   return { node, problem };
 }
 
-/** Returns the address with the same port on another host. */
 function withHost(url: string, host: string): string {
   const hostInUrl = host.includes(':') ? `[${host}]` : host;
   return `https://${hostInUrl}:${new URL(url).port || 443}`;

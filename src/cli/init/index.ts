@@ -38,7 +38,6 @@ import { settingAt } from './yaml-text.ts';
 
 /** `bascule init` leads with questions from nothing to a bot that runs. */
 
-/** A shell reports Ctrl-C with this exit code. */
 const EXIT_CODE_CTRL_C = 130;
 
 export async function runInit(options: OptionValues): Promise<number> {

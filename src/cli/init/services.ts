@@ -56,6 +56,5 @@ export function askDiscord<T>(
 export const isServiceSetUp = (draft: ConfigDraft, service: ChatService): boolean =>
   draft.get([service, SERVICE_SETUPS[service].requiredSetting]) !== undefined;
 
-/** Finds the first service that is fully set up in the config. */
 export const firstSetUpService = (draft: ConfigDraft): ChatService | undefined =>
   CHAT_SERVICES.find((service) => isServiceSetUp(draft, service));

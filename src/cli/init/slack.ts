@@ -49,7 +49,6 @@ export async function setUpSlackChat(
   return { ...channelSetup, person: { ...person, account: 'slack' } };
 }
 
-/** Makes sure that the config has tokens that work. */
 export async function obtainSlackTokens(
   prompter: Prompter,
   draft: ConfigDraft,

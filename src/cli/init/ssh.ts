@@ -110,7 +110,6 @@ const reachesNodesDirectly = (urls: readonly string[], addresses: ReadonlyMap<st
     return [...addresses].some(([node, address]) => [node, address].includes(host) || host.startsWith(`${node}.`));
   });
 
-/** Asks the cluster for the address of each node, by the node's name. */
 async function readNodeAddresses(file: string, name: string): Promise<ReadonlyMap<string, string>> {
   const config = readConfig(file);
   const entry = config.clusters[name];

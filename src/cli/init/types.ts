@@ -66,7 +66,6 @@ export interface RootScript {
 
 export interface RootScriptOffer extends RootScript {
   readonly name: string;
-  /** This shows what the script does. */
   readonly help: string;
   /** `skip` is an answer too. */
   readonly canBeSkipped?: boolean;
@@ -99,7 +98,6 @@ export interface MeantCluster {
   isNew?: boolean;
 }
 
-/** The steps of one run share this. */
 export interface InitRun {
   /** The path of the config. */
   readonly file: string;
@@ -110,7 +108,6 @@ export interface InitRun {
   readonly canAsk: boolean;
   /** Without this, people paste the scripts for the nodes themselves. */
   readonly rootScripts?: RootScripts | undefined;
-  /** These flags have had their effect. */
   readonly usedFlags: Set<string>;
   readonly meant: MeantCluster;
 }

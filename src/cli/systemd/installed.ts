@@ -114,7 +114,6 @@ function configOptionIn(words: readonly string[]): string | undefined {
   return words.findLast((word) => word.startsWith('--config='))?.slice('--config='.length);
 }
 
-/** Returns the service if this is its config. */
 export function serviceWithConfig(file: string): InstalledService | undefined {
   const service = findInstalledService();
   return service?.config === resolve(file) ? service : undefined;

@@ -21,7 +21,6 @@ export function entriesOf(folder: string) {
   }
 }
 
-/** Lists the files whose path is this one, followed by such an ending. */
 export const filesNamedAfter = (path: string, ending: RegExp): readonly string[] =>
   entriesOf(dirname(path))
     .filter((entry) => !entry.isDirectory() && entry.name.startsWith(basename(path)))

@@ -7,7 +7,6 @@ export interface UnitNeeds {
   readonly program: ProgramFiles;
   /** `audit.anchor.file`. */
   readonly anchor: string | undefined;
-  /** The bot listens on these ports. */
   readonly ports: readonly number[];
 }
 

@@ -144,7 +144,6 @@ const SHAPES: readonly (readonly [ValueKind, RegExp])[] = [
   ['replication', /^\d{3,}-\d$/],
 ];
 
-/** All that this text names. */
 export function valuesNamedBy(text: string, names: Names): Values {
   const lower = text.toLowerCase();
   const values: Values = {};

@@ -23,7 +23,6 @@ export function worded(
   return { title, lines, advice, text, ...(advice?.command && { offers: [advice.command] }) };
 }
 
-/** Makes the line of a card that gives the advice. */
 export function nextStep({ says, further: _, shell: __, ...advice }: Advice, label = 'Next: '): CardText {
   return cardText`${{ says: label, advice }}${says}`;
 }
@@ -31,7 +30,6 @@ export function nextStep({ says, further: _, shell: __, ...advice }: Advice, lab
 export const adviceLines = (advice: Advice | undefined, label?: string): CardText[] =>
   advice ? [nextStep(advice, label), ...(advice.further ?? [])] : [];
 
-/** The advice that a line of a card gives, if any. */
 export function adviceOf(line: CardText): Advice | undefined {
   const parts = cardTextParts(line);
   for (const [index, part] of parts.entries()) {

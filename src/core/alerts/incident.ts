@@ -223,7 +223,6 @@ export interface AlertWriter {
   snooze(until: number, reason: string): Promise<readonly Incident[]>;
 }
 
-/** What became of a test alert in one place. */
 export interface TestAlertResult {
   readonly place: string;
   /** If the place has quiet hours now, this is their end in epoch milliseconds. */

@@ -105,7 +105,6 @@ type SystemFacts = FailureFacts & {
   pool?: string;
   percent?: number;
   everywhere?: boolean;
-  /** A pool has damaged data. */
   isDamaged?: boolean;
   /** Only a bond has this. It says that one node alone has lost a leg. */
   local?: boolean;

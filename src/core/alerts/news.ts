@@ -51,7 +51,6 @@ export interface Observation {
   readonly zone?: string;
 }
 
-/** What a failed backup is to be blamed on. */
 export type BackupCulprit = 'script' | 'node' | 'guest' | 'storage';
 
 /** One thing that happened or changed its state. It is also one line of `bascule replay --json`. */
@@ -142,7 +141,6 @@ export interface Detector<M extends object = object> {
   readonly name: string;
   /** Its memory before it has seen anything. */
   readonly initialMemory: M;
-  /** Whether it reads the answers of that endpoint. */
   readsEndpoint(endpoint: string): boolean;
   /** It also gets the answers of a node without quorum, which report an outdated state. */
   readonly seesWithoutQuorum?: boolean;
@@ -290,7 +288,6 @@ export interface MonitoringLimits {
   readonly copyHosts?: Readonly<Record<string, string>>;
 }
 
-/** What monitoring remembers of a cluster. */
 export interface StoredMonitoring {
   /** Epoch milliseconds. */
   readonly at: number;

@@ -17,7 +17,6 @@ export interface OutcomeSummary {
   readonly counts: GoodCounts;
 }
 
-/** What was found good on one cluster. */
 interface GoodCounts {
   readonly running: number;
   readonly backedUp: number;

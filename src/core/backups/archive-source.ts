@@ -4,7 +4,6 @@ import { Failed, failure } from '../failure.ts';
 /** A path inside a container. It is text, or the base64 of its bytes if they are not UTF-8. */
 export type FilePath = { readonly path: string } | { readonly pathBase64: string };
 
-/** The path among the arguments of a verb. */
 export function filePathIn({ path, pathBase64 }: { readonly [name: string]: Json }): FilePath {
   if (typeof path === 'string') return { path };
   return { pathBase64: asText(pathBase64) };

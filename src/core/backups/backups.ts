@@ -114,7 +114,6 @@ export interface RunningBackup {
   readonly ours: boolean;
 }
 
-/** What reading through the archive of a file or folder from a backup has shown. */
 export interface BackupArchiveSummary {
   readonly bytes: number;
   readonly sha256: string;
@@ -170,7 +169,6 @@ export interface ArchivedDisk {
   readonly rest: string;
 }
 
-/** An entry of a folder inside a backup. */
 export interface BackupFile {
   readonly name: string;
   /** `file`, `directory`, `symlink` … */

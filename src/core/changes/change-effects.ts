@@ -33,7 +33,6 @@ export interface ChangeEffects {
   readonly skips?: Readonly<Partial<Record<DefaultCheck, string>>>;
 }
 
-/** Lists the effects that the change may have, and that these dangers confirm. */
 export function confirmedEffects({ may }: ChangeEffects, riskCodes: readonly string[]): readonly EffectName[] {
   return EFFECT_NAMES.filter((effect) => may?.[effect]?.some((code) => riskCodes.includes(code)));
 }

@@ -28,7 +28,6 @@ export interface PlanCheck<K extends ChangeKind = ChangeKind> {
 
 export const defineCheck = <K extends ChangeKind>(check: PlanCheck<K>): PlanCheck => check as unknown as PlanCheck;
 
-/** What a check adds to the plan. */
 export interface CheckFindings {
   readonly guards?: readonly PlanGuard[];
   readonly risks?: readonly PlanDanger[];

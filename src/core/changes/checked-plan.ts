@@ -271,7 +271,6 @@ async function changedGuestsInOtherClusters(
   return (await Promise.all(guestsByCluster)).flat();
 }
 
-/** Keeps the first item of each key. */
 function withoutRepeats<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
   return [...Map.groupBy(items, keyOf).values()].flatMap((duplicates) => duplicates.slice(0, 1));
 }

@@ -54,7 +54,6 @@ export interface IncomingCommand {
  */
 export type Reply = (card: Card, key?: string) => Promise<PostedMessage | undefined>;
 
-/** A person pressed a button. */
 export interface ButtonClick extends Pick<IncomingCommand, 'delivery' | 'actor' | 'place'> {
   readonly ref: string;
   /** What was typed into the button's form, by field, if it has one. Fields that were left empty may be missing. */
@@ -238,7 +237,6 @@ export interface FormField extends MenuOption {
   readonly picker?: PeoplePicker;
 }
 
-/** The filled form of a command or of a button. */
 export type FilledForm = Pick<IncomingCommand, 'actor' | 'place'> &
   (
     | { readonly command: string; readonly options: Readonly<Record<string, string>> }

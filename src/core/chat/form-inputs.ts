@@ -1,5 +1,3 @@
-/** What the forms of Slack and Discord have in common. */
-
 /**
  * A platform's picker of people. It stands before the field's own input, which still takes people of the config who have
  * no account there, and those who have left. Neither can be required then, and the bot says when both are empty.

@@ -33,7 +33,6 @@ interface ServiceTraits extends PlatformTraits {
   readonly exampleChannel: string;
   /** The setting of a role that lists the groups whose members have it. */
   readonly groupsSetting: string;
-  /** The id by which a card mentions a group. */
   mentionOfGroup(group: string): string;
   /** The reverse; undefined where the id mentions no group. */
   groupOfMention(mention: string): string | undefined;
@@ -102,7 +101,6 @@ export const isChatService = (name: string): name is ChatService => Object.hasOw
 
 type ServiceSections = Readonly<Partial<Record<ChatService, object>>>;
 
-/** The services that have a section in the config. */
 export const configuredServices = (config: ServiceSections): readonly ChatService[] =>
   CHAT_SERVICES.filter((service) => config[service] !== undefined);
 

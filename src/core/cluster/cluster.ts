@@ -357,7 +357,6 @@ export interface CtTemplate {
   readonly storage: string;
 }
 
-/** A template that Proxmox can download. */
 export interface OfferedTemplate {
   /** Its name in Proxmox's list: `debian-13-standard_13.1-2_amd64.tar.zst`. */
   readonly file: string;

@@ -39,7 +39,6 @@ export type GuestLabels = Pick<Guest, 'tags' | 'pool'> & { readonly name?: strin
 
 export const isProductionTag = (tag: string): boolean => /^prod(uction)?$/i.test(tag);
 
-/** The code of the danger that plans name for a guest with such a tag. */
 export const PRODUCTION_DANGER = 'prod-tag';
 
 /** What the datacenter's options say about the tags that a token without Sys.Modify may add and remove. */
@@ -62,7 +61,6 @@ export interface GuestDetail extends Guest, GuestSetup {
   readonly next?: GuestSetup;
 }
 
-/** The settings with which a guest starts the next time. */
 export const setupAtNextStart = (guest: GuestSetup & Pick<GuestDetail, 'next'>): GuestSetup => guest.next ?? guest;
 
 /** What the configuration of a guest says: now, at its next start, or in a backup. */

@@ -1,7 +1,5 @@
 import { countOf } from '../text/format.ts';
 
-/** The nodes of a cluster and their votes. */
-
 export interface Membership {
   /** Proxmox's own name of the cluster. A stand-alone host has none. */
   readonly clusterName?: string;

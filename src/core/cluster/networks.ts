@@ -1,13 +1,11 @@
 import { isLinkLocalIp, parseIpAddress } from '../network/ip-addresses.ts';
 
-/** An interface of a node, or a vnet of SDN that the node has. */
 export interface NodeInterface {
   readonly name: string;
   /** Proxmox's type: `bridge`, `OVSBridge`, `vnet`, `vlan`, `eth` … */
   readonly type?: string | undefined;
   /** It is up. Proxmox leaves this out for one that is down or missing. */
   readonly active?: boolean | undefined;
-  /** The node's own addresses on it. */
   readonly subnets: readonly Subnet[];
   /** It is undefined where Proxmox does not say. */
   readonly vlanAware?: boolean | undefined;

@@ -25,7 +25,6 @@ import type { ZfsCopyReport } from '../systems/zfs-copies.ts';
 
 /** What the bot gives to each kind of command while it runs. Commands import these types from command.ts. */
 
-/** What every kind of command is given. */
 export interface CommandContext {
   readonly asker: Person;
   readonly clock: Clock;
@@ -42,7 +41,6 @@ export interface CommandContext {
 /** Shows the asker alone a card ahead of the answer. Each is a new message, so there should be few. It never throws. */
 export type ShowProgress = (card: Card) => Promise<void>;
 
-/** What commands need to know about the monitoring of a cluster. */
 export interface MonitoringSetup {
   /** The setting `systems.ignore`, in lower case. */
   readonly ignored: readonly string[];
@@ -57,7 +55,6 @@ export interface ReadContext extends CommandContext {
   readonly bot: BotLocation;
   /** The commands that the asker may run. One that `lacks` a step of `init` cannot work yet. */
   menu(): Promise<readonly MenuEntry[]>;
-  /** Whether the asker may run this command. */
   mayRun(command: string): boolean;
   /** Whether no guest of the cluster is hidden from the asker. Text of Proxmox that may name any guest is for them. */
   seesAllGuests(): Promise<boolean>;
@@ -245,7 +242,6 @@ export interface RequestHistory {
   search(filter: AuditFilter): Promise<FoundRows<AuditEntry>>;
 }
 
-/** What an option knows when it decides which values are suggested. */
 export interface SuggestionContext extends Pick<ReadContext, 'reader' | 'nodes' | 'records' | 'defaults' | 'may'> {
   /** The other options, as they were typed so far. */
   readonly typed: Readonly<Record<string, string>>;

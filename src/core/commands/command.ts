@@ -103,7 +103,6 @@ export interface TakenWords {
   readonly taken: readonly number[];
 }
 
-/** The values of an options object after parsing. */
 export type ParsedOptions<O extends CommandOptions> = {
   readonly [K in keyof O]: O[K] extends CommandOption<infer T> ? T : never;
 };

@@ -60,7 +60,6 @@ function managedService({ services }: HaView, vmid: number): HaService | undefin
   return service?.requested === 'ignored' ? undefined : service;
 }
 
-/** Returns the view as it is once these settings of a guest have changed. */
 export function withHaSettings(view: HaView, vmid: number, settings: Partial<Omit<HaPlacement, 'sid'>>): HaView {
   const current = haPlacementOf(view, vmid);
   return { ...view, placements: view.placements.map((one) => (one === current ? { ...one, ...settings } : one)) };

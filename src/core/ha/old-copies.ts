@@ -14,7 +14,6 @@ import { findAwaitedNodes } from './rejoin.ts';
 
 export interface OldCopy extends CopyFacts {
   readonly guest: Guest;
-  /** The node that has the old disks. */
   readonly node: string;
   readonly jobs: readonly ReplicationJob[];
   readonly judged: JudgedCopy;

@@ -59,7 +59,6 @@ export function siteConnector(options: buildConnector.BuildOptions, viaProxy = f
   return withMachineCas(viaProxy ? withProxy(connect) : connect);
 }
 
-/** Builds a connector for what may lie outside the site. */
 export const outsideConnector = (options: buildConnector.BuildOptions = {}): Connector => siteConnector(options, true);
 
 /** Opens one connection to the host of an address, with TLS for https and wss. */

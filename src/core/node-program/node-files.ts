@@ -2,8 +2,6 @@ import type { FilePath } from '../backups/archive-source.ts';
 import { GIB } from '../basics/byte-units.ts';
 import type { VerbAnswer } from '../verbs/index.ts';
 
-/** What the node program answers about files and folders in containers and their snapshots. */
-
 /** Paths are relative to the folder. `target` is where a link leads, as it is written. */
 export type FolderContents = readonly { readonly path: string; readonly target?: string }[];
 
@@ -15,7 +13,6 @@ export type PackArgs = FilePath & {
   readonly vmid: number;
   readonly volume: string;
   readonly from: string;
-  /** The GUID of the snapshot. */
   readonly guid?: string;
 };
 

@@ -42,7 +42,6 @@ export interface NodeRequestLimits {
   readonly looks?: boolean;
 }
 
-/** What the node program says about itself. */
 export interface NodeProgramInfo {
   readonly version: string;
   /** The hash of its own file, in hex. It detects another version, but cannot protect against root on that node. */
@@ -62,7 +61,6 @@ export interface NodeProgramInfo {
   /** Whether a jump line may lead to a node or to loopback. Where root has not said, it may. */
   readonly jumpToNodes?: boolean | undefined;
   readonly sudo: boolean;
-  /** The jump accounts that it allows. */
   readonly jump: readonly string[];
   /** The data sets in whose bind mounts it may work. A program from before 1.5.0 knows none. */
   readonly binds?: readonly string[] | undefined;
@@ -153,7 +151,6 @@ export interface NodeReader extends NodeUpdateReader {
   /** The same, with the stray homes, and with what decides whether the account `login` could log in. */
   accounts(node: string, vmid: number, login?: string, seconds?: number): Promise<GuestAccounts>;
   accessSupport(node: string): Promise<AccessSupport>;
-  /** Every line in the authorized keys of a jump account on this node. */
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;
   quorumFacts(node: string): Promise<QuorumFacts>;
   /** The TCP ports on which a running container of that node listens, without those that change at each start. */

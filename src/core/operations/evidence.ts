@@ -12,7 +12,6 @@ export const stillRunning = ({ upid }: OurTask): ProbeAnswer => probeAnswer('run
 
 export const describeTaskEnd = (task: OurTask): string => `its task ended: ${task.exit}`;
 
-/** This adds to the evidence how our task ended, if there was one. */
 export function withTaskEnd(evidence: string, task: OurTask | undefined): string {
   return task ? `${evidence}; ${describeTaskEnd(task)}` : evidence;
 }

@@ -106,7 +106,6 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
 export const definitionOf = <K extends keyof Probes>({ kind }: { readonly kind: K }): Definition<K> =>
   DEFINITIONS[kind];
 
-/** Finds the operation of a step or of an undo by its probe. */
 export function operationOf(probe: Probe): Operation<keyof Probes> {
   const definition = definitionOf(probe);
   return 'onlyWaits' in definition ? failAsUnlisted(`a call that is probed by ${probe.kind}`) : definition;

@@ -11,8 +11,6 @@ import { isGuestResource } from '../pve/guest-status.ts';
 import { readUpid } from '../pve/upid.ts';
 import type { ProbedCluster } from './operation.ts';
 
-/** These lookups serve all probes. */
-
 /** A task may seem this much older than its step: by rounding to seconds, or because the node's clock is unknown. */
 const KNOWN_CLOCK_SLACK_MS = 5_000;
 const UNKNOWN_CLOCK_SLACK_MS = toMs(2 * MINUTE);

@@ -16,7 +16,6 @@ export interface GuestVisibility {
 
 export const SEES_ALL: GuestVisibility = { isLimited: false, hides: () => false, hidden: new Map() };
 
-/** Which of the guests that a plan changes are hidden from its requester. */
 export function visibilityOfRequester({ guests = [] }: Pick<Plan, 'guests'>): GuestVisibility {
   const hidden = new Map(guests.filter(({ isHidden }) => isHidden).map(({ vmid, name }) => [vmid, name]));
   return { isLimited: hidden.size > 0, hides: (vmid) => hidden.has(vmid), hidden };

@@ -37,7 +37,6 @@ export type PolicyResource =
       readonly risk: string;
       /** The id of the person whom the request is about. It is empty if the request is not about a person. */
       readonly person: string;
-      /** The guests that the request changes. */
       readonly guests?: readonly { readonly vmid: number; readonly pool?: string; readonly tags: readonly string[] }[];
     }
   /** The bot itself is the resource of commands that need no cluster. */
@@ -179,7 +178,6 @@ export interface RefusedPart {
 /** If a policy about this particular guest forbids a schedule to take the action by itself, it returns the reason. */
 export type WhyHeldBack = (action: string, guest: Guest) => string | undefined;
 
-/** Answers questions by the policies. */
 export interface PolicyJudge {
   /** The pools that any policy names. */
   readonly pools: readonly string[];
@@ -198,7 +196,6 @@ export interface PolicyJudge {
     asked: Pick<PolicyQuestion, 'person' | 'context'>,
     aspects: readonly [A, ...A[]],
   ): { readonly verdict: PolicyVerdict; readonly refused?: A };
-  /** The risk level that an action has by itself. */
   riskOf(action: string): string | undefined;
   /** A cheap yes or no, for filtering lists. */
   allows(question: PolicyQuestion): boolean;

@@ -1,6 +1,5 @@
 import type { Json } from '../basics/json.ts';
 
-/** What a call that changes something has answered. */
 export interface CallResult {
   /** The id of the task that the call started, if it started one. */
   readonly upid?: string;

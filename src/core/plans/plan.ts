@@ -108,11 +108,9 @@ export type Intent = { readonly [key: string]: Json | undefined };
 /** The intent of some command. It has no keys, so code that does not know the command cannot decide by it. */
 export type AnyIntent = Record<never, never>;
 
-/** An action that a plan takes besides that of its command. */
 export interface AdditionalAction {
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
-  /** The person whom the action is about. */
   readonly person?: string;
   /** The cluster in which it is taken, if that is not the plan's own. */
   readonly cluster?: string;

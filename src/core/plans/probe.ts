@@ -15,7 +15,6 @@ export type ProbeOfKind<K extends keyof Probes> = { [Kind in K]: { readonly kind
  */
 export type Probe = ProbeOfKind<keyof Probes>;
 
-/** What a probe needs to know about its step. */
 export interface StepTrace extends PlaceholderValues {
   /** When the journal recorded that the step was about to make its call, in epoch milliseconds. */
   readonly intentAt: number;

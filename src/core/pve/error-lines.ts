@@ -85,7 +85,6 @@ export function firstErrorLines(status: string, log: readonly string[] = []): st
   return lines.map((line) => cutMiddle(shortenQuotedCommand(maskSecrets(line))));
 }
 
-/** Puts error lines into one line of a card or a table. */
 export const joinErrorLines = (lines: readonly string[]): string =>
   lines.map((line, index) => (index === lines.length - 1 || line.endsWith(':') ? line : `${line} ·`)).join(' ');
 

@@ -27,7 +27,6 @@ export function hasSameIdentity(one: Identified, other: Identified): boolean | u
   return hasSameUid(one, other) && (first === undefined || second === undefined || first === second);
 }
 
-/** The first version of pve-manager that keeps identities. */
 export const IDENTITY_VERSION = '9.2.33';
 
 /** It is undefined for a version that is not known. */

@@ -51,7 +51,6 @@ export function readTypedRetention(text: string): BackupRetention | undefined {
   return keep;
 }
 
-/** Writes a retention as the API takes it. */
 export function retentionParameter(keep: BackupRetention): string {
   if (keep === 'all') return 'keep-all=1';
   const settings: string[] = [];

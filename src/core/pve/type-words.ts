@@ -3,7 +3,6 @@
 /** The first word of a command, and of an id in HA. */
 export const GUEST_NOUN = { lxc: 'ct', qemu: 'vm' } as const;
 
-/** The word in a sentence. */
 export const GUEST_WORD = { lxc: 'container', qemu: 'VM' } as const;
 
 /** The program that root runs on a node. */

@@ -1,15 +1,12 @@
 import { GIB, KIB, MIB } from '../basics/byte-units.ts';
 import type { GuestType } from '../cluster/guests.ts';
 
-/** This file reads disks and drives as the configuration of a guest writes them. */
-
 /** Names the content type that a storage must allow to hold the disks of such a guest. */
 export const diskContentType = (type: GuestType): 'rootdir' | 'images' => (type === 'lxc' ? 'rootdir' : 'images');
 
 /** A medium is a CD drive, even an empty one, or a cloud-init drive. Neither is copied to another node. */
 export const isCdOrCloudInit = (volid: string): boolean => /^(none|cdrom)$|:iso\/|[-:/]cloudinit/.test(volid);
 
-/** Says what a path of the node is called when a guest has it in place of a volume. */
 export function describeNodePathKind(type: GuestType, path: string): string {
   if (type === 'qemu') return 'disk of the node';
   return path.startsWith('/dev/') ? 'device of the node' : 'bind mount';

@@ -100,7 +100,6 @@ export function gatewayOnNode(rule: GatewayRule | undefined, node: string): stri
   return Object.entries(rule).find(([name]) => name.toLowerCase() === node.toLowerCase())?.[1];
 }
 
-/** Returns every address that the rule names as a gateway. */
 export function gatewaysOfRule(rule: GatewayRule | undefined): readonly string[] {
   const written = typeof rule === 'object' ? Object.values(rule) : [rule];
   return written.flatMap((gateway) => canonicalIp(gateway) ?? []);

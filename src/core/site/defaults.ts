@@ -65,7 +65,6 @@ export type NodeRule = (typeof NODE_RULES)[number];
 /** These rules hold no guest to a value that nobody wrote. Replication asks nothing unless the config names nodes. */
 export const RULES_WITHOUT_VALUE = ['onboot', 'protection', 'replication', 'backup', 'rootLogin', 'sudo'] as const;
 
-/** The rules for people's SSH access to containers. */
 export interface SshRules {
   /** The default time limit of a grant, in seconds. */
   readonly lease: number;
@@ -102,7 +101,6 @@ export type SnapshotClass = 'hourly' | 'daily' | 'weekly' | 'monthly';
 /** It matches the names of scheduled snapshots. People may not give a snapshot such a name. */
 export const SCHEDULED_SNAPSHOT_NAME = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
 
-/** The defaults for new containers. */
 export interface CtRules {
   /** The first and last vmid that may be given out. Without a range, the cluster's next free one is taken. */
   readonly range?: readonly [number, number];

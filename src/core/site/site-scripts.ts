@@ -49,7 +49,6 @@ export interface UnitRule {
   readonly log: readonly string[];
 }
 
-/** Says why a rule does not take a value, in words that follow the value. Returns undefined if it does. */
 export function whyNotScriptValue(rule: ScriptValueRule, value: string): string | undefined {
   if (/[\p{C}\u2028\u2029]/u.test(value)) return 'has a line break or an invisible character';
   if (value.startsWith('-')) return 'begins with a dash, which a program would take for a flag';
@@ -66,7 +65,6 @@ export function whyNotScriptValue(rule: ScriptValueRule, value: string): string 
   return new RegExp(`^(?:${rule.pattern})$`).test(value) ? undefined : `does not fit the pattern ${rule.pattern}`;
 }
 
-/** Whether a list of targets in a declaration covers this one. */
 export const isScriptTarget = <T>(targets: readonly T[] | 'all' | undefined, target: T): boolean =>
   targets === 'all' || targets?.includes(target) === true;
 

@@ -25,7 +25,6 @@ export interface AuditProblem {
 
 export interface AuditCheckResult {
   readonly records: number;
-  /** The numbers of the first and the last record. */
   readonly first: number;
   readonly last: number;
   /** Only the first problems are listed. The rest are just counted. */

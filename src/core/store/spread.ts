@@ -41,7 +41,6 @@ export interface LetterStore {
 export type WakeUpBell = 'letters' | 'work';
 
 export interface JoinOptions {
-  /** The URL of the store. */
   readonly url: string;
   readonly clusters: readonly string[];
   /** It is called once when the database session has ended. The other bots then take this one's clusters. */

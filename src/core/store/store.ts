@@ -93,7 +93,6 @@ export interface Store extends IncidentStore, MonitoringStore {
   lockHolder(locks: readonly string[], except: string): Promise<string | undefined>;
   lostLocks(request: string): Promise<readonly string[]>;
   steps(request: string): Promise<readonly StoredStep[]>;
-  /** Whether a step of any run has started that task. */
   hasTask(upid: string): Promise<boolean>;
   /** By UPID, the id of the request with a step that started that task. */
   requestsOfTasks(upids: readonly string[]): Promise<ReadonlyMap<string, string>>;
@@ -226,7 +225,6 @@ export interface CodeSender {
   readonly account: string;
 }
 
-/** What changes in a request together with its state. */
 export interface RequestPatch {
   readonly note?: string;
   readonly approvedAt?: number;
@@ -284,7 +282,6 @@ export interface CardReaders {
   readonly account?: string;
 }
 
-/** What stands behind the button Details of one card. */
 export interface StoredDetails extends Required<Pick<Card, 'title' | 'details' | 'actions'>> {
   readonly id: string;
   /** The reference of the newest button that leads here. */

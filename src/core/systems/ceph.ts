@@ -9,7 +9,6 @@ export interface CephSummary {
   readonly whole: boolean;
   /** The nodes whose monitors are in the quorum now. */
   readonly agreeing: readonly string[];
-  /** The number of all monitors. */
   readonly monitors: number;
   /** The nodes that have OSDs. */
   readonly disksOn: readonly string[];

@@ -104,7 +104,6 @@ export interface SystemReport {
 export const GUEST_CHECKS = ['space', 'web', 'services', 'memory', 'copies'] as const;
 export type GuestCheck = (typeof GUEST_CHECKS)[number];
 
-/** The settings for all guests that have one tag. */
 export interface TagSettings {
   readonly ignore?: readonly GuestCheck[];
   /** Percent. */

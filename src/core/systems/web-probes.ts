@@ -49,7 +49,6 @@ const visit = z.object({
    * `closed` means that the connection ended without a status line, and `handshake` that TLS could not be agreed on.
    */
   failure: z.enum(['refused', 'silent', 'closed', 'unreachable', 'unresolved', 'handshake']).optional(),
-  /** The certificate that was served. */
   certificate: z.object({ starts: time, ends: time }).optional().catch(undefined),
 });
 export type WebVisit = z.output<typeof visit>;

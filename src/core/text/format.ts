@@ -150,7 +150,6 @@ function formatInZone(at: number, zone: string, format: string): string {
   return DateTime.fromMillis(at, { zone }).toFormat(format, { locale });
 }
 
-/** Gives a text a capital first letter. */
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Writes a number with its noun: `1 node`, `2 nodes`. */

@@ -13,8 +13,6 @@ import type {
 import { cardText, cardTextParts } from './card-text.ts';
 import { formatDateAndTime, formatDuration, formatZoneName } from './format.ts';
 
-/** These build the parts of a text that say what its words stand for. */
-
 interface NamedGuest {
   readonly vmid: number;
   readonly name?: string;

@@ -10,7 +10,6 @@ export function splitSettingName(name: string): readonly string[] {
     .filter((word) => word !== '');
 }
 
-/** A word with one of these endings names a secret. */
 const SECRET_ENDING =
   /(?:password|passwd|passphrase|passwort|secret|token|credentials?|apikey|accesskey|privatekey|secretkey|presharedkey|sharedkey|encryptionkey|masterkey|accountkey|authkey)\d*$/;
 const SECRET_WORDS = new Set([
@@ -72,7 +71,6 @@ const PAM_OR_NSS_KEYWORDS =
 /** A list of updates has lines such as `passwd: 1:4.13-1 -> 1:4.13-2`. */
 const VERSION_CHANGE = /^\d\S* -> \d\S*$/;
 
-/** Says whether a value, without its quotes, can be a secret at all. */
 export function canBeSecretValue(value: string): boolean {
   const bare = value.trim();
   return (

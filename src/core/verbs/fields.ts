@@ -47,7 +47,6 @@ export const tcpPort = z.number().int().min(1).max(65_535);
 export const wholeNumber = count.int();
 export const changed = z.boolean();
 
-/** A text that people see on one line is cut to this length. */
 export const MAX_LINE_LENGTH = 1000;
 export const line = z.string().transform((value) => truncate(visibleLine(value), MAX_LINE_LENGTH));
 export const shortLine = z.string().transform((value) => truncate(visibleLine(value), 500));

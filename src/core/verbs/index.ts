@@ -28,7 +28,6 @@ export type ChangingVerbName = { [V in VerbName]: Verbs[V] extends { result: unk
 export type ReadingVerbName = Exclude<VerbName, ChangingVerbName> | 'ct.ports';
 export type VerbArgs<V extends VerbName> = { [Name in VerbName]: ArgsOfFields<Verbs[Name]['args']> }[V];
 export type VerbAnswer<V extends VerbName> = DeepReadonly<z.output<Verbs[V]['schema']>>;
-/** The answer as the node sends it. */
 export type RawVerbAnswer<V extends VerbName> = DeepReadonly<z.input<Verbs[V]['schema']>>;
 export type UndoVerb<V extends ChangingVerbName> = Extract<Verbs[V]['undo'], { by: unknown }>['by'][number];
 

@@ -15,8 +15,6 @@ import {
 } from './fields.ts';
 import { defineChangingVerb, defineReadingVerb, repeatable, unchanged } from './verb.ts';
 
-/** The node itself, and its program. */
-
 const nameList = z.array(z.string().max(100)).max(10_000);
 const sshdSettings = z.record(z.string(), z.string());
 const rootLogin = z.enum(['no', 'command', 'key', 'password']);

@@ -6,8 +6,6 @@ import { disruptive } from '../changes/guest-actions.ts';
 import { arg, changed, count, line, list, mac, marker, name, text, vmid } from './fields.ts';
 import { defineChangingVerb, defineReadingVerb, guestOf, repeatable, unchanged, type VerbCall } from './verb.ts';
 
-/** The web sites of the nginx in a container. */
-
 const site = { vmid, mac, domain: arg.text };
 const aliases = arg.texts.optional();
 const upstream = { address: arg.text, port: arg.number };

@@ -56,7 +56,6 @@ export function incidentOffers(
   return offers.filter(isAvailable);
 }
 
-/** Returns the buttons that detectors have attached to their news. */
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
   return distinctOffers(open.flatMap(({ offers = [] }) => offers)).slice(0, MAX_BUTTONS);
 }

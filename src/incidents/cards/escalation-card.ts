@@ -52,7 +52,6 @@ export function outdatedEscalationCard(incident: Incident, { why, title }: Escal
   return { title: `${TITLE_PREFIXES[why]}: ${title}`, tone: 'plain', lines };
 }
 
-/** Returns the alert as if it had only the members that the escalation is about. */
 function narrowToEscalation(incident: Incident, { members }: Escalation): Incident {
   const news = incident.news.filter((item) => members.includes(item.incident));
   const [first] = news;

@@ -79,7 +79,6 @@ export function nodeTimeLines(
   return [cardText`${node}: ${joinText(times, ', ')} ${formatZoneName(toMs(fencedAt ?? lostAt), zone)}`];
 }
 
-/** Says from which replica each guest runs now. */
 export function replicaLines(moves: readonly FailoverNews[], zone: string): readonly CardText[] {
   const replicas = moves.flatMap(({ dataLoss, guest }) => {
     if (dataLoss?.lastSync === undefined || dataLoss.isForecast) return [];

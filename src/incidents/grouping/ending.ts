@@ -26,14 +26,12 @@ export function hasEndedWithoutProof(incident: Pick<Incident, 'state' | 'news'>)
   return ending !== undefined && ending !== 'resolved';
 }
 
-/** These words stand before the title of an alert that has ended. */
 export const ENDING_LABELS: Readonly<Record<IncidentEnding, string>> = {
   resolved: 'Resolved',
   unseen: 'No longer seen',
   lapsed: 'Closed after a day',
 };
 
-/** Returns the line that stands for this news in a list of several. */
 export function newsHeadline(news: Pick<News, 'title' | 'unseen'>): string {
   const title = titleOf(news);
   return news.unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;

@@ -33,7 +33,6 @@ const NEWEST_NEWS_KEPT = 80;
 const MAX_MEMBERS = 600;
 
 export interface GroupedNews {
-  /** These incidents are new or have changed. */
   readonly changed: readonly Incident[];
   /** The news that each incident has just received, by its id, for its thread. */
   readonly newsById: ReadonlyMap<string, readonly News[]>;

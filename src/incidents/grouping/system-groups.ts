@@ -8,7 +8,6 @@ export const isSystemNews = ({ facts }: News): boolean => typeof facts?.subject 
 /** Data that are stalled or lost must not be one line among full disks, so each such problem has a card of its own. */
 export const isDataAtRisk = ({ facts }: News): boolean => facts?.nature === 'data' || facts?.isDamaged === true;
 
-/** Whether the detector says that the problem is one of the network. */
 export const isNetworkFault = ({ facts }: News): boolean => facts?.nature === 'wire';
 
 export const mayBeNetworkFault = (news: News): boolean =>

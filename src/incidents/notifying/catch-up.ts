@@ -35,7 +35,6 @@ export class CatchUp {
     return this.#isMonitored(cluster) && !this.#checkedClusters.has(cluster);
   }
 
-  /** Whether the first check is still worth waiting for. */
   expectsCheck(cluster: string): boolean {
     return this.awaitsCheck(cluster) && this.#isUnderWay(cluster);
   }

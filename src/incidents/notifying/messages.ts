@@ -371,7 +371,6 @@ export class IncidentMessages {
     return { card: { ...card, actions }, offers };
   }
 
-  /** Whether a message of the incident still shows this button. */
   async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
     const id = notice.slice(incidentKeyPrefix('').length);
     const incident = (await this.#parts.store.incident(id)) ?? { id };
@@ -385,7 +384,6 @@ export class IncidentMessages {
     return false;
   }
 
-  /** Returns one route for each place that gets alerts of the cluster. */
   #clusterRoutes(cluster: string): readonly AlertRoute[] {
     const routes = clusterAlertRoutes(this.#parts.config, cluster);
     return [...new Map(routes.map((route) => [placeKey(route.place), route])).values()];

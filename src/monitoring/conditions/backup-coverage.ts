@@ -170,7 +170,6 @@ export interface GuestWithoutBackupJob extends GuestName {
 
 type PlacedGuest = GuestName & { node?: string; pool?: string };
 
-/** Returns those of the guests that no enabled job backs up. */
 export function guestsWithoutBackupJob(
   jobs: readonly MonitoredBackupJob[],
   inNoJob: readonly number[],

@@ -69,7 +69,6 @@ const JOBS_PATH = '/cluster/replication';
 /** A copy must show in this many polls, this many seconds apart. A guest that has just moved is cleaned up by then. */
 const POLLS_TO_CONFIRM = 2;
 const CONFIRM_AFTER = 8;
-/** A text names at most this many guests or jobs. */
 const MAX_NAMED = 8;
 
 export const runningTwiceDetector = defineCondition<RunningTwiceMemory, Told>({

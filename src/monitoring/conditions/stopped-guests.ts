@@ -228,7 +228,6 @@ function whenLeftOff(memory: StoppedGuestsMemory, vmid: number, down: DownGuest,
   return isStop && lastedUntil >= (ranAt ?? 0) - STOP_TAKES ? stoppedAt : undefined;
 }
 
-/** Returns what still excuses a guest that should run. */
 function excuseOf(memory: StoppedGuestsMemory, downtime: Downtime, world: DetectorWorld, at: number) {
   const { guest, down, holder, culprit } = downtime;
   const { node } = guest;

@@ -64,7 +64,6 @@ export const allDetectors: readonly Detector[] = [
   unansweredDetector,
 ];
 
-/** The memory of each detector under its name. */
 type Memories = Readonly<Record<string, object>>;
 
 export function memoryOf<M extends object>(memories: Memories, { name, initialMemory }: Detector<M>): M {

@@ -8,7 +8,6 @@ export function listVmidsAndNames(guests: readonly Pick<GuestName, 'vmid' | 'nam
   return listFirstNames(guests.map(vmidAndName), limit);
 }
 
-/** {@link listVmidsAndNames} as a part of a text. */
 export const guestList = (guests: readonly GuestName[], limit?: number): CardText => [
   guestsPart(guests, listVmidsAndNames(guests, limit)),
 ];

@@ -19,7 +19,6 @@ export const nodeRows = oncePerAnswer((data): readonly NodeResource[] =>
   readableRows(NodeResource, rowsOfType(data, 'node')),
 );
 
-/** Says for each node whether its own row calls it online. */
 export function onlineStateByNode(data: unknown): Record<string, boolean> {
   return Object.fromEntries(nodeRows(data).map(({ node, status }) => [node, status === 'online']));
 }

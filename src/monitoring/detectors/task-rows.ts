@@ -16,7 +16,6 @@ export function tasksWithUpid(data: unknown) {
   return taskRows(data).filter((row): row is TaskRow & { upid: string } => row.upid !== undefined);
 }
 
-/** The lines of a log that have both a number and a text. */
 export function numberedLogLines(data: unknown) {
   return readableRows(TaskLogRow, data).filter(
     (line): line is { n: number; t: string } => line.n !== undefined && line.t !== undefined,

@@ -39,7 +39,6 @@ const systems: readonly MonitoredSystem[] = [
   webSystem,
 ];
 
-/** The memories of all detectors, by name. */
 type DetectorMemories = Readonly<Record<string, object>>;
 
 const memoryOf = (memories: DetectorMemories, system: MonitoredSystem) =>
@@ -47,7 +46,6 @@ const memoryOf = (memories: DetectorMemories, system: MonitoredSystem) =>
 
 export const systemDetectors = systems.map(detectorForSystem);
 
-/** The reports of the systems that were found in this cluster. */
 export const systemReports = (memories: DetectorMemories): SystemReport[] =>
   systems.flatMap((system) => memoryOf(memories, system)?.report ?? []).map(readStoredReport);
 

@@ -24,7 +24,6 @@ export interface SmartdMail {
   readonly model?: string;
   readonly serial?: string;
   readonly isHot: boolean;
-  /** The disk itself says that it fails. */
   readonly isFailing: boolean;
   /** smartd cannot open it any more. */
   readonly isGone: boolean;

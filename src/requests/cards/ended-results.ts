@@ -19,7 +19,6 @@ interface Parts {
 
 const MAX_REQUESTS = 500;
 
-/** Returns the name of the command that ends the result of this one, if there is one. */
 function endingCommandOf(name: string, { registry }: Parts): string | undefined {
   const command = registry.commands.get(name);
   if (!command || !('plan' in command)) return undefined;
@@ -102,7 +101,6 @@ export async function lapseOfResult(request: RequestRecord, parts: Parts): Promi
   return stored && stored.at >= (request.endedAt ?? 0) ? stored.lapse : undefined;
 }
 
-/** Says whether the card of a request still shows this button. */
 export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {
   if (!notice.startsWith(ANSWER_NOTICE_PREFIX)) return false;
   const id = notice.slice(ANSWER_NOTICE_PREFIX.length);

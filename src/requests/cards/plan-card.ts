@@ -15,9 +15,6 @@ import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { contentOfPlan, layOutPlan } from './plan-layout.ts';
 import { typedOptionLines } from './typed-options.ts';
 
-/** This file holds what all cards of a request share, whatever state it is in. */
-
-/** All that a card shows besides the stored request. */
 export interface RequestCardContext {
   readonly command: ChangeCommand | undefined;
   /** Finds the command of each guest in a request for several. */

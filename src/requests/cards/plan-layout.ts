@@ -23,7 +23,6 @@ interface Surroundings {
 /** What a plan has to say, before it is put in order. */
 export interface PlanContent extends Record<'summary' | 'lines' | 'details', readonly CardText[]> {
   readonly dangers: readonly Danger[];
-  /** One of the lines gives the requester's reason. */
   readonly hasReason: boolean;
 }
 

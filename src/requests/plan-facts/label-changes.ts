@@ -62,7 +62,6 @@ async function readLabelsAfter(
   return undefined;
 }
 
-/** Says for approvers which labels change, and which policies read them. */
 export function describeLabelChanges(aspects: readonly PolicyAspect[], judge: LabelJudge): readonly string[] {
   const lines = aspects.flatMap(({ resource, becomes }) => {
     if (resource.type !== 'Guest' || becomes?.resource.type !== 'Guest') return [];

@@ -5,7 +5,6 @@ import type { RunJournal } from '../steps/journal.ts';
 
 type Steps = Pick<Plan, 'steps'>;
 
-/** Finds the shared step that this one ends. */
 export const sharedStepEndedBy = ({ steps }: Steps, { goesWith }: PlannedStep): PlannedStep | undefined =>
   goesWith === undefined ? undefined : steps.find(({ name, shared }) => shared && name === goesWith);
 

@@ -17,7 +17,6 @@ import { performStep } from './step.ts';
 /** The rows of undo calls are numbered from here on, or behind the steps of a plan that has more. */
 const FIRST_UNDO_ROW = 1000;
 
-/** What the parts of one run share. */
 export interface RunContext {
   readonly parts: RunnerParts & { onLocksFreed(): void };
   readonly request: RequestRecord;

@@ -30,14 +30,12 @@ export interface StepWork
 export interface StepTools {
   readonly writer: ClusterWriter;
   readonly clock: Clock;
-  /** The id of the run. */
   readonly run: string;
   /** It is aborted when the bot stops, or gives the step up. */
   readonly signal: AbortSignal;
   /** Commits the row and its audit entry in one transaction. */
   write(row: StoredStep, kind: string): Promise<void>;
   onLog(line: string): void;
-  /** Says whether any step in the journal has this task. */
   hasTask?(upid: string): Promise<boolean>;
   hasLeftBackupLock?: GuestLookup['hasLeftBackupLock'];
   /** Describes what the failed step, which began at `startedAt`, has done to running guests. */

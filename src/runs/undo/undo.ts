@@ -25,7 +25,6 @@ const REVERT_INDEX = 9;
 interface Leftover {
   readonly state: 'yes' | 'no' | 'unclear';
   readonly evidence: string;
-  /** What a person can do about it. */
   readonly next?: string | undefined;
   /** It is a guest that a killed task has left locked. */
   readonly locked?: boolean;

@@ -34,7 +34,6 @@ export function containerSettingsOf(habits: SettledHabits): Readonly<Record<stri
 export const parseContainerHabits = (habits: SettledHabits) =>
   clusterSchema.shape.house.safeParse({ ct: containerSettingsOf(habits) });
 
-/** Writes a setting as a person would type it. */
 export function typedFormOf(setting: unknown): string {
   if (Array.isArray(setting)) return setting.join(', ') || 'none';
   if (typeof setting !== 'object' || setting === null) return String(setting);

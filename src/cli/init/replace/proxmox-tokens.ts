@@ -14,8 +14,6 @@ import { currentSecret } from './storage.ts';
 import { isAcceptedTrial, trialFromStatus, whyNotAccepted, whyNotNew } from './trials.ts';
 import type { Replacing, SecretKind, SecretPlace, SecretTrial } from './types.ts';
 
-/** This file replaces the API token of a cluster or of a Backup Server. */
-
 const MACHINES = { pve: 'any node', pbs: 'the Backup Server' } as const;
 
 export const proxmoxTokenKind = (product: ProxmoxProduct): SecretKind => ({

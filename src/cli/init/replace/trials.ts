@@ -9,7 +9,6 @@ export function trialFromStatus(where: string, { status, error }: { status: numb
 
 export const isAcceptedTrial = ({ state }: SecretTrial): boolean => state === 'accepted';
 
-/** Says why no server has accepted a new secret, or returns undefined if one has. */
 export function whyNotAccepted(trials: readonly SecretTrial[]): string | undefined {
   if (trials.some(isAcceptedTrial)) return undefined;
   const sentences = trials.map(({ where, state, why }) => {

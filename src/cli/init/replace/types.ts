@@ -5,7 +5,6 @@ import type { ConfigDraft, InitRun, Prompter } from '../types.ts';
  * try the old one. The config has a secret that works at every point, and the next `init` finishes what is left.
  */
 
-/** A setting that holds a secret. */
 export interface SecretPlace {
   /** The path of the config. */
   readonly file: string;

@@ -260,7 +260,6 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
   });
 }
 
-/** Applies what was learnt about a datastore to all damage in it. */
 export function changeDatastoreDamage(
   memory: FullPbsMemory,
   place: PbsDatastore,

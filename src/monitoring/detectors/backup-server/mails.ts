@@ -4,8 +4,6 @@ import { type ProxmoxNotification, valueAfterLabel } from '../notification-text.
 import type { PbsJobType, PbsRun } from './memory.ts';
 import { parsePbsSnapshotName } from './snapshots.ts';
 
-/** Reads a run from the notification that a backup server sends about it. */
-
 const JOB_TYPES: readonly PbsJobType[] = ['verify', 'prune', 'gc', 'sync', 'tape-backup'];
 
 export function readPbsRunFromMail(notification: ProxmoxNotification, server: string, at: number): PbsRun | undefined {

@@ -58,7 +58,6 @@ export interface BackupDamage {
   gone: string[];
 }
 
-/** An open alert about one job. */
 export interface PbsAlert {
   readonly incident: string;
   /** The newest run that failed. */

@@ -15,8 +15,6 @@ import {
   pbsJobKey,
 } from './memory.ts';
 
-/** Writes the news about the jobs of a backup server. */
-
 export const NEWS_KIND: Readonly<Record<PbsJobType, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
   verify: { ok: 'backup-verify-finished', failed: 'backup-verify-failed' },
   prune: { ok: 'datastore-prune-finished', failed: 'datastore-prune-failed' },

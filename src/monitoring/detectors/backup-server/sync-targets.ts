@@ -16,7 +16,6 @@ const LONGEST_PAUSE = 32 * DAY;
 
 const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
 
-/** Takes in the list of all backups of a namespace. */
 export function notePbsContent(
   { contents }: FullPbsMemory,
   place: PbsDatastore,

@@ -19,7 +19,6 @@ export interface PbsLog {
   /** A verification without errors really read these backups. The log leaves out their namespace. */
   readonly passed: readonly string[];
   readonly warning: string | undefined;
-  /** Garbage collection missed chunks of these backups. */
   readonly withMissingChunks: readonly string[];
   /** Nothing went wrong except that backups were locked by an upload or a restore. */
   readonly metOnlyBackupsInUse: boolean;

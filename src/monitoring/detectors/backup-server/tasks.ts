@@ -14,8 +14,6 @@ import {
 } from './memory.ts';
 import { snapshotNameInTaskId } from './snapshots.ts';
 
-/** Reads runs from a backup server's list of tasks. */
-
 const JOB_TYPE_BY_WORKER = new Map<string, PbsJobType>([
   ['verify', 'verify'],
   ['verificationjob', 'verify'],

@@ -29,7 +29,7 @@ export interface ArchiveMemory {
   logged?: Record<string, true>;
   /** These guests have a backup on that storage that is newer than their own, and of which nobody can tell the owner. */
   unknownOwner?: Record<string, number[]>;
-  /** This is, by storage and vmid, the time of a backup that would count but for a cluster that was never seen. */
+  /** By storage and vmid, the time of a backup that would count but for a cluster that was never seen. */
   unconfirmed?: Record<string, Record<number, number>>;
   /** The newest backup of these guests on that storage is damaged. */
   damaged?: Record<string, number[]>;

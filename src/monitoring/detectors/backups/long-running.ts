@@ -90,7 +90,6 @@ function guestInProgress({ guests }: VzdumpLog, world: DetectorWorld): GuestName
   return { vmid: guest.vmid, name: name || undefined, type: guest.type };
 }
 
-/** Ends the alert of a task that was reported as still running. */
 export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNews[] {
   if (!task.long) return [];
   const endedAt = task.end ?? at;

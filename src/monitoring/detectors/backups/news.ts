@@ -19,8 +19,6 @@ import { truncate } from '../../../core/text/untrusted.ts';
 import { guestList } from '../guest-names.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 
-/** Decides how a backup run has ended, and writes its news. */
-
 export interface BackupRunResult {
   readonly kind: NewsKind;
   readonly severity: Severity;

@@ -33,7 +33,6 @@ export interface BackupTask {
   gap?: true;
   /** The log was read to its end: to the line `TASK …`, or to the last that a killed task has. */
   whole?: true;
-  /** When its end was first seen. */
   endSeen?: number;
   /** When it was last asked for. It is shifted to make the next question come sooner or later. */
   lookedAt: number;

@@ -33,7 +33,6 @@ const OVERWRITTEN_WITHIN = 3 * MINUTE;
 /** Less than the time between two polls, so each of them asks once. */
 const ASK_EVERY = 5;
 
-/** Follows these jobs of the node from now on. */
 export function followEndangeredJobs(
   { memory, at }: HaContext,
   node: string,
@@ -81,7 +80,6 @@ export function noteHaSwitchesOfOutage({ memory }: HaContext, node: string): voi
   }
 }
 
-/** Returns the copies that the node's present outage has left on it. */
 export function copiesOfPresentOutage(context: HaContext, name: string): EndangeredCopy[] {
   const present = followedCopies(context.memory).filter(({ node, job }) => node === name && job.backAt === undefined);
   for (const followed of present) noteFateOfCopy(context, followed);

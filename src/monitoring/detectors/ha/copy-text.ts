@@ -133,7 +133,6 @@ export const disableReplicationOffer = (job: string): CommandOffer => ({
 
 const asText = ({ command, options }: CommandOffer): CardText => commandText(command, options);
 
-/** Says how to keep the copies that are at risk, if any is. */
 export function adviceToKeepCopies(copies: Copies): Advice | undefined {
   const away = copies.find(forbidsRejoin);
   const [keep] = keepOffers(away ? copies : copies.filter(({ isGivenUp }) => !isGivenUp));

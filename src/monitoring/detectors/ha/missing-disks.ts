@@ -98,7 +98,6 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
   return hasLocalDisks && !hasCopy;
 }
 
-/** Writes the line that says where the data of the guest is. */
 export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
   const { on, only, from, copies } = missing;
   const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has no disks';

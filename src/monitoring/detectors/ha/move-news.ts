@@ -6,8 +6,6 @@ import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
 import { describeWhereDisksAre } from './missing-disks.ts';
 import { startErrorLines } from './start-error.ts';
 
-/** Reports that HA has moved a guest to another node. */
-
 const LOSSLESS_MOVE = 'clean shutdown and final replication run (container) / live migration (VM)';
 const UNEXPLAINED_MOVE = 'The move was not seen, and no task explains it. If it was a failover, changes may be lost.';
 

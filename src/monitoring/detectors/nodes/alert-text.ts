@@ -17,8 +17,6 @@ import { adviceToKeepCopies } from '../ha/copy-text.ts';
 import { type HaContext, isRequestedToRun, type NodeMemory, type NodeOutageMemory } from '../ha/memory.ts';
 import { haOutlookLines } from './ha-outlook.ts';
 
-/** Writes the text of the alert about a node that is away. */
-
 export function nodeOutageWording(
   context: HaContext,
   name: string,
@@ -84,7 +82,6 @@ function unreachableTitle(
   }
 }
 
-/** Says what becomes of the guests of an unreachable node. */
 function guestLines(context: HaContext, name: string, outage: NodeOutageMemory, state: string): CardText[] {
   const { confirmed, guests, stillDown, fencedAt, up } = outage;
   const lines: CardText[] = [];

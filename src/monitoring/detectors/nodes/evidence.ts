@@ -15,7 +15,6 @@ const MAX_POLL_GAP = 25;
 /** A node that the others miss is asked itself every 20 s, so its answer counts for this long. */
 const ANSWER_VALID_FOR = MINUTE;
 
-/** Returns the memory of a node, and makes it if there is none. */
 export function ensureNodeMemory(memory: HaMemory, name: string): NodeMemory {
   memory.nodes[name] ??= {};
   return memory.nodes[name];

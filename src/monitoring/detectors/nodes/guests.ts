@@ -2,8 +2,6 @@ import type { GuestName } from '../../../core/alerts/news.ts';
 import { estimateDataLoss } from '../ha/failover.ts';
 import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
 
-/** Follows what becomes of the guests of a node that is away. */
-
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
 function guestsExpectedOn({ memory, world }: HaContext, nodeName: string): GuestName[] {
   const guests: GuestName[] = [];

@@ -12,8 +12,6 @@ import { sidOfVmid } from '../ha/memory.ts';
 import { haViewOf } from '../ha/view.ts';
 import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
 
-/** Says what HA is going to do with the guests of an unreachable node. */
-
 /** Many nodes may be away at once, and they share one view for each answer. */
 const viewOf = cachePerObject(({ memory }: HaContext) => haViewOf(memory));
 const jobsByGuest = cachePerObject(({ memory }: HaContext) =>

@@ -5,8 +5,6 @@ import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { oncePerAnswer, readableRows } from '../read-answers.ts';
 import type { RunProgress } from './progress.ts';
 
-/** Reads the rows of replication jobs, and says what is remembered of each. */
-
 /** Reads the answer of `/cluster/replication`. Its id alone is enough for a job to count as existing. */
 export const configuredReplicationJobs = oncePerAnswer((data) => readableRows(ReplicationJobRow, data));
 
@@ -48,7 +46,6 @@ export interface ReplicationJobMemory {
   row: PolledReplicationJob;
   /** When it was first seen on its current source. */
   since: number;
-  /** When it was last seen. */
   seenAt?: number;
   /** How its replica was judged then. A job that is disabled or being removed promises nothing. */
   verdict?: Verdict;
@@ -68,7 +65,6 @@ export interface ReplicationJobMemory {
   folded?: true;
   /** Its failure is not serious yet, and was noted for the daily report. */
   noted?: true;
-  /** The reason that was noted. */
   notedCause?: string;
   removing?: true;
   /** How many lists of all jobs in a row lacked it. */

@@ -38,7 +38,6 @@ import { judgeReplica, type ReplicaJudgement, type ReplicaScene } from './verdic
  * days, so it gives times, and no age or count.
  */
 
-/** Returns the fields that all news about a job have. */
 export function replicationNewsFields(row: PolledReplicationJob, at: number, world: DetectorWorld) {
   const guest = guestOfReplicationJob(row, world);
   return { incident: replicationIncident(row.id), jobId: row.id, from: row.source, to: row.target, at, guest };

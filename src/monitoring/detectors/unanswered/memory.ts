@@ -12,7 +12,6 @@ export interface UnansweredMemory {
   readonly waits: Record<string, AnswerWait>;
   /** The ids of the questions that were ever answered. */
   readonly answered: Record<string, 1>;
-  /** The open alerts, by key. */
   readonly alerts: Record<string, UnansweredAlert>;
   /** When a node with quorum last gave the cluster's status. */
   statusAt?: number;

@@ -7,8 +7,6 @@ import { agePart, guestPart, nodePart, quoted } from '../../../core/text/parts.t
 import { guestList } from '../guest-names.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
 
-/** Writes the alert about questions without an answer. */
-
 type Questions = UnansweredAlert['questions'];
 
 const MAX_TOPICS_IN_TITLE = 2;

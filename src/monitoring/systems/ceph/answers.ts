@@ -74,7 +74,6 @@ export interface CephTreeDisk {
   readonly used?: number;
   /** The version of Ceph that it runs. */
   readonly runs?: string;
-  /** The version of Ceph that is installed on its host. */
   readonly installed?: string;
 }
 

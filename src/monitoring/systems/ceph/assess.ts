@@ -6,8 +6,6 @@ import { cephAdvice, cephLines, cephRecoveryLines, describeCephData, isCephDataS
 import type { CephAlertHistory } from './state.ts';
 import { type CephSnapshot, type CephTrouble, cephTroubles } from './troubles.ts';
 
-/** Builds the report on one Ceph. */
-
 /** Why the newest call brought no status, and the trouble that this is. */
 export interface UnansweredCeph {
   readonly why: string;

@@ -1,4 +1,3 @@
-/** Which Ceph a card is about. */
 export interface CephIdentity {
   /** The key of its warnings, which is also the first part of its other keys. */
   readonly key: string;

@@ -11,7 +11,6 @@ import { type CephAlertHistory, type LastCephStatus, nextCephStatus } from './st
 export interface CephMemory {
   /** The last status that could be read, with the endpoint and node that gave it. */
   good?: LastCephStatus & { endpoint: string; node: string };
-  /** The history of its alerts. */
   course?: CephAlertHistory;
   /** The calls that have failed since that status, by endpoint. */
   failed: Record<string, CephCallFailure>;

@@ -7,7 +7,6 @@ import type { WaitsByPart } from './waits.ts';
 
 /** Describes what is kept of one Ceph from status to status, whoever runs it. */
 
-/** The last status that could be read. */
 export interface LastCephStatus {
   at: number;
   status: CephStatusSummary;

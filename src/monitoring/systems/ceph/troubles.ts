@@ -82,7 +82,6 @@ export function cephTroubles(
   return [...grave, ...warnings, ...forgottenFlagTroubles(snapshot)];
 }
 
-/** The findings of each of the two alerts for warnings. */
 function warningFindingsByKey(
   { place, good, tree }: CephSnapshot,
   history: CephAlertHistory,

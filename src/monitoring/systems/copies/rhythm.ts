@@ -7,7 +7,6 @@ import type { ReportedDataset, SnapshotStamp } from './answer.ts';
 /** For this long nothing new need come: 3 h where it comes hourly, and 37 h 30 min where it comes daily. */
 export const allowedRenewalGap = (every: number): number => 1.5 * every + 90 * MINUTE;
 
-/** The schedule by which a program makes snapshots of one disk. */
 export interface SnapshotSchedule {
   readonly series: string;
   readonly every: number;
@@ -67,7 +66,6 @@ export function detectSnapshotSchedule(
 export const renewalPauseOf = (from: number, to: number, every: number): PastAbsence | undefined =>
   to - from > allowedRenewalGap(every) ? { from, to } : undefined;
 
-/** So many gaps between the renewals of a copy are remembered. */
 export const RENEWAL_GAPS_KEPT = 6;
 
 /**

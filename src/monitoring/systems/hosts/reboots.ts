@@ -50,7 +50,6 @@ export interface NodeReboot {
   readonly leftAt: number;
   /** When the node was first seen after it. */
   readonly backAt: number;
-  /** When the node was last seen. */
   seenAt: number;
   /** The guests that were not seen running since. One that ran and stopped is no matter of the reboot. */
   waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];

@@ -17,7 +17,6 @@ import type { SystemAssessment, SystemContext } from '../system.ts';
 export interface NodeVersionsMemory {
   readonly versions: ReadingsByNode<z.output<typeof aptVersionsAnswer>>;
   readonly pins: ReadingsByNode<z.output<typeof kernelPinAnswer>>;
-  /** Since when the nodes run different versions. */
   unequalSince?: number;
 }
 

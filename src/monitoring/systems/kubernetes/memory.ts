@@ -12,7 +12,6 @@ import { type LastReading, nextReading } from '../readings.ts';
 
 /** Kubernetes fixes much by itself, and its own alert rules wait as long. */
 export const KUBERNETES_HEALING_TIME = 15 * MINUTE;
-/** How long any pod may take to start. */
 export const POD_START_TIME = 5 * MINUTE;
 
 export type KubernetesMemory = { [T in KubernetesTopic]?: LastReading<KubernetesFacts[T]> } & {

@@ -18,7 +18,6 @@ import {
 type Member = NetworkFact<'addresses'> & { readonly node: string };
 type Path = NetworkFact<'pings'> & { readonly node: string; readonly at: number; readonly to: string };
 
-/** One node sends at most so many pings. */
 const MAX_PINGS = 20;
 
 const keyOf = (network: string) => `network/frames/${network}`;

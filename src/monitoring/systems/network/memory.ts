@@ -80,7 +80,6 @@ export type NetworkMemory = { readonly [Q in NetworkQuestion]: ReadingsByNode<Ne
   siteCut: boolean;
 };
 
-/** What one part of the network adds to the report. */
 export interface NetworkFindings {
   /** Whether the trouble of that key was one of this part, and all that it was `about` is seen to work. */
   proves?(key: string, about: readonly string[]): boolean;

@@ -15,8 +15,6 @@ import {
   ZFS_POOL_PATH,
 } from './status.ts';
 
-/** Keeps what is known of each node's pools. */
-
 export interface MonitoredPool {
   readonly name: string;
   health: string;

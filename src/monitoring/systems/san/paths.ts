@@ -12,7 +12,6 @@ import type { NotifiedVolume } from './notified.ts';
  * all.
  */
 
-/** How long a switch may take to reboot. */
 export const SWITCH_REBOOT_TIME = 5 * MINUTE;
 
 /** `brief` is what `system list` shows for it. */

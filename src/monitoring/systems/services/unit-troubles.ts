@@ -6,8 +6,6 @@ import { containerNameOf } from './configured.ts';
 import { isUnitFault, type MonitoredUnit, RESTART_LOOP, type UnitFault } from './unit-state.ts';
 import { type ContainerUnitsMemory, containerUnitKey } from './units.ts';
 
-/** Words the alert of a service that the config names. */
-
 interface FaultWords {
   /** The state, for the title and the table. */
   readonly is: string;

@@ -40,7 +40,6 @@ interface EarlierAlarm {
   readonly hasSlowed?: boolean;
 }
 
-/** Returns the alarm of a gauge that is known to have one. */
 export function requireAlarm({ alarm }: SpaceGauge): SpaceAlarm {
   if (!alarm) throw new Error('a gauge that counts as full has no alarm');
   return alarm;

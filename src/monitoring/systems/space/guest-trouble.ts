@@ -21,8 +21,6 @@ import {
   usageCurves,
 } from './words.ts';
 
-/** Words the card of a guest's disk that fills. */
-
 export interface MeasuredGuestDisk {
   readonly key: string;
   /** Its key among the disks of its guest. */

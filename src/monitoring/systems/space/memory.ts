@@ -3,8 +3,6 @@ import type { ReadingsByNode } from '../readings.ts';
 import type { SpaceGauge } from './gauge.ts';
 import type { SpaceHolders } from './holders.ts';
 
-/** Describes what is kept of everything that can fill up. */
-
 export interface StorageGauge extends SpaceGauge {
   readonly storage: string;
   /** A shared storage has none. */

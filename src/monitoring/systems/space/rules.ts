@@ -2,8 +2,6 @@ import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { settingByTag } from '../../detectors/settings-by-tag.ts';
 import { DISK_FILL_STEPS, type FillRule, STORAGE_FILL_STEPS } from './gauge.ts';
 
-/** Says when each kind of thing counts as full. */
-
 const USUAL_TRENDS = ['fast', 'hours', 'days'] as const;
 /** A storage for backups grows for hours every night. */
 const BACKUP_TRENDS = ['night', 'days'] as const;

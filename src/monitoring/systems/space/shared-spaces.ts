@@ -39,7 +39,6 @@ export const haveSameFreeSpace = (a: FillLevel, b: FillLevel): boolean =>
 /** What the installer of Proxmox calls them. */
 const INSTALLER_NAMES = { pool: 'rpool', zfs: 'local-zfs', folder: 'local' };
 
-/** Groups the members of one node by the space that they share. */
 export function groupBySharedSpace(members: readonly SpaceMember[], poolOf: SpaceMemory['poolOf']): SharedSpace[] {
   const pools = members.filter(({ is }) => is === 'pool');
   const poolNamed = (poolName: string | undefined) => pools.find(({ name }) => name === poolName);

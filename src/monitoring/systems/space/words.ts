@@ -4,8 +4,6 @@ import { countOf, formatAge, formatBytes } from '../../../core/text/format.ts';
 import { isCompletelyFull, type SpaceAlarm, type SpaceGauge } from './gauge.ts';
 import { type FillForecast, type FillLevel, fillFraction, freeBytesOf, samplesUpToNow } from './history.ts';
 
-/** Holds what every card about space says in the same way. */
-
 /** It is rounded down, so that 100 % means full. */
 export const fillPercentText = (level: FillLevel): string => `${Math.floor(100 * fillFraction(level) + 1e-9)} %`;
 

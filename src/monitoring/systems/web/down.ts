@@ -15,7 +15,6 @@ export interface WebFinding {
 
 export const PROXY_NETWORK_KEY = 'web/upstreams';
 
-/** One or more sites that fail. */
 type DownSites = readonly [SiteStatus, ...SiteStatus[]];
 
 const isUnreachable = ({ site }: SiteStatus): boolean => site.upstream?.reach === 'unreachable';

@@ -19,7 +19,6 @@ export type DowntimeExcuse =
   | { readonly sort: 'busy'; readonly state: string }
   | { readonly sort: 'node'; readonly state: string; readonly node: string };
 
-/** How long a site must fail. */
 const FAILING_FOR = 2 * MINUTE;
 /** How long a guest may take to start its services. */
 const GUEST_START_TIME = 5 * MINUTE;

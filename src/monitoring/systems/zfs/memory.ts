@@ -47,7 +47,6 @@ export interface PostedPoolAlert {
   readonly wasDegraded?: boolean;
 }
 
-/** The memory with every field present. */
 export type FullZfsMemory = Required<ZfsMemory>;
 
 /** How earlier versions kept the pools whose alert is open. */

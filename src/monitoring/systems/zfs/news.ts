@@ -92,7 +92,6 @@ function endNews(incident: string, key: string, text: string): DetectedNews {
   return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, ...worded(text), facts: { pool: name } };
 }
 
-/** Ends the alerts of a pool without proof that it is healthy. */
 export function endPoolAlertsUnseen(memory: FullZfsMemory, key: string, why: string): DetectedNews[] {
   const { node, name } = splitPoolKey(key);
   const open: string[] = [];
