@@ -3,6 +3,9 @@ import { readFileSync } from 'node:fs';
 
 const MODULE_IMPORT = /^use (Bascule(?:::\w+)+)/gm;
 
+let program: string | undefined;
+let programSha256: string | undefined;
+
 /**
  * A line `#include NAME` is replaced by that file of `scripts/`. Those are the programs that run inside the sandbox
  * and the guests.
@@ -41,14 +44,17 @@ ${source}}
  * version of Bascule always gives the same bytes.
  */
 export function nodeProgram(): string {
+  if (program) return program;
   const main = readSource('bascule-node.pl');
   const firstImport = main.search(MODULE_IMPORT);
-  return main.slice(0, firstImport) + embeddedModules(main) + main.slice(firstImport);
+  program = main.slice(0, firstImport) + embeddedModules(main) + main.slice(firstImport);
+  return program;
 }
 
 /** Returns lower-case hex, as `sha256sum` prints it and `hello` answers it. */
 export function nodeProgramSha256(): string {
-  return createHash('sha256').update(nodeProgram()).digest('hex');
+  programSha256 ??= createHash('sha256').update(nodeProgram()).digest('hex');
+  return programSha256;
 }
 
 /** Lists every verb that the program knows, sorted. The README describes each. */
