@@ -1,22 +1,11 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { commands } from '../../handlers/index.ts';
 import { BUILT_IN_ACTIONS, type PolicyAction } from '../../policies/index.ts';
-import type { Command } from '../../src/core/commands/command.ts';
 import type { PolicyQuestion, PolicyResource } from '../../src/core/people/policy.ts';
-import { judge, request, robotoff, someActions, tuesday } from '../support/fakes/policy-questions.ts';
+import { judge, request, robotoff, tuesday } from '../support/fakes/policy-questions.ts';
 
-const registry = new URL('../../handlers/index.ts', import.meta.url);
-if (!existsSync(registry))
-  console.log('no handlers/index.ts: the policies are held against a few made-up commands only');
-
-/** Every action of every command, or of a few made-up ones. */
-async function everyAction(): Promise<readonly PolicyAction[]> {
-  if (!existsSync(registry)) return someActions;
-  const { commands } = (await import(registry.href)) as { commands: readonly Command[] };
-  return commands.map(({ action, risk }) => ({ action, risk }));
-}
-
-const actions = await everyAction();
+/** Several commands may share an action. */
+const actions = [...new Map(commands.map(({ action, risk }) => [`${action} ${risk}`, { action, risk }])).values()];
 const changes = actions.filter(({ risk }) => risk === 'routine' || risk === 'disruptive' || risk === 'destructive');
 const presets = ['team', 'strict', 'solo'] as const;
 const resources: readonly PolicyResource[] = [

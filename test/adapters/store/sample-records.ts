@@ -85,14 +85,17 @@ export let ground: Ground;
 export let store: SqlStore;
 export const lost: string[] = [];
 
-/** SQLite, and PostgreSQL where there is one; each test begins with an empty store, which leads. `another` makes one more. */
+/**
+ * SQLite in `npm test`, and PostgreSQL in the slow tests. Each test begins with an empty store, which leads. `another`
+ * makes one more.
+ */
 export function onEachEngine(
   postgres: Awaited<ReturnType<typeof startPostgres>>,
   tests: (another: () => Promise<Ground>) => void,
 ): void {
   const grounds = groundsOn(postgres);
   describe.each(Object.keys(grounds))('the store on %s', (name) => {
-    describe.skipIf(name === 'PostgreSQL' && !postgres)('', () => {
+    describe.skipIf(name !== (postgres ? 'PostgreSQL' : 'SQLite'))('', () => {
       beforeEach(async () => {
         ground = await grounds[name]!();
         store = await ground.open();
