@@ -197,9 +197,11 @@ test('hostile requests get an answer each, never reach a shell, and leave nothin
   for (const { argv } of node.calls()) expect(argv.join('\n')).not.toContain('bascule-was-here');
 });
 
-test('the program is the same bytes each time, and perl takes it in taint mode without a word', () => {
+test('the program is the same bytes each time, and perl takes it in taint mode without a word', async () => {
   const file = join(node.folder, 'bascule-node');
-  expect(nodeProgram()).toBe(nodeProgram());
+  // Each copy of the module assembles the program once.
+  const again = await import(new URL('../../../adapters/ssh/agent/program.ts?again', import.meta.url).href);
+  expect(again.nodeProgram()).toBe(nodeProgram());
   expect(nodeProgram()).toMatch(/^#!\/usr\/bin\/perl -T\n/);
   const checked = execFileSync('/bin/sh', ['-c', 'perl -wTc "$0" 2>&1', file]);
   expect(String(checked).trim()).toBe(`${file} syntax OK`);
