@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
+import { APPROVAL_NEEDED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { ownRemovalRefusal } from '../../src/requests/own-removal.ts';
 import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
@@ -62,7 +63,7 @@ test('an operator alone does not end the access of the admin, who can end her ow
   await grant('alice', 103);
   const { card } = await asks('oscar', 'ssh revoke @alice 103');
   expect(card).toContain('Nobody may approve this');
-  expect(card).not.toMatch(/\[(Approve|Run it|Confirm)/);
+  expect(card).not.toMatch(new RegExp(`\\[(Approve|${RUN_IT}|Confirm)`));
   await world.oscar.cancels();
   await world.becomes('withdrawn');
   await world.alice.runsIt((await asks('alice', 'ssh revoke @alice 103')).id);
@@ -101,8 +102,8 @@ test('a site policy that asks for an approval still gets none from the admin her
   await withPolicy({ preset: 'team', directory: site({ 'site.cedar': rule }) });
   await grant('oscar', 103);
   const { card } = await asks('alice', 'ssh revoke @oscar 103');
-  expect(card).toContain('Approval needed');
-  expect(card).not.toMatch(/\[(Approve|Run it|Confirm)/);
+  expect(card).toContain(APPROVAL_NEEDED);
+  expect(card).not.toMatch(new RegExp(`\\[(Approve|${RUN_IT}|Confirm)`));
 });
 
 test.each([

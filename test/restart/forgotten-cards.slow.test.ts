@@ -1,5 +1,6 @@
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { setTimeAsTyped } from '../../src/core/plans/set-time.ts';
+import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../src/core/text/common-words.ts';
 import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
 import { copyStoreOf } from '../support/fakes/store-copy.ts';
@@ -80,7 +81,7 @@ async function ask(place: Place, command: string, options: Record<string, string
   place.uses(command, options);
   const isNew = async () => (await world.store.requests({})).find(({ id }) => !earlier.includes(id));
   const { id } = await world.slack.waitFor(isNew);
-  await shows(place, id, /Approval needed/);
+  await shows(place, id, new RegExp(APPROVAL_NEEDED));
   return id;
 }
 
@@ -91,7 +92,9 @@ async function approve(place: Place, id: string, title = /Approved for/): Promis
 
 async function expectClosed(place: Place, id: string, title: RegExp): Promise<void> {
   await shows(place, id, title);
-  expect(cardsOf(place, id)[0]?.text).not.toMatch(/\[(Approve|Cancel request|Stop)|starts by itself unless/);
+  expect(cardsOf(place, id)[0]?.text).not.toMatch(
+    new RegExp(`\\[(Approve|${CANCEL_REQUEST}|Stop)|starts by itself unless`),
+  );
   const notified = () => cardsOf(place, id).map(({ mentionsOscar }) => mentionsOscar);
   await expect.poll(notified).toEqual([false, true]);
 }
@@ -120,7 +123,7 @@ async function forgetRequestsInEveryState(place: Place): Promise<void> {
   await expectClosed(place, running, /Closed, result unknown: shut ?down CT 120/);
   await shows(place, denied, /DENIED/);
   await world.settled();
-  expect(world.nina.sees().join(), 'the copies on Slack').not.toMatch(/\[(Approve|Cancel request)/);
+  expect(world.nina.sees().join(), 'the copies on Slack').not.toMatch(new RegExp(`\\[(Approve|${CANCEL_REQUEST})`));
 
   const shown = place.messages();
   await world.restart();
