@@ -45,14 +45,15 @@ export const approvalList = defineCommand({
     const waiting = requests.filter((request) => request.state === 'waiting').length;
     const atLeast = latest.isCut || latest.length === limit ? 'At least ' : '';
     const ofThem = waiting === requests.length ? '' : `, ${waiting}`;
-    let footer = `${root}approval show ${first.id} shows the plan${waiting > 0 ? '; to approve it, use the buttons on its card' : ''}`;
-    if (requests.length > end) footer += `. The list goes on: ${root}approval list state:${state} page:${page + 1}`;
+    let hint = cardText`${asCode(`${root}approval show ${first.id}`)} shows the plan${waiting > 0 ? '; to approve it, use the buttons on its card' : ''}`;
+    if (requests.length > end)
+      hint = cardText`${hint}. The list goes on: ${asCode(`${root}approval list state:${state} page:${page + 1}`)}`;
     const lines = shown.map((one) => requestLine(one, names.get(one.requester) ?? one.requester, clock.now(), zone));
     return {
       title: `${atLeast}${countOf(requests.length, 'request')}${ofThem} waiting for approval${page > 1 ? `, page ${page}` : ''}`,
       tone: toneOf(requests),
       lines: [...lines, ...older],
-      footer,
+      hints: [hint],
     };
   },
 });

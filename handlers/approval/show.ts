@@ -60,7 +60,7 @@ export const approvalShow = defineCommand({
       tone: toneOf(found.state),
       lines: more,
       code: parts.slice(shown - 1, shown),
-      footer: `${root}run show ${found.id} · ${root}audit show ${found.id}`,
+      hints: [asCode(`${root}run show ${found.id}`), asCode(`${root}audit show ${found.id}`)],
       private: true,
     };
     if (shown > 1) return card;

@@ -141,8 +141,9 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
       lines,
       private: true,
     };
-  let footer = `${root}audit show ${shortId(newest)} shows the newest request in full`;
-  if (found.length > PAGE_SIZE) footer = `Older ones: ${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`;
+  let hint = cardText`${asCode(`${root}audit show ${shortId(newest)}`)} shows the newest request in full`;
+  if (found.length > PAGE_SIZE)
+    hint = cardText`Older ones: ${asCode(`${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`)}`;
   const pageNumber = page > 1 ? `, page ${page}` : '';
   return {
     title: `${hasOlder ? 'At least ' : ''}${countOf(shown.length, 'request')} in the audit, newest first${pageNumber}`,
@@ -159,7 +160,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
         }),
       ),
     },
-    footer,
+    hints: [hint],
     private: true,
   };
 }

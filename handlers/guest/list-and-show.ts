@@ -21,6 +21,7 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/systems/zfs-copies.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import {
   countOf,
   formatAge,
@@ -84,7 +85,7 @@ export async function listGuests(
       rows,
       problems,
     },
-    footer: `${root}${GUEST_NOUN[first.type]} show ${first.vmid} for more`,
+    hints: [cardText`${asCode(`${root}${GUEST_NOUN[first.type]} show ${first.vmid}`)} for more`],
   };
 }
 

@@ -1,6 +1,6 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
 import { readVisibleZfsCopies } from './status/zfs-copies.ts';
 
@@ -19,9 +19,9 @@ export const replicationMissing = defineCommand({
     const hasZfsCopies = Object.values(zfsCopies?.guests ?? {}).some(({ disks }) =>
       disks.some(({ copies }) => copies.length > 0),
     );
-    const footer = `Copies by syncoid or zfs send count too: ${root}system show copies`;
+    const hints = [cardText`Copies by syncoid or zfs send count too: ${asCode(`${root}system show copies`)}`];
     if (missing.length === 0 && hasZfsCopies)
-      return { title: `Every guest has current data on another machine: cluster ${reader.name}`, tone: 'good', footer };
+      return { title: `Every guest has current data on another machine: cluster ${reader.name}`, tone: 'good', hints };
     if (missing.length === 0)
       return { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
     const lines: CardText[] = [
@@ -46,7 +46,10 @@ export const replicationMissing = defineCommand({
           isHa ? 'HA' : '',
         ]),
       },
-      footer: hasZfsCopies ? footer : 'A machine outside the cluster counts if shell.copyHosts of the config names it',
+      hints: hasZfsCopies ? hints : undefined,
+      footer: hasZfsCopies
+        ? undefined
+        : 'A machine outside the cluster counts if shell.copyHosts of the config names it',
     };
   },
 });

@@ -3,6 +3,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { splitLeftovers } from '../../src/core/plans/leftover-lines.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import { isClosedAsUnknown, type RunRecord } from '../../src/core/plans/request.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { requestFacts, requestStateText, stepRows } from '../cards/requests.ts';
 import { requestIdOption } from '../options/index.ts';
@@ -37,7 +38,7 @@ export const runShow = defineCommand({
     if (run.steps.length > 0)
       card = { ...card, table: { columns: ['Step', 'State', 'Took', 'Message'], rows: stepRows(run) } };
     if (code.length > 0) card = { ...card, code };
-    return { ...card, footer: `${root}audit show ${found.id} shows all records of it` };
+    return { ...card, hints: [cardText`${asCode(`${root}audit show ${found.id}`)} shows all records of it`] };
   },
 });
 

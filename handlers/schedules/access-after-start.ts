@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { DAY, HOUR, MINUTE, toSeconds } from '../../src/core/basics/time-units.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -191,7 +192,7 @@ async function report(
       card: {
         title: `Resolved: SSH access is as granted, ${label}`,
         tone: 'good',
-        footer: `{root}ssh who vmid:${vmid} also shows keys that were added by hand`,
+        hints: [cardText`${asCode(`{root}ssh who vmid:${vmid}`)} also shows keys that were added by hand`],
       },
     });
   return { isSettled: uptime >= 2 * SAME_START };
@@ -203,22 +204,25 @@ async function describeFindings(
   context: ScheduleContext,
 ): Promise<Omit<Notice, 'key'>> {
   const people = await context.people();
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   for (const [kind, meaning] of Object.entries(MEANINGS)) {
     const ids = findings.filter((found) => found.kind === kind).map(({ grant, holder }) => grant?.person ?? holder);
     const names = [...new Set(ids)].map((id) => people.find((person) => person.id === id)?.name ?? id);
     if (names.length > 0) lines.push(`${meaning}: ${names.join(', ')}.`);
   }
   const offers = (await offersToMend(findings, context)).slice(0, MAX_BUTTONS);
-  const who = `{root}ssh who vmid:${guest.vmid}`;
+  const who = asCode(`{root}ssh who vmid:${guest.vmid}`);
   lines.push('This was found after its start. A rollback, restore or failover brings back the keys of that time.');
   lines.push(...(await perhapsRevokedLines(findings, context)));
-  lines.push(offers.length > 0 ? 'Next: fix it with the buttons.' : `Next: ${who}`);
+  lines.push(offers.length > 0 ? 'Next: fix it with the buttons.' : cardText`Next: ${who}`);
   const letsMoreIn = findings.some(({ kind }) => kind === 'unknown' || kind === 'wrong');
   const details = findings.slice(0, MAX_LINES).map(({ says }) => says);
   const title = `SSH access NOT as granted: ${guestLabel(guest)}`;
-  const footer = `${context.cluster} · ${who} shows all access`;
-  return { card: { title, tone: letsMoreIn ? 'bad' : 'warning', lines, details, footer }, offers };
+  const hints = [cardText`${who} shows all access`];
+  return {
+    card: { title, tone: letsMoreIn ? 'bad' : 'warning', lines, details, footer: context.cluster, hints },
+    offers,
+  };
 }
 
 const MEANINGS = {

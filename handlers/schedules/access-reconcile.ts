@@ -7,6 +7,7 @@ import type { JumpKey } from '../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { type Grant, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { readAccountsAndHomes, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
 import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
@@ -292,8 +293,8 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
   }
   lines.push(...(await perhapsRevokedLines(news, context)));
   const vmidOption = container === undefined ? '' : ` vmid:${container}`;
-  let footer = `${root}ssh who${vmidOption} shows all access to a guest`;
-  if (known > 0) footer = `${countOf(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
+  let hint = cardText`${asCode(`${root}ssh who${vmidOption}`)} shows all access to a guest`;
+  if (known > 0) hint = cardText`${countOf(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${hint}`;
   const headline = alarming ? 'SSH access NOT as granted' : 'SSH access check';
   await context.postNotice({
     key: `access-reconcile/${formatStamp(now)}`,
@@ -301,7 +302,7 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
       title: `${headline}: ${countOf(news.length, 'new finding')} on cluster ${cluster}`,
       tone: alarming ? 'bad' : 'warning',
       lines,
-      footer,
+      hints: [hint],
     },
     offers: (await offersToMend(news, context)).slice(0, MAX_BUTTONS),
   });

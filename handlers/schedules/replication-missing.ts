@@ -4,7 +4,7 @@ import type { CardText, CommandOffer } from '../../src/core/chat/card.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findZfsCopyReport } from '../../src/core/systems/zfs-copies.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import {
   findGuestsWithoutCopy,
   type GuestWithoutCopy,
@@ -153,7 +153,7 @@ async function postList(
         ...unknownCopiesLines(listed, findZfsCopyReport(context.systems)),
         ...lines,
       ],
-      footer: `All: ${root}replication missing`,
+      hints: [cardText`All: ${asCode(`${root}replication missing`)}`],
     },
     offers: addable.slice(0, MAX_BUTTONS).map(offerFor),
     inShort: {

@@ -6,6 +6,7 @@ import { defineSchedule, type ScheduleContext } from '../../src/core/commands/sc
 import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDate, formatDateAndTime } from '../../src/core/text/format.ts';
 import {
   findSnapshotWork,
@@ -127,15 +128,15 @@ async function postLastingProblems(
   const lines = skipped.filter(({ lasting }) => lasting).map(({ says }) => says);
   if (lines.length === 0) return;
   const digest = createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 12);
-  let footer = `${root}snapshot list shows what a guest has`;
-  if (lines.length > MAX_LINES) footer = `and ${lines.length - MAX_LINES} more; ${footer}`;
+  let hint = cardText`${asCode(`${root}snapshot list`)} shows what a guest has`;
+  if (lines.length > MAX_LINES) hint = cardText`and ${lines.length - MAX_LINES} more; ${hint}`;
   await postNotice({
     key: `snapshots/left/${digest}`,
     card: {
       title: `Scheduled snapshots NOT possible for ${countOf(lines.length, 'guest')}: cluster ${cluster}`,
       tone: 'warning',
       lines: lines.slice(0, MAX_LINES),
-      footer,
+      hints: [hint],
     },
   });
 }

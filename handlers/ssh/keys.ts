@@ -51,7 +51,8 @@ export const sshKeys = defineCommand({
       tone: found.keys.length === 0 || !found.fresh ? 'warning' : 'plain',
       lines: found.stale ? [found.stale] : [],
       code: keys.length > 0 ? [keys.join('\n')] : undefined,
-      footer: `GitHub ${formatIsoDateTimeWithZone(found.at, zone)} · ${root}whoami`,
+      footer: `GitHub ${formatIsoDateTimeWithZone(found.at, zone)}`,
+      hints: [asCode(`${root}whoami`)],
       private: true,
     };
   },

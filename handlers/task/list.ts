@@ -85,13 +85,14 @@ export const taskList = defineCommand({
     const problems = shown.flatMap((task, index) => (taskWentWrong(task) ? [index] : []));
     let tone: Tone = 'plain';
     if (failed.length > 0 || gaps.length > 0) tone = 'warning';
+    const hint = cardText`For the log of a task, take its id from Details: ${asCode(`${root}task show ID`)}`;
     return {
       title: `${countTasks(tasks.length, failed.length, filter, gaps)} since ${when(filter.since)}: cluster ${reader.name}`,
       tone,
       lines,
       table: rows.length > 0 ? { ...COLUMNS, rows, problems } : undefined,
       offers: [...showOffers([...failed, ...shown], when), ...olderOffers(wanted, filter, tasks, zone)],
-      footer: rows.length > 0 ? `For the log of a task, take its id from Details: ${root}task show ID` : undefined,
+      hints: rows.length > 0 ? [hint] : undefined,
     };
   },
 });

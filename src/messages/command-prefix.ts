@@ -5,7 +5,6 @@ import type { CardReaders } from '../core/store/store.ts';
 import { cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
 import { withTableDetails } from '../core/text/table.ts';
-import { readDecisionFooter } from './decision-footer.ts';
 import type { FoldDetails } from './details.ts';
 import type { FindLink } from './links.ts';
 import { type FindCommand, markCommands } from './stored-commands.ts';
@@ -84,14 +83,11 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   if (progress) sent.progress = { ...progress, says: write(progress.says) };
   if (card.threadName) sent.threadName = fill(card.threadName);
   if (wholePlan) sent.wholePlan = { ...wholePlan, command: spell(nameOptions(wholePlan.command)) };
-
-  const notes = footer ? footer.split(SEPARATOR) : [];
-  // A start reads the footer of a decision back, and people choose the names in it themselves.
-  const withCode = footer && readDecisionFooter(footer) ? [] : notes.filter((note) => mark(note) !== note);
-  const tips = findCommand ? [...withCode, ...hints] : [];
-  const foot = [...notes, ...hints].filter((text) => !tips.includes(text)).map(cardTextAsString);
-  if (footer || foot.length > 0) sent.footer = write(foot.join(SEPARATOR)) || undefined;
-  return tips.length === 0 ? sent : { ...sent, hints: [], tip: joinText(tips.map(writeText), SEPARATOR) };
+  if (footer) sent.footer = write(footer);
+  if (hints.length === 0) return sent;
+  const tip = joinText(hints.map(writeText), SEPARATOR);
+  if (findCommand) return { ...sent, hints: [], tip };
+  return { ...sent, footer: [sent.footer, cardTextAsString(tip)].filter(Boolean).join(SEPARATOR) };
 }
 
 /** Platforms draw only times, links, code and bold in a way of their own, and escape the words between them as a whole. */

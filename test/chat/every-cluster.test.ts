@@ -4,6 +4,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { ReadCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 
 const quorum = { name: 'quorum', summary: '', examples: [], options: {}, action: '', risk: 'read' } as const;
 const command: ReadCommand = { ...quorum, answer: () => Promise.reject(new Error('it is asked by cluster')) };
@@ -40,7 +41,7 @@ describe('a question to every cluster', () => {
       ['Cluster barn', 'barn'],
       ['Cluster attic', 'attic'],
     ]);
-    expect(answer.footer).toBe('One cluster in full: /pve quorum cluster:cellar');
+    expect(answer.hints?.map(cardTextAsString)).toEqual(['One cluster in full: /pve quorum cluster:cellar']);
   });
 
   test('does not wait for a cluster that hangs', async () => {

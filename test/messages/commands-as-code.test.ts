@@ -4,7 +4,7 @@ import { renderCard } from '../../adapters/slack/render.ts';
 import { commands } from '../../handlers/index.ts';
 import { makeShortForms } from '../../src/commands/short-forms.ts';
 import type { Card, CardText } from '../../src/core/chat/card.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 
@@ -49,9 +49,9 @@ test.each<[string, CardText, string]>([
   expect(asMarkdown(line, '/')).toBe(expected);
 });
 
-test('a command leaves the footer, where it could not be code, and the rest stays there', () => {
+test('a hint stands beside the footer, where it could not be code', () => {
   const line = '/pve file show 103 from:__replicate_103-0_1__';
-  const card = marked({ footer: `r1 · ${line} · off` }, '/pve ');
+  const card = marked({ footer: 'r1 · off', hints: [asCode(line)] }, '/pve ');
   expect(renderCard(card).blocks.slice(1)).toMatchObject([
     { type: 'context', elements: [{ text: 'r1 · off' }] },
     { type: 'rich_text', elements: [{ elements: [{ text: line, style: { code: true } }] }] },

@@ -1,6 +1,7 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { type Command, defineCommand } from '../../../src/core/commands/command.ts';
 import { SCRIPT_LIST_COMMAND, type SiteScript } from '../../../src/core/site/site-scripts.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf, listAtMost } from '../../../src/core/text/format.ts';
 
 export function scriptListCommand(scripts: readonly SiteScript[]): Command {
@@ -21,7 +22,7 @@ export function scriptListCommand(scripts: readonly SiteScript[]): Command {
         title: `${countOf(here.length, 'script')} on cluster ${reader.name}`,
         tone: 'plain',
         facts,
-        footer: first && `${root}help script ${first.name} shows its options`,
+        hints: first && [cardText`${asCode(`${root}help script ${first.name}`)} shows its options`],
       };
     },
   });

@@ -5,6 +5,7 @@ import type { Card, Table } from '../../core/chat/card.ts';
 import { type Clock, systemClock } from '../../core/clock.ts';
 import { type CardWithOffers, type ReadCommand, shownCommandName } from '../../core/commands/command.ts';
 import { Failed } from '../../core/failure.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf, listAtMost } from '../../core/text/format.ts';
 import { within } from '../../core/waiting/within.ts';
 import { MAX_CLUSTER_BUTTONS } from '../targets/which-cluster.ts';
@@ -45,12 +46,13 @@ export async function askEveryCluster(
   if (troubled.length > 0)
     title = `Problems on ${troubled.length} of ${total}: ${listAtMost(troubled, MAX_CLUSTER_BUTTONS)}`;
   const optionsFor = (cluster: string) => ({ ...options, [CLUSTER_OPTION]: cluster });
+  const inFull = formatCommandLine(name, optionsFor(sorted[0]?.cluster ?? 'NAME'));
   return {
     title,
     tone: sorted[0]?.tone ?? 'plain',
     lines: linesOf(sorted.filter((one) => !isLeftToTable(one))),
     table,
-    footer: `One cluster in full: ${root}${formatCommandLine(name, optionsFor(sorted[0]?.cluster ?? 'NAME'))}`,
+    hints: [cardText`One cluster in full: ${asCode(root + inFull)}`],
     offers: sorted.slice(0, MAX_CLUSTER_BUTTONS).map(({ cluster }) => ({
       label: `Cluster ${cluster}`,
       command: command.name,

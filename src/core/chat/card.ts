@@ -29,9 +29,9 @@ export interface Card {
    */
   readonly details?: readonly CardText[];
   readonly footer?: string;
-  /** Commands that may help. Those that the set-up allows join the footer when the card leaves the bot. */
+  /** Commands that may help. Those that the set-up allows become the tip when the card leaves the bot. */
   readonly hints?: readonly CardText[];
-  /** No platform draws code in a footer, so its commands and the hints move here when the card leaves the bot. */
+  /** No platform draws code in a footer, so the hints move here when the card leaves the bot. */
   readonly tip?: CardText;
   /**
    * Who is notified when the card is first posted. On Slack these are `U…`, `S…` or `here`. On Discord they are a user

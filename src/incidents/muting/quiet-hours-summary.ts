@@ -2,6 +2,7 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { formatWeekdayAndTime } from '../../core/text/format.ts';
 import { alertCardKey } from '../../messages/keys.ts';
 import { placeKey } from '../../messages/places.ts';
@@ -71,12 +72,12 @@ export class QuietSummary {
     const [first] = incidents;
     if (incidents.length === 1) return this.#messages.card(first);
     const linesByIncident = await Promise.all(incidents.map((incident) => this.#summaryLines(incident)));
-    const lines = linesByIncident.flat();
-    const footer = `Cluster ${first.cluster} · more about one: {root}alert show id:${first.id}`;
+    const hints = [cardText`more about one: ${asCode(`{root}alert show id:${first.id}`)}`];
+    const body = { lines: linesByIncident.flat(), footer: `Cluster ${first.cluster}`, hints };
     const alerts = `${incidents.length} critical alerts during quiet hours`;
     const unprovenCount = incidents.filter(hasEndedWithoutProof).length;
-    if (unprovenCount === 0) return { title: `Resolved: ${alerts}`, tone: 'good', lines, footer };
-    return { title: `Ended: ${alerts}, ${unprovenCount} not known to be resolved`, tone: 'plain', lines, footer };
+    if (unprovenCount === 0) return { title: `Resolved: ${alerts}`, tone: 'good', ...body };
+    return { title: `Ended: ${alerts}, ${unprovenCount} not known to be resolved`, tone: 'plain', ...body };
   }
 
   async #summaryLines(incident: Incident): Promise<readonly CardText[]> {
