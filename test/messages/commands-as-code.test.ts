@@ -4,7 +4,8 @@ import { renderCard } from '../../adapters/slack/render.ts';
 import { commands } from '../../handlers/index.ts';
 import { makeShortForms } from '../../src/commands/short-forms.ts';
 import type { Card, CardText } from '../../src/core/chat/card.ts';
-import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { type GuestVisibility, redactText } from '../../src/core/people/guest-visibility.ts';
+import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 
@@ -42,11 +43,22 @@ test.each([
 
 test.each<[string, CardText, string]>([
   ['a typed command is code as a whole', commandText('ct start', { vmid: 'first' }, 'bare'), '`/ct start first`'],
+  [
+    'so is one in an aside',
+    aside`${commandText('ct start', { vmid: 'first' }, 'bare')} helps`,
+    '`/ct start first` helps',
+  ],
   ['a guest may be its value', cardText`{root}ct show ${guestPart({ vmid: 103 })}`, '`/ct show 103`'],
   ['quoted text stays text', [quoted('/ct destroy 103')], '/ct destroy 103'],
   ['a backtick cannot end the code', '{root}ct show a`**b**', '/ct show a\\`\\*\\*b\\*\\*'],
 ])('%s', (_, line, expected) => {
   expect(asMarkdown(line, '/')).toBe(expected);
+});
+
+test('an aside about a hidden guest is hidden as one', () => {
+  const sight: GuestVisibility = { isLimited: true, hidden: new Map(), hides: (vmid) => vmid === 103 };
+  const line = cardText`Wait ${aside`or type ${commandText('ct unlock', { vmid: 103 })} now`}.`;
+  expect(redactText(line, sight)).toBe('Wait (hidden).');
 });
 
 test('a hint stands beside the footer, where it could not be code', () => {

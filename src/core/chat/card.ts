@@ -107,7 +107,7 @@ export interface CardNodes extends CardWords {
 
 /** A command of the bot. Its guests are those that its options name. */
 export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 'options'> {
-  /** Its words are a whole remark, without which the line is still right. */
+  /** Its words belong to a remark, without which the line is still right. The command among them has `isCode`. */
   readonly isAside?: true;
 }
 

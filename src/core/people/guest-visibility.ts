@@ -58,7 +58,11 @@ export function revealsHidden(text: CardText, sight: GuestVisibility): boolean {
 
 /** For a text that cannot be left out, such as a title. */
 export function redactText(text: CardText, sight: GuestVisibility): CardText {
-  const parts = cardTextParts(text).map((part) => (revealsHidden([part], sight) ? HIDDEN : part));
+  const parts = cardTextParts(text).map((part, index, all) => {
+    if (!revealsHidden([part], sight)) return part;
+    // The parts of an aside are hidden as one.
+    return [all[index - 1], part].every((one) => typeof one === 'object' && 'isAside' in one) ? '' : HIDDEN;
+  });
   return cardText`${parts}`;
 }
 

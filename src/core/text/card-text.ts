@@ -43,7 +43,11 @@ export const isCommandPart = (part: CardTextPart): part is CardCommand => typeof
 export function aside(literals: readonly string[], ...values: readonly (CardText | number)[]): CardText {
   const text = cardText(literals, ...values);
   const command = cardTextParts(text).find(isCommandPart);
-  return command ? [{ ...command, says: cardTextAsString(text), isAside: true }] : text;
+  if (!command) return text;
+  const tied = { ...command, isAside: true } as const;
+  return cardTextParts(text).map((part) =>
+    part === command ? { ...tied, isCode: true } : { ...tied, says: partAsString(part) },
+  );
 }
 
 export function cardTextParts(text: CardText | CardTextPart | number): readonly CardTextPart[] {
