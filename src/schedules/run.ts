@@ -11,7 +11,7 @@ import { isAboutSilentCluster } from '../core/alerts/incident.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { Notice, Schedule, ScheduleContext } from '../core/commands/schedule.ts';
-import { Failed, type Failure, failure } from '../core/failure.ts';
+import { asAudited, Failed, type Failure, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { formatStamp, type Json } from '../core/plans/plan.ts';
 import { LostLead } from '../core/store/store.ts';
@@ -217,7 +217,7 @@ class ScheduleRun {
 
   async #auditRefusal(command: string, options: Readonly<Record<string, string>>, why: Failure): Promise<void> {
     const { clock, store } = this.#parts;
-    const body = { command, options, cluster: this.#cluster, failure: { ...why } };
+    const body = { command, options, cluster: this.#cluster, failure: asAudited(why) };
     await store.audit([{ at: clock.now(), id: this.#person.id, kind: 'not-planned', who: this.#person.id, body }]);
   }
 
