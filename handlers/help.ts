@@ -81,7 +81,7 @@ async function goalsCard(
     title,
     tone: 'plain',
     lines: [...(names.has('alert list') ? await openAlertLines(context) : []), ...howToAllow(allowed)],
-    facts: goals.map(({ line, wants }) => ({ label: wants, value: root + line })),
+    facts: goals.map(({ line, wants }) => ({ label: wants, value: asCode(root + line) })),
     hints: [
       cardText`GUEST is a name or a number. To search: ${asCode(`${root}help disk`)}. For all commands: ${asCode(`${root}help all`)}`,
     ],
@@ -106,18 +106,20 @@ async function openAlertLines({ alerts, clusters }: ReadContext): Promise<readon
 }
 
 /** Says once how an admin allows those of the commands that this bot is not set up for. */
-function howToAllow(entries: readonly MenuEntry[]): readonly string[] {
+function howToAllow(entries: readonly MenuEntry[]): readonly CardText[] {
   const steps = new Set(entries.flatMap(({ obstacle }) => obstacle?.steps ?? []));
   if (steps.has('changes'))
-    return [`This bot only watches. An admin allows changes with ${initCommandLine('changes')}`];
+    return [cardText`This bot only watches. An admin allows changes with ${asCode(initCommandLine('changes'))}`];
   if (steps.has('ssh'))
-    return [`This bot has no SSH access to the nodes. An admin gives it with ${initCommandLine('ssh')}`];
+    return [
+      cardText`This bot has no SSH access to the nodes. An admin gives it with ${asCode(initCommandLine('ssh'))}`,
+    ];
   return [];
 }
 
-const describeWhatIsOff = (entries: readonly MenuEntry[]): readonly string[] =>
+const describeWhatIsOff = (entries: readonly MenuEntry[]): readonly CardText[] =>
   groupByObstacle(entries).map(
-    ({ names, why, next }) => `Not available: ${listAtMost(names, MAX_NAMES)}. ${why} To allow it, ${next}`,
+    ({ names, why, next }) => cardText`Not available: ${listAtMost(names, MAX_NAMES)}. ${why} To allow it, ${next}`,
   );
 
 function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadContext): Card {

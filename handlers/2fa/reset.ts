@@ -35,7 +35,7 @@ export const factorReset = defineCommand({
     ),
   result: (plan, run) =>
     resultCard(`Second factor removed: ${plan.target.name}`, run, [
-      `Next: for a new one, at the terminal of the bot’s machine: bascule enrol ${plan.target.id}`,
+      cardText`Next: for a new one, at the terminal of the bot’s machine: ${asCode(`bascule enrol ${plan.target.id}`)}`,
     ]),
 });
 

@@ -2,7 +2,7 @@ import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
+import { SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -13,7 +13,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, durationReader } from '../options/define.ts';
 import { optional, reasonOption } from '../options/index.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
-import { NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
+import { howToSwitchNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const AT_ITS_END = 'Bascule unsets noout when the time is up. If disks are still down then, it asks first.';
 
@@ -61,8 +61,7 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
   const what = 'noout was not set';
   const cluster = reader.name;
   const ceph = await reader.ceph();
-  if (!ceph)
-    return fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${nooutCommand(true)}` });
+  if (!ceph) return fail('not-found', { what, why: NO_CEPH, next: howToSwitchNoout(true) });
   const record = await readNooutRecord(kept, cluster);
   // The step is worked out even if the flag is set already: the bot promises no end that it could not bring about.
   const { step, through } = await nooutStep(true, context, what);

@@ -1,13 +1,13 @@
 import type { Fact } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
+import { SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
-import { dangerOfUnsettingNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
+import { dangerOfUnsettingNoout, howToSwitchNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 
@@ -44,8 +44,7 @@ async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const what = 'Nothing was changed';
   const cluster = reader.name;
   const [ceph, record] = await Promise.all([reader.ceph(), readNooutRecord(kept, cluster)]);
-  if (!ceph && !record)
-    fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${nooutCommand(false)}` });
+  if (!ceph && !record) fail('not-found', { what, why: NO_CEPH, next: howToSwitchNoout(false) });
   if (!ceph?.noout && !record) fail('conflict', { what, why: 'noout is not set', next: 'nothing to do' });
   const flag = ceph?.noout ? await nooutStep(false, context, what) : undefined;
   const danger = dangerOfUnsettingNoout(ceph);

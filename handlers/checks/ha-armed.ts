@@ -4,6 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import { ARM_HA, haServiceFor } from '../../src/core/ha/ha.ts';
 import { UNKNOWN_ARMING } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 
 type Order = ChangeOf<'start' | 'stop' | 'move' | 'ha' | 'maintenance'>;
 
@@ -32,7 +33,7 @@ export const haArmedCheck = defineCheck({
     return fail('conflict', {
       what,
       why: 'This needs HA to act, but HA is disarmed for the whole cluster',
-      next: `when the work for which it was disarmed is finished, run on a node: ${ARM_HA}`,
+      next: cardText`when the work for which it was disarmed is finished, run on a node: ${asCode(ARM_HA)}`,
     });
   },
 });

@@ -1,11 +1,13 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { describeUnknownHaState, haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha/ha.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */
@@ -55,11 +57,16 @@ const RESTARTS = 'HA manages this guest, and may start it again by itself.';
  * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state says
  * nothing of the guest: after a stop that failed it still runs (pve-ha-manager 5, source).
  */
-function howToClearError(change: ChangeOf<'start' | 'stop'>, { node, type, vmid }: Guest, { sid }: HaService): string {
-  const setState = `on ${node}: ha-manager set ${sid} --state`;
+function howToClearError(
+  change: ChangeOf<'start' | 'stop'>,
+  { node, type, vmid }: Guest,
+  { sid }: HaService,
+): CardText {
+  const setState = (state: string) => cardText`on ${node}: ${asCode(`ha-manager set ${sid} --state ${state}`)}`;
   if (change.kind === 'start')
-    return `find the cause, then ${setState} disabled, which stops it if it runs, and then --state started`;
-  if (change.how === 'force') return `${setState} ignored, then ${GUEST_TOOL[type]} stop ${vmid}`;
-  if (change.how === 'reboot') return `${setState} disabled, and when it is off --state started`;
-  return `${setState} disabled, and HA shuts it down`;
+    return cardText`find the cause, then ${setState('disabled')}, which stops it if it runs, and then --state started`;
+  if (change.how === 'force')
+    return cardText`${setState('ignored')}, then ${asCode(`${GUEST_TOOL[type]} stop ${vmid}`)}`;
+  if (change.how === 'reboot') return cardText`${setState('disabled')}, and when it is off --state started`;
+  return cardText`${setState('disabled')}, and HA shuts it down`;
 }

@@ -79,5 +79,5 @@ function bringsGuest(change: PlanChange, node: string): boolean {
 function whenToRetry({ lock, node, type, vmid }: Guest, { sees }: CheckContext): CardText {
   if (lock === undefined) return cardText`try again when HA is done: ${asCode('{root}ha list')}`;
   if (!sees(vmid)) return 'try again when that has ended';
-  return `try again when that has ended; if no task does it any more, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
+  return cardText`try again when that has ended; if no task does it any more, on ${node}: ${asCode(`${GUEST_TOOL[type]} unlock ${vmid}`)}`;
 }

@@ -4,6 +4,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { stopSecondCopyCommand } from '../../src/core/pve/second-copy.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 
 /**
  * A node that was cut off goes on running a guest that was started elsewhere meanwhile, also after its return. No list of
@@ -38,7 +39,7 @@ async function assertNoSecondCopy(guest: Guest, node: string, context: CheckCont
   fail('conflict', {
     what,
     why: `A second copy of ${label(guest)} runs on ${node}. Its data there would be overwritten, and may be newer`,
-    next: `stop that copy on ${node}, as root: ${stopSecondCopyCommand(guest)}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
+    next: cardText`stop that copy on ${node}, as root: ${asCode(stopSecondCopyCommand(guest))}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
   });
 }
 

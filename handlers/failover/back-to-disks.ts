@@ -11,6 +11,7 @@ import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget } from '../cards/change-cards.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
@@ -79,7 +80,7 @@ export async function planBackToDisks(
   );
   const byHand = linesToMoveInHa(guest, to, keeping).join(' && ');
   const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
-  await rehearseOnNode(move, what, `on ${on}: ${byHand}`, context);
+  await rehearseOnNode(move, what, cardText`on ${on}: ${asCode(byHand)}`, context);
   const held = await planHaHolds(needed, context);
   const steps = [
     await disableStep(guest, what, byHand, context),
@@ -143,11 +144,12 @@ function chooseHolder(
 ): DiskHolder {
   const [best, second] = holders;
   if (!best) {
-    const restore = `restore its last backup: {root}backup list vmid:${vmid}`;
+    const restore = cardText`restore its last backup: ${asCode(`{root}backup list vmid:${vmid}`)}`;
     let next = restore;
-    if (unreachable.length > 0) next = `bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
+    if (unreachable.length > 0)
+      next = cardText`bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
     const why = `Neither ${on} nor another node that is up has all its disks`;
-    return fail('conflict', { what, why, next, needs: unreachable, otherwise: `You can ${restore}` });
+    return fail('conflict', { what, why, next, needs: unreachable, otherwise: cardText`You can ${restore}` });
   }
   const next = `choose ${holders.map(({ node }) => `target:${node}`).join(' or ')}`;
   if (named !== undefined) {

@@ -1,3 +1,4 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { ClusterReader, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
 import type { HaPlacement, NodePreference } from '../../src/core/ha/ha.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { type ArrivingGuest, arrivingRestarted, mappedDeviceLookup } from '../guest/placement/arrival.ts';
@@ -96,8 +98,8 @@ export const STARTS_WITH_OLD_DATA = 'starts with old data, or not at all';
 /** A job that a failover has reversed looks like a new one, although its target still has the guest's old disks. */
 export const mayHaveOldDisks = ({ paused, pending }: Lack): boolean => (paused ?? pending) !== undefined;
 
-export const waitForFirstCopy = (job: string): string =>
-  `wait until ${job} has finished; {root}replication list shows whether it runs or fails`;
+export const waitForFirstCopy = (job: string): CardText =>
+  cardText`wait until ${job} has finished; ${asCode('{root}replication list')} shows whether it runs or fails`;
 
 /** Judges every node as a place for the guest. Its own node comes first. */
 export function failoverCandidates(guest: GuestDetail, facts: FailoverFacts): readonly FailoverCandidate[] {

@@ -7,7 +7,7 @@ import { judgeRejoin, type Rejoin } from '../../src/core/ha/rejoin.ts';
 import { HA_SWITCH_NAMES } from '../../src/core/operations/ha.ts';
 import { type OldCopiesReport, oldCopiesAfter } from '../../src/core/operations/old-copies.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { copyStateLines } from '../../src/core/text/copy-states.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
 import { guestsPart, joinText, quoted } from '../../src/core/text/parts.ts';
@@ -78,7 +78,7 @@ export const leftToPersonLines = (holds: readonly HaHold[]): readonly CardText[]
 export function previewHolds(holds: readonly HaHold[]) {
   const lines = [...switchedOffLines(holds, 'The bot switches off')];
   const typed = linesToType(holds);
-  if (typed.length > 0) lines.push(`Type as root on a node that is up: ${typed.join('; ')}`);
+  if (typed.length > 0) lines.push(cardText`Type as root on a node that is up: ${asCode(typed.join('; '))}`);
   return { lines, dangers: dangersOf('ha-by-hand', leftToPersonLines(holds)) };
 }
 

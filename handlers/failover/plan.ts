@@ -141,14 +141,14 @@ async function chooseCopy(
       why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
       next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
       needs: [from],
-      otherwise: '{root}recovery plan says what to type.',
+      otherwise: cardText`${asCode('{root}recovery plan')} says what to type.`,
     });
   return fail('conflict', {
     what,
     why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
     next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
-    otherwise: 'You can restore its last backup: {root}backup list',
+    otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
   });
 }
 
@@ -225,7 +225,7 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
     why: `The guest is locked (${lock}), so a change to its disks may be unfinished`,
     next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
-    otherwise: 'You can restore its last backup: {root}backup list',
+    otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
   });
 }
 

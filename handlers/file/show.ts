@@ -6,7 +6,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { FilePath } from '../../src/core/node-program/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
@@ -59,7 +59,7 @@ async function answer(
   const guest = await context.reader.findGuest(wanted);
   const { name: from, unchecked } = await nameVersionByTime(guest, path, typedFrom, what, context);
   const mayRead = !isSecretPath(path) && context.may('file.contents', guest);
-  const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
+  const versionsCommand = asCode(`${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`);
   const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
     const chosen = await pickFileVersion(guest, path, from, what, context);
     const obstacle = chosen.source !== 'backup' && (await findStorageObstacle(guest, path, context, chosen.source));
@@ -69,7 +69,10 @@ async function answer(
       const contents = () => readFileVersion(guest, chosen, path, mayRead, context);
       return chosen.source === 'snapshot' ? whileOpening(context, from, contents) : contents();
     };
-    return { picked: chosen, file: await withRefusalTitle(what, read, `${versionsCommand} lists what there is`) };
+    return {
+      picked: chosen,
+      file: await withRefusalTitle(what, read, cardText`${versionsCommand} lists what there is`),
+    };
   });
   const isSecret = mayHoldSecrets(path, file);
   const showsContents = mayRead && !isSecret;

@@ -79,7 +79,8 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     lines.push(
       `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path. Choose one to open it.`,
     );
-  if (newestLeftOut > 0) lines.push(`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context)}`);
+  if (newestLeftOut > 0)
+    lines.push(cardText`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context.root)}`);
 
   const mayReadContents = context.may('file.contents', guest) && !mayHoldSecrets(path, found);
   // A hash lets people guess what is in a small file.

@@ -3,6 +3,7 @@ import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import type { CtCreateIntent } from '../ct/create/intent.ts';
 import { assertNotReserved } from '../operations/preconditions.ts';
@@ -32,7 +33,7 @@ export async function assertHostnameFree(
     `hostname/${context.reader.name}/${hostname}`,
     `the name ${hostname}`,
     what,
-    'choose another hostname, or end that request first: {root}approval list',
+    cardText`choose another hostname, or end that request first: ${asCode('{root}approval list')}`,
   );
 }
 

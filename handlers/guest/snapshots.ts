@@ -72,7 +72,7 @@ export function findSnapshot(
     return fail('conflict', {
       what,
       why: `Snapshot ${wanted} is incomplete: creating or deleting it was interrupted`,
-      next: `if no task still uses it, on ${guest.node}: ${GUEST_TOOL[guest.type]} delsnapshot ${guest.vmid} ${wanted} --force 1`,
+      next: cardText`if no task still uses it, on ${guest.node}: ${asCode(`${GUEST_TOOL[guest.type]} delsnapshot ${guest.vmid} ${wanted} --force 1`)}`,
     });
   }
   return {

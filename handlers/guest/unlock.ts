@@ -1,4 +1,4 @@
-import type { Card } from '../../src/core/chat/card.ts';
+import type { Card, CardText } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -44,7 +44,7 @@ export async function planUnlock(guest: LockedGuest, context: PlanContext): Prom
   const cluster = context.reader.name;
   const what = notUnlocked(guest);
   const halfDone = HALF_DONE[lock];
-  const byHand = `if no task still uses it, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
+  const byHand = cardText`if no task still uses it, on ${node}: ${asCode(`${GUEST_TOOL[type]} unlock ${vmid}`)}`;
   if (halfDone === undefined && lock !== 'mounted' && lock !== HIBERNATED_LOCK)
     fail('conflict', { what, why: `Bascule does not know what this lock (${lock}) protects`, next: byHand });
   if (halfDone === undefined)
@@ -68,7 +68,7 @@ export async function planUnlock(guest: LockedGuest, context: PlanContext): Prom
   };
 }
 
-async function assertNoTaskHoldsLock(guest: LockedGuest, byHand: string, context: PlanContext): Promise<void> {
+async function assertNoTaskHoldsLock(guest: LockedGuest, byHand: CardText, context: PlanContext): Promise<void> {
   const { everything } = context;
   const what = notUnlocked(guest);
   const online = (await everything.nodes()).filter(({ online }) => online).map(({ name }) => name);

@@ -7,7 +7,7 @@ import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { ARM_HA, type HaDaemon, haSid, isHaDaemonWorking, isHaDisarmed } from '../../src/core/ha/ha.ts';
 import { type HaFailover, haFailoverOf, haPlacementOf, vmidOfService } from '../../src/core/ha/ha-moves.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { allInSlices, inSlices } from '../../src/core/waiting/slices.ts';
@@ -217,7 +217,11 @@ function notStartedCell(failover: HaFailover, byNodes: Cell): Cell {
   if (failover.will === 'unknown') return notUnderstoodCell(failover.why);
   switch (failover.because) {
     case 'disarmed':
-      return { rank: 3, says: 'stays down: HA is disarmed', next: `to arm HA again, run on a node: ${ARM_HA}` };
+      return {
+        rank: 3,
+        says: 'stays down: HA is disarmed',
+        next: cardText`to arm HA again, run on a node: ${asCode(ARM_HA)}`,
+      };
     case 'unmanaged':
     case 'stuck':
       return { rank: 4, says: 'stays down' };

@@ -8,7 +8,7 @@ import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { configuredContent } from '../../src/core/pve/content-types.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
@@ -87,10 +87,11 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
 /** A lock outlives a task that was killed, and then never goes by itself (Proxmox VE 8.4). */
 export function howToUnlock({ node, type, vmid }: Guest, lock: string): CardText {
   const tool = type === 'lxc' ? 'pct' : 'qm';
-  if (lock === 'mounted') return `somebody mounted it on ${node}; when it is not needed there: pct unmount ${vmid}`;
+  if (lock === 'mounted')
+    return cardText`somebody mounted it on ${node}; when it is not needed there: ${asCode(`pct unmount ${vmid}`)}`;
   if (lock === 'suspended') return cardText`it is hibernated, so start it first: ${commandText('vm start', { vmid })}`;
   const inChat = aside`${commandText(`${GUEST_NOUN[type]} unlock`, { vmid })}, or `;
-  const unlock = cardText`${inChat}on ${node}: ${tool} unlock ${vmid}`;
+  const unlock = cardText`${inChat}on ${node}: ${asCode(`${tool} unlock ${vmid}`)}`;
   if (lock === 'create' || lock === 'destroyed') {
     return cardText`a create or destroy was interrupted; if no task still uses it, ${unlock}`;
   }
@@ -138,7 +139,7 @@ function suggestStorages(storages: readonly Storage[], node: string): string {
 }
 
 /** Refuses what another open request has reserved. `key` is as in `vmid/off/112`, and `label` says it in words. */
-export function assertNotReserved(context: PlanContext, key: string, label: string, what: string, next: string): void {
+export function assertNotReserved(context: PlanContext, key: string, label: string, what: string, next: CardText) {
   if (!context.reserved.has(key)) return;
   fail('conflict', { what, why: `${capitalize(label)} is reserved by another request that is still open`, next });
 }

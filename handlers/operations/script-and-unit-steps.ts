@@ -54,7 +54,7 @@ export function unitRestartStep(target: ScriptTarget & { readonly vmid: number }
 /** Refuses, and says what root must do, if a node's program is too old for the verb or its config lacks it. */
 export async function requireListedVerb(nodes: NodeReader, node: string, verb: VerbName, what: string): Promise<void> {
   const { version, known, verbs } = await nodes.hello(node);
-  const allow = `bascule setup node --allow --node ${node}`;
+  const allow = asCode(`bascule setup node --allow --node ${node}`);
   if (!known.includes(verb))
     fail('unavailable', {
       what,
@@ -62,7 +62,7 @@ export async function requireListedVerb(nodes: NodeReader, node: string, verb: V
       next: cardText`an admin runs: ${asCode(`bascule node update ${node}`)}, then: ${allow}`,
     });
   if (!verbs.includes(verb))
-    fail('forbidden', { what, why: `${node} does not allow ${verb}`, next: `an admin runs: ${allow}` });
+    fail('forbidden', { what, why: `${node} does not allow ${verb}`, next: cardText`an admin runs: ${allow}` });
 }
 
 /**

@@ -2,6 +2,7 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
 import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/token-privileges.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { awaitLater } from '../../src/core/waiting/slices.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 
@@ -26,7 +27,7 @@ export const checkReplicationRight: RightCheck = async (context, { vmid, pool },
     (rights) => ({
       what,
       why: `The bot's token lacks ${privilege} on ${path} (PVE ${major})`,
-      next: `an admin runs on a node: ${grantCommand('BasculeReplicate', privilege, path, rights, context.everything.tokenId)}`,
+      next: cardText`an admin runs on a node: ${asCode(grantCommand('BasculeReplicate', privilege, path, rights, context.everything.tokenId))}`,
     });
   if (major >= 9) {
     const path = `/vms/${vmid}`;
@@ -46,7 +47,7 @@ export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, wh
   return requirePrivilege(context, privilege, path, pool, (rights) => ({
     what,
     why: `Rollbacks are off: the bot's token lacks ${privilege} on ${path}`,
-    next: `if they are wanted, an admin runs on a node: ${grantCommand('BasculeRollback', privilege, path, rights, context.everything.tokenId)}`,
+    next: cardText`if they are wanted, an admin runs on a node: ${asCode(grantCommand('BasculeRollback', privilege, path, rights, context.everything.tokenId))}`,
   }));
 };
 
@@ -89,7 +90,7 @@ export async function requireRightToSet(
   await requirePrivilege(context, privilege, path, pool, (rights) => ({
     what,
     why: `The bot's token lacks ${privilege} on ${path}`,
-    next: `an admin runs on a node: ${grantCommand(role, privilege, path, rights, context.everything.tokenId)}`,
+    next: cardText`an admin runs on a node: ${asCode(grantCommand(role, privilege, path, rights, context.everything.tokenId))}`,
   }));
 }
 

@@ -1,6 +1,7 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, meOrPersonOption, optional } from '../options/index.ts';
 import { whyNotAccountName } from '../ssh/grants/steps.ts';
@@ -39,10 +40,10 @@ export const personAdd = defineCommand({
 function preview(plan: Plan<GithubLinkIntent>) {
   const isRelink = plan.risks.some(({ code }) => code === RELINK_DANGER);
   const mayProve = plan.intent.own && !isRelink;
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (mayProve) {
     lines.push(
-      `${plan.target.name} can also prove it: run the command below on the computer that has the key, then type {root}person prove id:{run} signature:"…" with its whole output.`,
+      cardText`${plan.target.name} can also prove it: run the command below on the computer that has the key, then type ${asCode('{root}person prove id:{run} signature:"…"')} with its whole output.`,
     );
   }
   const details = [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)];

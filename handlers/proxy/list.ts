@@ -3,7 +3,7 @@ import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import type { WebSite } from '../../src/core/node-program/nodes.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bareIp } from '../guest/address.ts';
@@ -92,7 +92,10 @@ async function siteRow(
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
   if ('value' in detail && detail.value.mac !== owner) return row('another guest has this number now', remove);
-  const unknown = row('unknown: its guest cannot be read', `${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`);
+  const unknown = row(
+    'unknown: its guest cannot be read',
+    asCode(`${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`),
+  );
   if (guest.status === 'unknown') return unknown;
   if (guest.status !== 'running')
     return row(`guest ${guest.status}`, commandText(`${GUEST_NOUN[guest.type]} start`, { vmid }));

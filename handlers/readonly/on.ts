@@ -35,8 +35,8 @@ export const readonlyOn = defineCommand({
         next: 'correct it',
       });
     const reason = parsedReason.text;
-    if (reason === '')
-      fail('bad-input', { what, why: 'No reason was given', next: `type {root}readonly on reason:… ${typed}` });
+    const withReason = cardText`type ${asCode('{root}readonly on reason:…')} ${typed}`;
+    if (reason === '') fail('bad-input', { what, why: 'No reason was given', next: withReason });
     if (seconds !== undefined && until !== undefined)
       fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });
     const parsedUntil = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });
@@ -62,7 +62,7 @@ export const readonlyOn = defineCommand({
       );
     }
     const scope = cluster === undefined ? ' cluster:all' : '';
-    lines.push(`To end it: ${root}readonly off${scope}`);
+    lines.push(cardText`To end it: ${asCode(`${root}readonly off${scope}`)}`);
     return { title: `Read-only mode ON: ${cluster ?? 'every cluster'}`, tone: 'warning', lines };
   },
 });

@@ -38,7 +38,7 @@ export const systemShow = defineCommand({
   },
 });
 
-function notFound(name: SystemName, { monitoring, reader, root }: ReadContext): Card {
+function notFound(name: SystemName, { monitoring, reader }: ReadContext): Card {
   const { title, foundBy } = SYSTEM_DESCRIPTIONS[name];
   if (monitoring?.ignored.includes(name))
     return {
@@ -49,6 +49,6 @@ function notFound(name: SystemName, { monitoring, reader, root }: ReadContext): 
   return {
     title: `${title} not found: cluster ${reader.name}`,
     tone: 'plain',
-    lines: [foundBy.replace('{root}', root)],
+    lines: [foundBy],
   };
 }

@@ -1,7 +1,8 @@
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
-import type { CommandOffer, Fact, Tone } from '../../src/core/chat/card.ts';
+import type { CardText, CommandOffer, Fact, Tone } from '../../src/core/chat/card.ts';
 import { type TaskWithLog, vmidOfTask } from '../../src/core/cluster/tasks.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatDuration } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { findTaskById, taskIdOption } from './reading/by-id.ts';
@@ -43,10 +44,12 @@ export const taskShow = defineCommand({
     const guest = guests.find(({ vmid }) => vmid === vmidOfTask(task));
     const mayReadLog = context.may('file.contents', guest);
     const tail = mayReadLog && task.lines.length > 0 ? logTail(task) : [];
-    const details = [upid];
+    const details: CardText[] = [upid];
     if (!mayReadLog) details.unshift('The log is shown only to those who may read files.');
     else if (tail.length < task.lines.length)
-      details.unshift(`These are the last ${countOf(tail.length, 'line')}. All: pvenode task log UPID on ${task.node}`);
+      details.unshift(
+        cardText`These are the last ${countOf(tail.length, 'line')}. All: ${asCode('pvenode task log UPID')} on ${task.node}`,
+      );
     const offers: CommandOffer[] = [];
     if (request !== undefined) offers.push({ label: 'Show its run', command: 'run show', options: { id: request } });
     if (outcome === 'running' && context.mayRun('task stop'))

@@ -1,11 +1,13 @@
 import type { Config } from '../config/schema.ts';
 import { forgetOldest } from '../core/basics/forget-oldest.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
+import type { CardText } from '../core/chat/card.ts';
 import type { Actor, Chat, Platform } from '../core/chat/chat.ts';
 import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/chat/platforms.ts';
 import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { SeenNames } from './seen-names.ts';
 
 /** Each built-in role includes these others, whether the config says so or not. */
@@ -266,8 +268,8 @@ export class People {
     { id, roles }: Pick<Person, 'id' | 'roles'>,
     { policies }: Pick<PolicyVerdict, 'policies'>,
     isForAdmins: boolean,
-  ): string {
-    if (roles.includes('admin')) return '{root}whoami shows what you may do';
+  ): CardText {
+    if (roles.includes('admin')) return cardText`${asCode('{root}whoami')} shows what you may do`;
     // A rule that forbids may bind them as well, so they are not asked to do it instead.
     const about = policies.length > 0 ? ' about that rule' : '';
     const nextRole = isForAdmins || roles.includes('operator') ? 'admin' : 'operator';

@@ -2,6 +2,7 @@ import { distance } from 'fastest-levenshtein';
 import type { Guest, GuestType } from '../core/cluster/cluster.ts';
 import { fail } from '../core/failure.ts';
 import { GUEST_WORD } from '../core/pve/type-words.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { listFirstNames } from '../core/text/format.ts';
 
 const TYPE_LABELS = { lxc: 'CT', qemu: 'VM' } as const;
@@ -55,8 +56,8 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
   if (matches.length === 1) return failAsOtherType(matches[0]!, wanted);
 
   const suggestions = similarGuests(guests.filter(hasType), typed);
-  let next = `list them with {root}${COMMAND_NOUNS[type ?? 'lxc']} list`;
-  if (type === undefined) next += ' and {root}vm list';
+  let next = cardText`list them with ${asCode(`{root}${COMMAND_NOUNS[type ?? 'lxc']} list`)}`;
+  if (type === undefined) next = cardText`${next} and ${asCode('{root}vm list')}`;
   if (suggestions.length > 0) next = `did you mean ${suggestions.join(' or ')}?`;
   const label = type ? TYPE_LABELS[type] : 'guest';
   const nameless = guestsPerhapsCalled(guests.filter(hasType), wanted).map(({ vmid }) => String(vmid));
@@ -91,7 +92,7 @@ function failAsOtherType({ name, type, vmid }: Guest, wanted: string): never {
   return fail('not-found', {
     what: `There is no ${TYPE_LABELS[wantedType]} ${wanted}`,
     why: `${vmid} ${name} is a ${TYPE_LABELS[type]}`,
-    next: `use the ${noun} commands: {root}${noun} show ${vmid}`,
+    next: cardText`use the ${noun} commands: ${asCode(`{root}${noun} show ${vmid}`)}`,
   });
 }
 

@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
+import type { CardText } from '../core/chat/card.ts';
 import type { Actor } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed, failure } from '../core/failure.ts';
@@ -9,6 +10,7 @@ import type { Enrolment, SecondFactorChecker } from '../core/people/second-facto
 import type { RequestRecord } from '../core/plans/request.ts';
 import { FACTOR_RESET_RECORDS } from '../core/store/kept-records.ts';
 import type { CodeSender, Store } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
 
@@ -126,14 +128,14 @@ export class SecondFactor {
 
 const inMinutes = (ms: number): string => `${Math.ceil(ms / toMs(MINUTE))} min`;
 
-const refused = (what: string, why: string, next: string): Failed =>
+const refused = (what: string, why: string, next: CardText): Failed =>
   new Failed(failure('forbidden', { what: `Not counted: ${what}`, why, next }));
 
 export const notEnrolledError = (person: string): Failed =>
   refused(
     'you have no second factor',
     'This takes a second factor',
-    `on the bot’s machine, or with somebody who can log in there: bascule enrol ${person}`,
+    cardText`on the bot’s machine, or with somebody who can log in there: ${asCode(`bascule enrol ${person}`)}`,
   );
 
 const wrongCode = (): Failed =>

@@ -210,18 +210,19 @@ function suggestCorrectedLine(
   { command, options }: ParsedCommand,
   wrongNames: readonly string[],
   root: string,
-): string {
+): CardText {
   const rightOptions = Object.fromEntries(Object.entries(options).filter(([name]) => !wrongNames.includes(name)));
   const exampleFor = (name: string) => {
     const { completes, example } = command.options[name] ?? {};
     const isSameEverywhere = completes === undefined || ['backup', 'version', 'command'].includes(completes);
     return (isSameEverywhere ? example : undefined) ?? `${name}:…`;
   };
-  const line = `${root}${formatCommandLine(shownCommandName(command), rightOptions)} ${wrongNames.map(exampleFor).join(' ')}`;
+  const rightPart = formatCommandLine(shownCommandName(command), rightOptions);
+  const line = asCode(`${root}${rightPart} ${wrongNames.map(exampleFor).join(' ')}`);
   const gaps = wrongNames.filter((name) => exampleFor(name).endsWith('…'));
-  if (gaps.length === 0) return `for example ${line}`;
+  if (gaps.length === 0) return cardText`for example ${line}`;
   const explanations = gaps.map((name) => `${name}: ${command.options[name]?.summary ?? ''}`);
-  return `type ${line} (${explanations.join('; ')})`;
+  return cardText`type ${line} (${explanations.join('; ')})`;
 }
 
 /** The names of required options that were not given, so that a form can ask for them. */

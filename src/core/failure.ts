@@ -55,7 +55,7 @@ export interface Failure extends ReasonCode {
   /** The nodes that one must start or reach to follow `next`. */
   readonly needs?: NeededNodes;
   /** A sentence that is still right while one of those nodes must stay off. */
-  readonly otherwise?: string;
+  readonly otherwise?: CardText;
   /** The unreachable nodes that are its reason. */
   readonly nodes?: NeededNodes;
   /** Only the failure of a call to the outside has it. */
@@ -84,7 +84,8 @@ export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
   cardTextAsString(nextParts) === next ? nextParts : next;
 
 /** The audit keeps the words of the next step, without their parts. */
-export const asAudited = ({ nextParts: _, ...audited }: Failure) => audited;
+export const asAudited = ({ nextParts: _, otherwise, ...audited }: Failure) =>
+  otherwise === undefined ? audited : { ...audited, otherwise: cardTextAsString(otherwise) };
 
 /** The other side said no, and will again until somebody changes something. */
 export const isLastingRefusal = ({ sent, kind, status }: Failure): boolean =>

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Config } from '../config/schema.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
+import type { CardText } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { fail, unlessFailed } from '../core/failure.ts';
@@ -153,7 +154,7 @@ export class AuditAnchors {
     await this.#postNotice(`cut/${anchor.seq}`, 'Audit CHANGED: records are missing or different', [
       `Record ${anchor.seq} in the store does not match its anchor in ${file}.`,
       'If you restored a backup, this is expected: move that file away, and the bot starts a new one.',
-      'Otherwise somebody changed the store. Next: run bascule audit verify on the machine of the bot',
+      cardText`Otherwise somebody changed the store. Next: run ${asCode('bascule audit verify')} on the machine of the bot`,
     ]);
   }
 
@@ -176,7 +177,7 @@ export class AuditAnchors {
   }
 
   /** The audit covers all clusters, so the notice goes where the alerts of the first cluster with a channel go. */
-  async #postNotice(key: string, title: string, lines: readonly string[], tone: 'bad' | 'good' = 'bad'): Promise<void> {
+  async #postNotice(key: string, title: string, lines: readonly CardText[], tone: 'bad' | 'good' = 'bad') {
     const { clusters } = this.#parts.config;
     const withChannel = Object.entries(clusters).find(
       ([, { alerts, channels }]) => alerts.length + channels.length > 0,

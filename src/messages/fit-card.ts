@@ -3,7 +3,7 @@ import type { Card, CardCommand, CardText, CommandOffer } from '../core/chat/car
 import type { ByHand } from '../core/commands/by-hand.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/commands/command.ts';
 import type { SetupObstacle } from '../core/site/init-steps.ts';
-import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import { initAdvice } from './setup-obstacles.ts';
@@ -96,17 +96,20 @@ function blockToType(way: ByHand): string[] {
   return [[...comments.map((comment) => `# ${comment}`), ...way.lines].join('\n')];
 }
 
-function howToAllow(blocked: readonly (BlockedUse & CommandUse)[]): string {
+function howToAllow(blocked: readonly (BlockedUse & CommandUse)[]): CardText {
   const names = [...new Set(blocked.map(({ command }) => shownCommandName(command)))];
   const steps = blocked.flatMap(({ obstacle }) => obstacle.steps);
-  return `To allow ${names.join(', ')} in chat, ${initAdvice(steps)}`;
+  return cardText`To allow ${names.join(', ')} in chat, ${initAdvice(steps)}`;
 }
 
 /** The answer to a command that was typed although this set-up cannot do it. */
 export function setupRefusalCard(command: Command, { obstacle, byHand }: BlockedUse): Card {
   const steps = byHand
-    ? [nextStep({ id: 'by-hand', says: describeByHand(byHand), needs: [] }), `To allow it in chat, ${obstacle.next}`]
-    : [nextStep({ id: 'allow', says: `to allow it, ${obstacle.next}`, needs: [] })];
+    ? [
+        nextStep({ id: 'by-hand', says: describeByHand(byHand), needs: [] }),
+        cardText`To allow it in chat, ${obstacle.next}`,
+      ]
+    : [nextStep({ id: 'allow', says: cardText`to allow it, ${obstacle.next}`, needs: [] })];
   const code = byHand ? blockToType(byHand) : [];
   return {
     title: `${shownCommandName(command)} NOT POSSIBLE here, nothing changed`,

@@ -1,7 +1,10 @@
+import type { CardText } from '../core/chat/card.ts';
 import type { Command, RequiredPrivileges, SshNeed } from '../core/commands/command.ts';
 import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../core/pve/token-privileges.ts';
 import { initCommandLine, initStepsFor, type SetupObstacle, type SetupStep } from '../core/site/init-steps.ts';
 import { type SiteFacts, siteNeedOf } from '../core/site/site-needs.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
+import { joinText } from '../core/text/parts.ts';
 
 /** What the bot was given at one cluster. Read-only mode that was switched on in chat is no part of it. */
 export interface ClusterSetup extends SiteFacts {
@@ -37,13 +40,14 @@ export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObs
     setup.rights,
     setup.tokenId,
   );
-  return { steps: [], reasons: ['This is off by default.', ...reasons], next: `an admin runs on a node: ${line}` };
+  const next = cardText`an admin runs on a node: ${asCode(line)}`;
+  return { steps: [], reasons: ['This is off by default.', ...reasons], next };
 }
 
 /** Without steps it is `doctor` that has the line. */
-export function initAdvice(steps: readonly SetupStep[]): string {
+export function initAdvice(steps: readonly SetupStep[]): CardText {
   const lines = (['changes', 'ssh'] as const).filter((step) => steps.includes(step)).map(initCommandLine);
-  return `on the bot’s machine: ${lines.join(', then ') || 'bascule doctor'}`;
+  return cardText`on the bot’s machine: ${joinText(lines.map(asCode), ', then ') || asCode('bascule doctor')}`;
 }
 
 /** The facts that can change the answer. The node program is slow, so it is asked only on request, or to check a no. */
@@ -101,6 +105,6 @@ function findForbiddenVerb(command: Needs, setup: ClusterSetup): SetupObstacle |
   const { verbs = [] } = sshNeedOf(command);
   const isAllowed = setup.programs?.some((program) => verbs.some((verb) => program.verbs.includes(verb))) ?? true;
   if (verbs.length === 0 || isAllowed || mayDoWithoutSsh(command, setup)) return undefined;
-  const next = `an admin runs: bascule node update, then for each node: bascule setup node --verbs ${verbs.join()} --node NODE`;
+  const next = cardText`an admin runs: ${asCode('bascule node update')}, then for each node: ${asCode(`bascule setup node --verbs ${verbs.join()} --node NODE`)}`;
   return { steps: [], reasons: [`No node allows ${verbs.join(' or ')}.`], next };
 }

@@ -1,6 +1,6 @@
 import { nextStep } from '../core/alerts/advice.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
-import { type Failure, nextOf } from '../core/failure.ts';
+import { type Failure, failure, nextOf } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 
@@ -38,13 +38,13 @@ export function notAllowedFailure(
   what: string,
   { part, unpermitted, why }: PolicyVerdict,
   { roles }: Pick<Person, 'roles'>,
-  next: string,
+  next: CardText,
   doubt?: string,
 ): Failure {
   const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
   const lines = [...(part?.lines ?? []), reason];
   if (doubt) lines.push(doubt);
-  return { kind: 'forbidden', what, why: lines.join('\n'), next };
+  return failure('forbidden', { what, why: lines.join('\n'), next });
 }
 
 function rolesInWords(roles: readonly string[]): string {

@@ -1,6 +1,7 @@
 import { Failed, failure } from '../core/failure.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 
 /** Another open request holds a name that this plan reserves. */
 export class ReservationLost extends Failed {
@@ -9,12 +10,12 @@ export class ReservationLost extends Failed {
 
   constructor(plan: Plan, { slot, by }: { readonly slot: string; readonly by: string }) {
     const [kind = 'it', , value = '', account = ''] = slot.split('/');
-    const cancel = `cancel that request: {root}run cancel id:${by}`;
+    const cancel = cardText`cancel that request: ${asCode(`{root}run cancel id:${by}`)}`;
     let why = `${kind} ${value} belongs to request ${by}, which has not ended yet`;
-    let next = `wait until it has ended, or ${cancel}`;
+    let next = cardText`wait until it has ended, or ${cancel}`;
     if (kind === 'grant')
       why = `Request ${by} is about the access of ${account} to ${value} too, and has not ended yet`;
-    if (['vmid', 'address', 'hostname', 'site'].includes(kind)) next = `choose another one, or ${cancel}`;
+    if (['vmid', 'address', 'hostname', 'site'].includes(kind)) next = cardText`choose another one, or ${cancel}`;
     super(failure('conflict', { what: `Not planned: ${titleInSentence(plan)}`, why, next }));
     this.mayPlanAgain = kind === 'vmid' || kind === 'address';
   }

@@ -1,5 +1,6 @@
 import { fail } from '../core/failure.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 
 /** Stands in for the nodes of a cluster without `shell:` in the config. Each question fails and says what SSH is needed for. */
 export function nodesWithoutSsh(cluster: string): NodeReader {
@@ -7,7 +8,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     fail('unavailable', {
       what: `The nodes of ${cluster} were not asked`,
       why: `The bot has no SSH access to the nodes of ${cluster}, needed for ${purpose}`,
-      next: 'an admin allows it, on the bot’s machine: bascule init --ssh',
+      next: cardText`an admin allows it, on the bot’s machine: ${asCode('bascule init --ssh')}`,
       sent: 'no',
     });
   return {

@@ -1,7 +1,9 @@
 import type { Card, CardFile, Tone } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ShortNotice } from '../core/commands/schedule.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { countOf, linesAtMost } from '../core/text/format.ts';
+import { joinText } from '../core/text/parts.ts';
 
 /** These cards stand for the notices of several clusters. */
 
@@ -45,8 +47,8 @@ export function weeklyRoundupCard(parts: readonly RoundupPart[]): Card {
   const lines = [...Map.groupBy(entries, ({ says }) => says)].map(([says, equal]) => {
     const clusters = equal.map(({ cluster, count }) => (count === undefined ? cluster : `${cluster} (${count})`));
     const { advice, cluster = '', command } = equal[0] ?? {};
-    const next = command ? `See {root}${command} cluster:${cluster}` : advice;
-    return [`${says}: ${clusters.join(', ')}`, next].filter(Boolean).join('. ');
+    const next = command ? cardText`See ${asCode(`{root}${command} cluster:${cluster}`)}` : advice;
+    return joinText([`${says}: ${clusters.join(', ')}`, ...(next ? [next] : [])], '. ');
   });
   const headings = new Set(parts.map(({ inShort }) => inShort?.heading ?? 'Weekly lists'));
   const card: Card = {

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { CANCEL_REQUEST, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
@@ -25,7 +26,7 @@ async function presses({ world }: Scene, who: keyof typeof PEOPLE, ref: string, 
     ref,
     reply: async (card) => {
       expect(card.private).toBe(true);
-      told.push([card.title, ...(card.lines ?? [])].join('\n'));
+      told.push([card.title, ...(card.lines ?? [])].map(cardTextAsString).join('\n'));
       return undefined;
     },
     ...more,

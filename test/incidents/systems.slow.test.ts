@@ -2,6 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { News } from '../../src/core/alerts/news.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
@@ -182,7 +183,8 @@ test('only the report of Monday has a line of advice', () => {
   const advice = [{ key: 'ceph/size', says: 'Two copies', next: 'keep three.' }];
   const systems = [{ system: 'ceph' as const, title: 'Ceph', state: 'OK', seenAt: T, troubles: [], advice }];
   const calm = { ...scene, cluster: 'off', notes: emptyDailyNotes(0), incidents: [], silences: [], systems };
-  const on = (day: number) => dailyReportCard({ ...calm, now: Date.UTC(2026, 10, day, 8) }).lines;
+  const on = (day: number) =>
+    dailyReportCard({ ...calm, now: Date.UTC(2026, 10, day, 8) }).lines?.map(cardTextAsString);
   expect(on(16)).toEqual([...on(17)!, 'Advice on Ceph (1): {root}rules check']);
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Card, withoutPlanFile } from '../../src/core/chat/card.ts';
-import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { asCode, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 import { fitFailureToCard, fitPlanToCard } from '../../src/requests/cards/whole-plan.ts';
 import { sample } from './samples.ts';
@@ -97,7 +97,7 @@ describe('a plan', () => {
 
 describe('the card of a failed run', () => {
   const fitted = (parts: Partial<Card>) => fitFailureToCard({ title: 'FAILED', ...parts } as Card, 'r1', '/pve ');
-  const POINTER = expect.stringMatching(/shortened.*\/pve run show r1$/);
+  const POINTER = [expect.stringContaining('shortened'), ...asCode('/pve run show r1')];
 
   // biome-ignore format: this is a table
   test.each<[string, (more: number) => Partial<Card>]>([

@@ -24,7 +24,7 @@ export async function joinPoolStep(
   const step = addToPoolStep(job, pool, vmids);
   if (!(await tokenHasPrivilege(context, 'Pool.Allocate', `/pool/${pool}`))) {
     const why = `Backup job ${job.id} takes pool ${pool}, and the bot's token may not add guests to it`;
-    fail('no-privilege', { what, why, next: `on any node, as root: ${step.byHand[0]}` });
+    fail('no-privilege', { what, why, next: cardText`on any node, as root: ${asCode(step.byHand[0])}` });
   }
   return step;
 }

@@ -5,7 +5,7 @@ import { addToJobStep } from '../../../src/core/operations/backup-jobs.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ChangingVerbName, VerbArgs } from '../../../src/core/verbs/index.ts';
@@ -75,7 +75,7 @@ export async function findNodeForCall<V extends ChangingVerbName>(
       firstRefusal ??= error;
     }
   }
-  const next = `on any node, as root: ${byHand}`;
+  const next = cardText`on any node, as root: ${asCode(byHand)}`;
   if (!firstRefusal) {
     const why = "The bot's token may not change a backup job, and the bot has SSH access to no node that is online";
     return fail('no-privilege', { what, why, next });
@@ -83,7 +83,7 @@ export async function findNodeForCall<V extends ChangingVerbName>(
   const { kind, why } = firstRefusal.failure;
   return fail(
     kind,
-    { what, why: `${names[0] ?? 'A node'}: ${why}`, next: `${next}; or update bascule-node there` },
+    { what, why: `${names[0] ?? 'A node'}: ${why}`, next: cardText`${next}; or update bascule-node there` },
     firstRefusal,
   );
 }

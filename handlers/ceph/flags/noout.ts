@@ -7,6 +7,7 @@ import type { NodeCall, PlanDanger, PlannedStep } from '../../../src/core/plans/
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/store/kept-records.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findNodeForCall } from '../../backup/job-changes/steps.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
@@ -23,6 +24,8 @@ export const readNooutRecord = async (kept: KeptRecords, cluster: string): Promi
   (await readRecords(kept, NOOUT, nooutSchema)).find((noout) => noout.cluster === cluster);
 
 export const NO_CEPH = SITE_NEEDS.ceph.says.why;
+
+export const howToSwitchNoout = (on: boolean) => cardText`on a node with Ceph, as root: ${asCode(nooutCommand(on))}`;
 
 /** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
 export async function nooutStep(
@@ -47,7 +50,7 @@ async function callThroughNode(on: boolean, context: PlanContext, what: string) 
     fail('no-privilege', {
       what,
       why: "The bot's token may not change flags of Ceph, and the bot has SSH access to no node that is online",
-      next: `on a node with Ceph, as root: ${nooutCommand(on)}`,
+      next: howToSwitchNoout(on),
     });
   return findNodeForCall({ verb: 'ceph.noout', args: { on } }, context, what, nooutCommand(on));
 }

@@ -3,7 +3,7 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestSetup } from '../../../src/core/cluster/guests.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
 
@@ -32,7 +32,7 @@ export async function readPlannedRestores(
     if (backup === undefined) return [];
     const isCopy = kind === 'create' && readOriginalOfCopy(given['description']) !== undefined;
     const archived = await context.everything.backupGuest(node, backup);
-    const asRoot = cardText`${precaution(change, isCopy)}as root on ${node}: ${restoreAsRootLine(change, backup, isCopy)}`;
+    const asRoot = cardText`${precaution(change, isCopy)}as root on ${node}: ${asCode(restoreAsRootLine(change, backup, isCopy))}`;
     const present = kind === 'replace' ? context.configured(vmid) : undefined;
     return [{ change, archived, present, isCopy, asRoot }];
   });

@@ -1,4 +1,5 @@
-import { Failed, type Failure } from '../../../src/core/failure.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
+import { Failed, type Failure, failure, nextOf } from '../../../src/core/failure.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 
 /** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
@@ -41,13 +42,13 @@ export function describeAttempt<T>(result: Attempt<T>, format: (value: T) => str
 }
 
 /** Makes a node's refusal that of the command. `nextIfMissing` is what to try when something is not found. */
-export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, nextIfMissing?: string): Promise<T> {
+export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, nextIfMissing?: CardText): Promise<T> {
   try {
     return await work();
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    let { next } = error.failure;
-    if (nextIfMissing !== undefined && error.failure.kind === 'not-found') next = nextIfMissing;
-    throw new Failed({ ...error.failure, what, next }, { cause: error, offers: error.offers });
+    const { kind } = error.failure;
+    const next = kind === 'not-found' && nextIfMissing ? nextIfMissing : nextOf(error.failure);
+    throw new Failed(failure(kind, { ...error.failure, what, next }), { cause: error, offers: error.offers });
   }
 }

@@ -113,13 +113,13 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
 }
 
 /** The script is too long for the card. Its checksum says which it is, and people read it before they approve. */
-function setupLines(plan: CreatePlan): readonly string[] {
+function setupLines(plan: CreatePlan): readonly CardText[] {
   const setup = plan.intent.setup;
   if (!setup) return [];
   const { name, sha256, bytes, minutes } = setup;
   return [
     `The script ${name} runs in the container for at most ${minutes} min. If the script fails, the container is destroyed again.`,
-    `To read it first: {root}approval show {run} (${bytes} bytes, SHA-256 ${sha256})`,
+    cardText`To read it first: ${asCode('{root}approval show {run}')} (${bytes} bytes, SHA-256 ${sha256})`,
   ];
 }
 

@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import type { CtCreateIntent, NetworkIntent } from './intent.ts';
 import { describeLink } from './network-request.ts';
 
@@ -46,7 +48,7 @@ export interface AddressOutcome {
   readonly ip: string | undefined;
   /** It runs, and was not seen to have an address that it asked for. */
   readonly isLacking: boolean;
-  readonly lines: readonly string[];
+  readonly lines: readonly CardText[];
 }
 
 /** Says which addresses the container really has after its run. */
@@ -58,20 +60,22 @@ export function describeAddressOutcome(intent: CtCreateIntent, run: RunRecord): 
   });
   const ip = families.find((family) => family.ip !== undefined)?.ip;
   const lacking = families.filter((family) => family.ip === undefined);
-  const show = `{root}ct show ${intent.vmid}`;
+  const show = asCode(`{root}ct show ${intent.vmid}`);
   const wanted = lacking.map(({ name, source = '' }) => `${name} address by ${source}`).join(' and no ');
-  let lines: string[] = [];
+  let lines: CardText[] = [];
   if (lacking.length === 0) {
     const sources = families.flatMap(({ source }) => source ?? []);
     if (sources.includes('DHCP'))
       lines = ['The address comes from DHCP, and can change unless that server reserves it.'];
   } else if (!intent.start) {
-    lines = [`The container gets its address when it starts. You can then see it with ${show}.`];
+    lines = [cardText`The container gets its address when it starts. You can then see it with ${show}.`];
   } else if (addresses === null) {
-    lines = [`The container’s address could not be read${failed ? ` (${failed})` : ''}. To look again: ${show}`];
+    lines = [
+      cardText`The container’s address could not be read${failed ? ` (${failed})` : ''}. To look again: ${show}`,
+    ];
   } else {
     lines = [
-      `The container has no ${wanted} yet. Check that ${describeLink(intent)} gives one out, then look again: ${show}`,
+      cardText`The container has no ${wanted} yet. Check that ${describeLink(intent)} gives one out, then look again: ${show}`,
     ];
   }
   return { ip, isLacking: intent.start && lacking.length > 0, lines };

@@ -112,8 +112,8 @@ async function chooseDownloadStorage(
   const [best] = permitted;
   if (!best) {
     const why = `${missing}, and the bot's token may not download it: it lacks Datastore.AllocateTemplate`;
-    const byHand = `on ${node}: pveam download ${first.id} ${file}`;
-    return fail('no-privilege', { what, why, next: `${byHand}; or an admin gives it what bascule setup pve prints` });
+    const next = cardText`on ${node}: ${asCode(`pveam download ${first.id} ${file}`)}; or an admin gives it what bascule setup pve prints`;
+    return fail('no-privilege', { what, why, next });
   }
   const withRoom = permitted.find(({ free }) => free === undefined || free >= DOWNLOAD_BYTES);
   if (withRoom) return withRoom.id;

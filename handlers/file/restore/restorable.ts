@@ -106,7 +106,7 @@ export async function findRestorableVersion(
   if (obstacle) refuseForObstacle(obstacle, what);
   let ownVersions = await withRefusalTitle(what, listOwn);
   if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);
-  const next = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
+  const next = cardText`${asCode(`${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)} lists what there is`;
   const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context), next);
   const isOpened = picked.source !== 'backup' && picked.source !== 'replica' && needsOpening(picked.from, ownVersions);
   if (isOpened) ownVersions = await open(picked.from);
@@ -194,7 +194,7 @@ async function refuseMissingVersion(
     .map((candidate) => candidate.from)
     .filter((name) => name !== 'live' && name !== from && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
     .slice(0, 3);
-  let next = `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
+  let next = cardText`${asCode(`${root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)} lists what there is`;
   if (similar.length > 0) next = `did you mean from:${similar.map(quoteWord).join(' or from:')}?`;
   const found = await withRefusalTitle(what, () => nodes.stat(guest.node, guest.vmid, path, from), next);
   return fail('changed', { what, why: `${found.path} was created just now`, next: 'try again' });

@@ -1,7 +1,9 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { type BindMount, bindMountsOfRawLine, normalizeMountpoint } from '../../guest/bind-mounts.ts';
 import { displayPath, findMountOfPath, isSecretPath } from '../../guest/file-paths.ts';
@@ -48,14 +50,17 @@ async function assertCanLookInto(
 ): Promise<void> {
   const { node, vmid } = guest;
   const where = `${displayPath(path)} is in a bind mount of ${guestLabel(guest)}: ${mount.source} of ${node} (${mount.key})`;
-  const refuse = (why: string, next: string): never => fail('unavailable', { what, why: `${where}. ${why}`, next });
+  const refuse = (why: string, next: CardText) => fail('unavailable', { what, why: `${where}. ${why}`, next });
   if (mount.key === 'lxc.mount.entry')
     refuse(
       'The bot cannot look into raw mounts, so it may well exist',
       `as root on ${node}, replace that line of /etc/pve/lxc/${vmid}.conf by a mount point, mpN: ${mount.source},mp=${mount.mountpoint}`,
     );
   if (from !== undefined && !(await meansVersionOnOwnNode(guest, from, context)))
-    refuse('No replica or backup of Proxmox holds it', `see its own snapshots: ${context.root}file versions`);
+    refuse(
+      'No replica or backup of Proxmox holds it',
+      cardText`see its own snapshots: ${asCode(`${context.root}file versions`)}`,
+    );
   const setUp = `bascule setup node --binds DATASET --node ${node}`;
   const next = `an admin runs ${setUp}, where DATASET is what zfs list ${mount.source} names there`;
   if (!context.nodes.has(node)) refuse(`The bot has no SSH access to ${node}, so it may well exist`, next);

@@ -2,7 +2,7 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
+import { Failed, type Failure, fail, nextOf } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
@@ -231,13 +231,10 @@ export async function locateOnReplica(
 }
 
 /** Gives what to type for the versions from before `before`, in epoch seconds. */
-export const olderVersionsCommand = (
-  { vmid }: Guest,
-  path: FilePath,
-  before: number,
-  { root }: Pick<FileReadContext, 'root'>,
-): string =>
-  `${root}file versions vmid:${vmid} path:${typedPath(path)} before:${new Date(toMs(before)).toISOString().slice(0, 19)}Z`;
+export function olderVersionsCommand({ vmid }: Guest, path: FilePath, before: number, root: string): CardText {
+  const time = new Date(toMs(before)).toISOString().slice(0, 19);
+  return asCode(`${root}file versions vmid:${vmid} path:${typedPath(path)} before:${time}Z`);
+}
 
 /** Refuses a path that no source holds, or none within `limit`, which reads ` before 2026-12-01 00:00:00`. */
 export function refuseWithoutVersions(
@@ -262,17 +259,17 @@ export function refuseWithoutVersions(
     return fail('unavailable', {
       what,
       why: [`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
-      next: failure ? failure.next : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
+      next: failure ? nextOf(failure) : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
     });
   if (failure)
     return fail('unavailable', {
       what,
       why: [`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
-      next: failure.next,
+      next: nextOf(failure),
     });
   let next = cardText`check the spelling; ${asCode(`${context.root}file show vmid:${guest.vmid} path:/`)} shows what there is`;
   if (unopened !== undefined)
-    next = `search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context)}`;
+    next = cardText`search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context.root)}`;
   return fail('not-found', {
     what,
     why: [

@@ -12,7 +12,7 @@ import type { GuestType, Plan, PlanDanger, PlannedStep } from '../../../src/core
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
@@ -100,14 +100,13 @@ function destroyResult(kind: 'CT' | 'VM', plan: Plan<DestroyIntent>, run: RunRec
 }
 
 /** Another guest may use the disk of a replica that was left, so `storage space` says whether it can go. */
-function leftReplicaLines({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly string[] {
+function leftReplicaLines({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly CardText[] {
   if (leaves.length === 0) return [];
   const [storage] = volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []);
-  let command = `{root}storage space node:${leaves[0] ?? 'NODE'}`;
-  if (storage) command += ` storage:${storage}`;
+  const command = asCode(`{root}storage space node:${leaves[0] ?? 'NODE'}${storage ? ` storage:${storage}` : ''}`);
   return [
     `The replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
-    `Next, to delete it: ${command}`,
+    cardText`Next, to delete it: ${command}`,
   ];
 }
 

@@ -1,6 +1,7 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { aclGranteeOptions, hasPrivilegeOnPath, type TokenPrivileges } from '../../../src/core/pve/token-privileges.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import type { ArrivingGuest } from './arrival.ts';
 import type { NodeEquipment } from './equipment.ts';
 import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
@@ -78,7 +79,7 @@ export function checkNetworkRights(
     return obstacleVerdict(
       `right:${bridge}`,
       `The bot's token may not connect guests to ${bridge}: it lacks SDN.Use on ${lacking}`,
-      `an admin runs on a node: pveum acl modify ${bridgePath} --roles PVESDNUser ${aclGranteeOptions(networkRights.tokenId)}`,
+      cardText`an admin runs on a node: ${asCode(`pveum acl modify ${bridgePath} --roles PVESDNUser ${aclGranteeOptions(networkRights.tokenId)}`)}`,
     );
   });
 }

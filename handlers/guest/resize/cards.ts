@@ -1,4 +1,4 @@
-import type { Fact } from '../../../src/core/chat/card.ts';
+import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
 import { keysPendingAfter, type SizeSettings } from '../../../src/core/operations/guest/settings.ts';
@@ -6,7 +6,7 @@ import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { guestName } from '../name.ts';
@@ -72,10 +72,10 @@ const isVm = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('v
 
 export function resizePreview(plan: Plan<ResizeIntent>): PlanPreview {
   const { intent, target } = plan;
-  const details = [...roundedLines(intent), ...partitionLines(plan)];
+  const details: CardText[] = [...roundedLines(intent), ...partitionLines(plan)];
   if (intent.waits.length > 0)
     details.unshift(
-      `For the new ${intent.waits.join(' and ')}, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
+      cardText`For the new ${intent.waits.join(' and ')}, run ${asCode(`{root}vm reboot vmid:${target.id}`)} afterwards. A reboot from inside the VM is not enough.`,
     );
   if (intent.disk !== undefined && intent.smaller && !intent.capped)
     details.push(`Shrinking ${intent.disk} deletes nothing, and it can grow again.`);

@@ -34,7 +34,7 @@ function coresFault({ cores, sockets, vcpus, numa, numaNodes }: VmLayout): Fault
   if (!beyond) return undefined;
   return {
     why: `The VM’s setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${countOf(totalCores, 'core')} it would not start any more`,
-    next: `choose more cores, or change ${beyond.key} with qm set first`,
+    next: cardText`choose more cores, or change ${beyond.key} with ${asCode('qm set')} first`,
   };
 }
 
@@ -93,7 +93,7 @@ function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: 
     const keys = numaNodes.map(({ key }) => key).join(', ');
     return {
       why: `With ${memory} MiB memory the VM would not start: its NUMA nodes (${keys}) have ${total} MiB together`,
-      next: `change memory and ${keys} together, with qm set on its node`,
+      next: cardText`change memory and ${keys} together, with ${asCode('qm set')} on its node`,
     };
   }
   const step = sockets * hugePageSize;

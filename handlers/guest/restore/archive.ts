@@ -33,13 +33,13 @@ export async function readArchivedGuest(
         error,
       );
     }
-    const listCommand = `{root}backup list vmid:${guest.vmid}`;
+    const listCommand = asCode(`{root}backup list vmid:${guest.vmid}`);
     return fail(
       kind,
       {
         what,
         why: `${node} cannot read the backup: ${why}`,
-        next: kind === 'no-privilege' ? next : `choose another backup: ${listCommand}`,
+        next: kind === 'no-privilege' ? next : cardText`choose another backup: ${listCommand}`,
       },
       error,
     );

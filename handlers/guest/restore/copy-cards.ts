@@ -58,12 +58,12 @@ export function missingFromCopyLines(plan: CopyPlan): readonly string[] {
 }
 
 /** Hook scripts and devices come along where no program on the node takes them away. */
-function tiedLines(plan: CopyPlan): readonly string[] {
+function tiedLines(plan: CopyPlan): readonly CardText[] {
   const { gone, node, tied, vmid } = plan.intent;
   if (tied.length === 0) return [];
   const line = `${GUEST_TOOL[restoredGuestType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
   const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
-  return [`Before you start the copy, run this on ${node}: ${line}. Otherwise it ${otherwise}.`];
+  return [cardText`Before you start the copy, run this on ${node}: ${asCode(line)}. Otherwise it ${otherwise}.`];
 }
 
 function addressLine(plan: CopyPlan): string {

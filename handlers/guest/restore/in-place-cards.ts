@@ -5,6 +5,7 @@ import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { joinText } from '../../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { rawLinesBlock, restoredGuestType } from './copy-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
@@ -23,7 +24,7 @@ export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): PlanPreview {
       'Without the new backup nothing is replaced. If the restore fails, the card says how to bring it back from that backup.',
     );
   // These lines continue each other, so they are one danger.
-  const oldCopies = oldCopiesLines(plan).join(' ');
+  const oldCopies = joinText(oldCopiesLines(plan), ' ');
   const dangers: Danger[] = oldCopies === '' ? [] : [{ code: 'caution', says: oldCopies }];
   return {
     ...previewCard(plan, lines, { dangers, details }),

@@ -1,9 +1,10 @@
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
-import type { CommandOffer } from '../../../src/core/chat/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { switchReplicationStep } from '../../../src/core/operations/replication.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
 
@@ -89,15 +90,15 @@ export function oldCopiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesIn
 }
 
 /** The preview and the result both show these lines. */
-export function oldCopiesLines(plan: Plan<InPlaceIntent>): readonly string[] {
+export function oldCopiesLines(plan: Plan<InPlaceIntent>): readonly CardText[] {
   const { alone, copies = [] } = plan.intent;
-  const lines = [...jobLines(plan)];
+  const lines: CardText[] = [...jobLines(plan)];
   const [first] = copies;
   if (first) {
     const nodes = copies.map(({ node }) => node).join(' and ');
     lines.push(
       `The guest is not replicated. ${nodes} still has disks of the old guest, perhaps with newer data than the backup.`,
-      `To check them: {root}storage space node:${first.node} storage:${first.storage}`,
+      cardText`To check them: ${asCode(`{root}storage space node:${first.node} storage:${first.storage}`)}`,
     );
   }
   if (alone) lines.push('The guest is not replicated: no other node has a copy.');

@@ -23,7 +23,7 @@ export async function chooseHaChannel(
   return fail('unavailable', {
     what,
     why: 'The API wants Sys.Console on / for this, which the bot should not have, and it has no SSH access to a node',
-    next: cardText`on a node: ${manualCommand}; to allow it in chat: ${asCode('bascule init --ssh')}`,
+    next: cardText`on a node: ${asCode(manualCommand)}; to allow it in chat: ${asCode('bascule init --ssh')}`,
   });
 }
 
@@ -40,12 +40,10 @@ export async function dryRunFirstHaStep(
     await nodes.dryRun(call);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    let { why, next } = error.failure;
-    if (error.failure.kind === 'bad-input') {
-      why = `The program bascule-node on ${call.node} is too old for this`;
-      next = `update it: bascule node update; or on a node: ${manualCommand}`;
-    }
-    throw new Failed({ ...error.failure, what, why, next }, { cause: error });
+    if (error.failure.kind !== 'bad-input') throw new Failed({ ...error.failure, what }, { cause: error });
+    const why = `The program bascule-node on ${call.node} is too old for this`;
+    const next = cardText`update it: ${asCode('bascule node update')}; or on a node: ${asCode(manualCommand)}`;
+    fail('bad-input', { ...error.failure, what, why, next }, error);
   }
 }
 
@@ -60,7 +58,7 @@ export async function requireRebalanceSwitch(
   fail('unavailable', {
     what,
     why: `The program bascule-node on ${channel.node} is too old for this`,
-    next: cardText`update it: ${asCode('bascule node update')}; or on a node: ${manualCommand}`,
+    next: cardText`update it: ${asCode('bascule node update')}; or on a node: ${asCode(manualCommand)}`,
   });
 }
 

@@ -20,14 +20,14 @@ export async function planHaMaintenanceStep(
     fail('unavailable', {
       what,
       why: `The API of Proxmox cannot switch the maintenance mode of HA, and the bot has no SSH access to ${node}`,
-      next: cardText`on ${node}: ${manualCommand}, then ask again; to allow it in chat: ${asCode('bascule init --ssh')}`,
+      next: cardText`on ${node}: ${asCode(manualCommand)}, then ask again; to allow it in chat: ${asCode('bascule init --ssh')}`,
     });
   const dryRun = await attempt(async () => nodes.dryRun(call));
   if ('failed' in dryRun)
     fail('unavailable', {
       what,
       why: `The bot cannot switch the maintenance mode of HA on ${node}: ${dryRun.failed}`,
-      next: cardText`on ${node}: ${manualCommand}, then ask again; or install the newest program there: ${asCode('bascule node update')}`,
+      next: cardText`on ${node}: ${asCode(manualCommand)}, then ask again; or install the newest program there: ${asCode('bascule node update')}`,
     });
   const otherwise = `on ${node}: ha-manager status`;
   if (!on) {

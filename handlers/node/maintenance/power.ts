@@ -19,7 +19,7 @@ import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan, PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
@@ -201,13 +201,13 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
 }
 
 /** Proxmox has no way to keep guests from being started while a node is told to go down. */
-function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string[] {
+function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly CardText[] {
   const lateGuests = steps.reduce((total, { result }) => total + countUnplannedStops(result), 0);
   if (lateGuests === 0) return [];
   const which = lateGuests === 1 ? 'It was started' : 'They were started';
   return [
     `${countOf(lateGuests, 'more guest')} went down with the node. ${which} after the last check.`,
-    `Next: see what runs: {root}node show node:${target.name}`,
+    cardText`Next: see what runs: ${asCode(`{root}node show node:${target.name}`)}`,
   ];
 }
 

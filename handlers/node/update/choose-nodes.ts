@@ -1,4 +1,5 @@
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Node } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, failure } from '../../../src/core/failure.ts';
@@ -114,7 +115,7 @@ function assertNoObstacle(found: readonly NodeToUpdate[], what: string): void {
 }
 
 /** Lists that are not whole must never pass for "up to date". */
-function obstaclesOf({ obstacles, complete }: NodeUpdates): NodeUpdates['obstacles'] {
+function obstaclesOf({ obstacles, complete }: NodeUpdates): readonly { code: string; why: string; next: CardText }[] {
   if (complete || obstacles.length > 0) return obstacles;
-  return [{ code: 'repository', why: 'not every repository could be read', next: '{root}update list' }];
+  return [{ code: 'repository', why: 'not every repository could be read', next: asCode('{root}update list') }];
 }

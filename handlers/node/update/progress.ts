@@ -3,7 +3,7 @@ import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { isRecordWrite, type Plan, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/plans/request.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
 import { describeOldServices, linesByNodes, nodeUpdateOffer } from '../../update/packages/words.ts';
@@ -147,10 +147,12 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
     const soFar = turnStateLines(states.map((state) => ({ ...state, needsReturn: false })));
     return { lines: [...soFar, ...waitingLines(plan, run)] };
   }
-  const lines = [...turnStateLines(states), ...startedByBootLines(plan, run)];
+  const lines: CardText[] = [...turnStateLines(states), ...startedByBootLines(plan, run)];
   for (const { turn, reboot, back, kernel } of states) {
     if (kernel?.state === 'failed')
-      lines.push(`Before ${turn.node} reboots again, check its GRUB_DEFAULT and: proxmox-boot-tool status`);
+      lines.push(
+        cardText`Before ${turn.node} reboots again, check its GRUB_DEFAULT and: ${asCode('proxmox-boot-tool status')}`,
+      );
     if (mayHaveRebooted(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
   }

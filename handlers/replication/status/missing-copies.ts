@@ -1,4 +1,5 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import {
@@ -17,6 +18,7 @@ import {
   wereCopiesSearched,
   type ZfsCopyReport,
 } from '../../../src/core/systems/zfs-copies.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
 import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
@@ -203,13 +205,13 @@ function lackText({ disks, standing, searched }: ZfsCopies): string {
 export function unknownCopiesLines(
   missing: readonly GuestWithoutCopy[],
   seen: ZfsCopyReport | undefined,
-): readonly string[] {
+): readonly CardText[] {
   if (!missing.some(({ isUnsure }) => isUnsure)) return [];
   if (!seen) return ['Copies by syncoid or zfs send are unknown: they are seen only by monitoring with SSH access.'];
   let where = 'for some guests';
   if (seen.unread.length > 0) where = `on ${seen.unread.slice(0, 3).join(', ')}`;
   if (seen.unread.length > 3) where += ' and more';
-  return [`Copies by syncoid or zfs send are unknown ${where}: {root}system show copies`];
+  return [cardText`Copies by syncoid or zfs send are unknown ${where}: ${asCode('{root}system show copies')}`];
 }
 
 export function missingCopiesTitle(missing: readonly GuestWithoutCopy[], cluster: string): string {

@@ -5,6 +5,7 @@ import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { formatSetTime } from '../../../src/core/plans/set-time.ts';
 import { GITHUB_LINK_RECORDS, GRANT_RECORDS, type RequestedAccess } from '../../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../../src/core/text/format.ts';
 import { NOT_REMOVED } from './revoke-lines.ts';
 
@@ -33,7 +34,7 @@ export function planCancellations(
     fail('conflict', {
       what,
       why,
-      next: `ask again once it has run, or cancel it: ${root}cancel ${earlier.request.id}`,
+      next: cardText`ask again once it has run, or cancel it: ${asCode(`${root}cancel ${earlier.request.id}`)}`,
     });
   }
   const byId = Map.groupBy(requested, ({ request }) => request.id);

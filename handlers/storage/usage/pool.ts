@@ -1,5 +1,7 @@
 import { z } from 'zod';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { NodeStorage } from './row.ts';
@@ -34,9 +36,9 @@ export async function readFullerPool(
   return { name, fullness };
 }
 
-export async function describeOtherDataSets(node: string, pool: string, context: ReadContext): Promise<string> {
+export async function describeOtherDataSets(node: string, pool: string, context: ReadContext): Promise<CardText> {
   const { nodes } = context;
-  const byHand = `To see what else fills the pool, on ${node}: zfs list -o space`;
+  const byHand = cardText`To see what else fills the pool, on ${node}: ${asCode('zfs list -o space')}`;
   // The name of a data set may be that of a guest.
   if (!nodes.has(node) || !(await context.seesAllGuests())) return byHand;
   const { holders } =

@@ -1,4 +1,6 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import { SYSTEM_NAMES, type SystemName } from '../../../src/core/systems/systems.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { defineOption, quoteTyped } from '../../options/index.ts';
 
 interface SystemDescription {
@@ -6,7 +8,7 @@ interface SystemDescription {
   /** Other words that people type for it, with blanks between them. */
   readonly words: string;
   /** The card shows this when monitoring has not found the system. */
-  readonly foundBy: string;
+  readonly foundBy: CardText;
 }
 
 const NEEDS_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
@@ -52,7 +54,7 @@ export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>
   backups: {
     title: 'Backups',
     words: 'backup',
-    foundBy: 'These are the backups that Proxmox does not make. Those of guests: {root}backup list',
+    foundBy: cardText`These are the backups that Proxmox does not make. Those of guests: ${asCode('{root}backup list')}`,
   },
   space: {
     title: 'Space',

@@ -21,7 +21,11 @@ export const taskIdOption = defineOption<string>({
 /** Finds a task that the asker may see. `what` is the title of the refusal. */
 export async function findTaskById(id: string, what: string, context: TaskContext): Promise<TaskWithLog> {
   const upid = await findUpid(id, what, context);
-  return withRefusalTitle(what, () => context.reader.taskWithLog(upid), `see ${context.root}task list`);
+  return withRefusalTitle(
+    what,
+    () => context.reader.taskWithLog(upid),
+    cardText`see ${asCode(`${context.root}task list`)}`,
+  );
 }
 
 async function findUpid(id: string, what: string, context: TaskContext): Promise<string> {

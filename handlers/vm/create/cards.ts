@@ -5,7 +5,7 @@ import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
 import { allowVmsLine } from '../../../src/core/node-program/vm-allowance.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { redundancyLine } from '../../ct/create/cards.ts';
@@ -86,10 +86,11 @@ function answerLine(
   return `The bot could not check whether the VM has booted: ${why}.`;
 }
 
-function laterUseLines({ node, setup, upgrade, vmid }: VmCreateIntent): readonly string[] {
-  if (setup) return [`SSH access for others and file restores need root’s permission: ${allowVmsLine(vmid, node)}`];
+function laterUseLines({ node, setup, upgrade, vmid }: VmCreateIntent): readonly CardText[] {
+  const allow = asCode(allowVmsLine(vmid, node));
+  if (setup) return [cardText`SSH access for others and file restores need root’s permission: ${allow}`];
   const lines = [
-    `SSH access for others and file restores need qemu-guest-agent in the VM, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
+    cardText`SSH access for others and file restores need qemu-guest-agent in the VM, which most cloud images lack, and root’s permission: ${allow}`,
   ];
   if (upgrade)
     lines.push('The VM installs updates at its first boot, so its package manager is locked for some minutes.');

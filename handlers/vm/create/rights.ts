@@ -1,6 +1,7 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { grantCommand } from '../../../src/core/pve/token-privileges.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { NewVm } from './steps.ts';
@@ -38,6 +39,6 @@ export async function assertMayCreateVm(vm: NewVm, context: PlanContext, what: s
   fail('no-privilege', {
     what,
     why: `The bot's token lacks ${missing.map(({ privilege, path }) => `${privilege} on ${path}`).join(' and ')}`,
-    next: `an admin runs on a node: ${lines.join('; ')}`,
+    next: cardText`an admin runs on a node: ${asCode(lines.join('; '))}`,
   });
 }

@@ -1,5 +1,6 @@
 import type { People } from '../../access/people.ts';
 import { notEnrolledError } from '../../access/second-factor.ts';
+import type { CardText } from '../../core/chat/card.ts';
 import { type Failure, failure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
@@ -134,7 +135,7 @@ function policyRefuses(facts: ClickFacts, people: People): Objection | undefined
   };
 }
 
-function nextStepAfterRefusal(facts: ClickFacts, people: People): string {
+function nextStepAfterRefusal(facts: ClickFacts, people: People): CardText {
   const { approverRole, button, person, request, verdict } = facts;
   if (button.verb === 'confirm') return 'wait: the request stays open until it expires';
   if (button.verb === 'approve') {

@@ -1,9 +1,11 @@
 import { describeNotFound, pickGuest } from '../../access/pick-guest.ts';
 import type { ParsedCommand } from '../../commands/parse.ts';
+import type { CardText } from '../../core/chat/card.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { adviceForEmptyGroup, isGroupKind } from '../../core/commands/guest-selection.ts';
-import { Failed, fail } from '../../core/failure.ts';
+import { Failed, fail, nextOf } from '../../core/failure.ts';
 import { canonicalIp } from '../../core/network/ip-addresses.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
@@ -155,18 +157,19 @@ function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonl
   });
 }
 
-function adviceForTypo({ name, is, type }: NamedTarget, contents: readonly ClusterContents[]): string {
+function adviceForTypo({ name, is, type }: NamedTarget, contents: readonly ClusterContents[]): CardText {
   const allGuests = contents.flatMap(({ guests }) => guests);
   if (isGroupKind(is)) return adviceForEmptyGroup({ kind: is, name }, allGuests);
-  if (canonicalIp(name) !== undefined) return `find the guest with that address first: {root}show ${name}`;
+  if (canonicalIp(name) !== undefined)
+    return cardText`find the guest with that address first: ${asCode(`{root}show ${name}`)}`;
   const nodeNames = is === 'guest' ? [] : contents.flatMap(({ nodes }) => nodes.map((node) => node.name));
   const nearNode = findClosestMatch(name.toLowerCase(), nodeNames);
   if (nearNode !== undefined) return `did you mean node ${nearNode}?`;
-  if (is === 'node') return 'list them with {root}node list';
+  if (is === 'node') return cardText`list them with ${asCode('{root}node list')}`;
   try {
     return `did you mean ${pickGuest(allGuests, name, type).name}?`;
   } catch (error) {
-    if (error instanceof Failed) return error.failure.next;
+    if (error instanceof Failed) return nextOf(error.failure);
     throw error;
   }
 }

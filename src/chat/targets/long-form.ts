@@ -10,8 +10,10 @@ import type { LastSeenCluster } from '../../core/cluster/last-seen.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
+import { joinText } from '../../core/text/parts.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
@@ -140,7 +142,7 @@ function lineForNode(line: ShortLine, node: string): LongLine {
   return fail('bad-input', {
     what: `${line.verb} ${WAS_NOT_RUN}: ${node} is a node`,
     why: `${line.verb} takes a container or a VM`,
-    next: `did you mean ${formatNodeLine(instead, node, line)}?`,
+    next: cardText`did you mean ${asCode(formatNodeLine(instead, node, line))}?`,
   });
 }
 
@@ -163,7 +165,7 @@ function askWhich(line: ShortLine, guests: readonly Guest[], node: string | unde
   return fail('bad-input', {
     what: `${verb} ${WAS_NOT_RUN}: which ${target}?`,
     why: kinds.join('\n'),
-    next: lines.join(' or '),
+    next: joinText(lines.map(asCode), ' or '),
     parameters: {
       vmid: `Several guests are called ${target}. Give the number: ${guests.map(({ vmid }) => vmid).join(' or ')}`,
     },

@@ -1,7 +1,9 @@
 import type { ParsedCommand } from '../../commands/parse.ts';
 import { CLUSTER_OPTION } from '../../commands/registry.ts';
+import type { CardText } from '../../core/chat/card.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { Failed, failure } from '../../core/failure.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 
 /** This file asks people which cluster they mean. It is given only clusters that the person may see. */
@@ -9,8 +11,8 @@ import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 /** More buttons do not fit into one row. */
 export const MAX_CLUSTER_BUTTONS = 5;
 
-export function howToNameCluster(visible: readonly string[]): string {
-  if (visible.length === 0) return 'ask an admin for a role; {root}whoami shows yours';
+export function howToNameCluster(visible: readonly string[]): CardText {
+  if (visible.length === 0) return cardText`ask an admin for a role; ${asCode('{root}whoami')} shows yours`;
   if (visible.length <= MAX_CLUSTER_BUTTONS) return `add cluster:${visible.join(' or cluster:')}`;
   return `add cluster: with one of ${visible.join(', ')}`;
 }
@@ -28,7 +30,7 @@ export function failWhichCluster(
     options: { ...options, [CLUSTER_OPTION]: cluster },
   }));
   let next = howToNameCluster(clusters);
-  if (clusters.length > 1 && 'spansClusters' in command) next += ', or cluster:all';
+  if (clusters.length > 1 && 'spansClusters' in command) next = cardText`${next}, or cluster:all`;
   const question = failure('bad-input', {
     what: `${name} ${WAS_NOT_RUN}: which cluster?`,
     why: reasons.join('\n'),

@@ -7,6 +7,7 @@ import { shownCommandName } from '../../core/commands/command.ts';
 import { makeLog } from '../../core/log.ts';
 import type { NodeReader } from '../../core/node-program/nodes.ts';
 import { groupByObstacle } from '../../core/site/init-steps.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
 import { ClusterSetups } from '../../messages/cluster-setups.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 
@@ -22,7 +23,7 @@ export async function offCommandFindings(config: Config, connection: ClusterConn
     about: `${cluster}: ${names.join(', ')}`,
     state: 'off' as const,
     says: why,
-    remedy: withRoot(next, ''),
+    remedy: withRoot(cardTextAsString(next), ''),
     commands: isOfCluster ? [] : names,
   }));
 }

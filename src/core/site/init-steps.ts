@@ -1,3 +1,4 @@
+import type { CardText } from '../chat/card.ts';
 import type { RiskLevel } from '../commands/risk-level.ts';
 
 /** A step of `bascule init` beyond the first, after which the bot only watches. */
@@ -29,7 +30,7 @@ export interface SetupObstacle {
   readonly steps: readonly SetupStep[];
   readonly reasons: readonly string[];
   /** It continues "To allow it, ". */
-  readonly next: string;
+  readonly next: CardText;
   /** The cluster itself lacks something, such as Ceph or a second node. */
   readonly isOfCluster?: boolean;
 }

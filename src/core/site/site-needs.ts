@@ -1,4 +1,6 @@
+import type { CardText } from '../chat/card.ts';
 import type { NodeProgramInfo } from '../node-program/nodes.ts';
+import { asCode, cardText } from '../text/card-text.ts';
 
 /** What a site has. A fact that could not be read is undefined, and then speaks against no command. */
 export interface SiteFacts {
@@ -14,14 +16,14 @@ interface SiteNeed {
   /** The fact to ask Proxmox for. What the cluster itself lacks cannot be done by hand either. */
   readonly asks?: 'nodeCount' | 'hasCeph';
   isLacking(facts: SiteFacts): boolean;
-  readonly says: { readonly why: string; readonly next: string };
+  readonly says: { readonly why: string; readonly next: CardText };
 }
 
 /** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
 // biome-ignore format: a table reads best with one row in two lines
 export const SITE_NEEDS = {
   secondNode: { commands: /^((ct|vm) (migrate|recover)|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
-    says: { why: 'This takes a second node, and the cluster has only one node', next: 'an admin adds a node. Until then, keep backups on another machine: {root}backup list' } },
+    says: { why: 'This takes a second node, and the cluster has only one node', next: cardText`an admin adds a node. Until then, keep backups on another machine: ${asCode('{root}backup list')}` } },
   ceph: { commands: /^ceph /, asks: 'hasCeph', isLacking: ({ hasCeph }) => hasCeph === false,
     says: { why: 'The node that Bascule talks to has no Ceph', next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any' } },
   proxy: { commands: /^proxy /, isLacking: ({ house }) => house !== undefined && !house.proxy,
@@ -31,7 +33,7 @@ export const SITE_NEEDS = {
   snapshotRules: { commands: /^snapshot keep$/, isLacking: ({ house }) => house?.snapshots.length === 0,
     says: { why: 'The config has no rules for snapshots', next: 'an admin adds house.snapshots to the config, as docs/backups.md shows' } },
   units: { commands: /^service /, isLacking: ({ programs }) => programs?.every(({ allowances }) => !allowances?.units.length) === true,
-    says: { why: 'No node allows any service', next: 'an admin adds house.units to the config, then runs: bascule setup node --allow' } },
+    says: { why: 'No node allows any service', next: cardText`an admin adds house.units to the config, then runs: ${asCode('bascule setup node --allow')}` } },
 } satisfies Record<string, SiteNeed>;
 
 export const siteNeedOf = (command: string): SiteNeed | undefined =>

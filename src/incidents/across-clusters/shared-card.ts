@@ -2,6 +2,7 @@ import { adviceLines, adviceOf } from '../../core/alerts/advice.ts';
 import { type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration, listAtMost } from '../../core/text/format.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from '../grouping/ending.ts';
@@ -91,16 +92,16 @@ function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonl
   if (gapOf(lead) !== undefined)
     return lines.toSpliced(1, 0, `That is the longest gap, of cluster ${lead.cluster}. The table has each one.`);
   if (!isOpen(lead)) return lines;
-  const others = '{root}alert show tells more about each alert in the table.';
+  const others = cardText`${asCode('{root}alert show')} tells more about each alert in the table.`;
   const adviceIndex = lines.findIndex(adviceOf);
   if (silentClusters(lead, alerts).length < 2 || !alerts.every(isOpen) || adviceIndex < 0) {
-    const whose = `This is what cluster ${lead.cluster} sees. ${others}`;
+    const whose = cardText`This is what cluster ${lead.cluster} sees. ${others}`;
     return lines.toSpliced(adviceIndex < 0 ? lines.length : adviceIndex + 1, 0, whose);
   }
   const says = 'check the network of Bascule’s own machine, then what these sites share, such as a VPN or power.';
   return [
     'These clusters stopped answering at the same time, so the connection to them has most likely failed.',
-    `Their guests may be down, or run as before. No alert about them is posted. ${others}`,
+    cardText`Their guests may be down, or run as before. No alert about them is posted. ${others}`,
     ...adviceLines({ id: 'reach-cluster', says, needs: [] }),
     ...lines.slice(adviceIndex + 1),
   ];

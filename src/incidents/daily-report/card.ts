@@ -211,10 +211,10 @@ function testResult({ passed, checked }: BackupTestResult): string {
   return checked ? 'passed' : 'starts, services not checked';
 }
 
-function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
+function adviceLines({ systems = [] }: DailyReportFacts): readonly CardText[] {
   const advised = systems.flatMap(({ title, advice }) => (advice?.length ? `${title} (${advice.length})` : []));
   if (advised.length === 0) return [];
-  return [`Advice on ${advised.join(', ')}: {root}rules check`];
+  return [cardText`Advice on ${advised.join(', ')}: ${asCode('{root}rules check')}`];
 }
 
 /** The oldest replica and the oldest backup show what would be lost if everything failed now. */

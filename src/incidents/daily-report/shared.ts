@@ -117,11 +117,11 @@ function backupLines(reports: readonly ClusterReport[]): readonly CardText[] {
 }
 
 /** On Mondays the report names the clusters for which a command has something to show. */
-function weeklyLines(reports: readonly ClusterReport[]): readonly string[] {
+function weeklyLines(reports: readonly ClusterReport[]): readonly CardText[] {
   const line = (says: string, command: string, hasAny: (scene: DailyReportFacts) => unknown) => {
     const concerned = reports.filter(({ scene }) => hasAny(scene));
-    const [first] = concerned;
-    return first ? [`${says}: ${namesOf(concerned)}. See {root}${command} cluster:${first.scene.cluster}`] : [];
+    const see = concerned[0] && asCode(`{root}${command} cluster:${concerned[0].scene.cluster}`);
+    return see ? [cardText`${says}: ${namesOf(concerned)}. See ${see}`] : [];
   };
   return [
     ...line('Updates wait', 'update list', ({ notes }) => Object.keys(notes.updates).length > 0),

@@ -36,9 +36,9 @@ const MAX_DOUBTS = 3;
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
 
 /** The bot's first message, so it suggests three commands that change nothing. */
-function commandsToTry(size: ClusterSize): string {
+function commandsToTry(size: ClusterSize): CardText {
   const overview = size?.nodes === 1 ? 'cluster status' : 'quorum';
-  return `Try: {root}${overview}, {root}backup list, {root}help`;
+  return cardText`Try: ${asCode(`{root}${overview}`)}, ${asCode('{root}backup list')}, ${asCode('{root}help')}`;
 }
 
 type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;

@@ -5,7 +5,8 @@ import { KINDS } from '../../core/alerts/news-kinds.ts';
 import { isAboutWholeQuestion, outcomeId, type Question, type ShownOutcome } from '../../core/alerts/outcome.ts';
 import { doubtLines, listOutcomes } from '../../core/alerts/outcome-text.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import type { CardText } from '../../core/chat/card.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { describeNewsSubject } from '../cards/group-card.ts';
 import { openMembers } from '../grouping/members.ts';
@@ -17,10 +18,10 @@ const DETECTORS_TURN_MS = toMs(5 * MINUTE);
 const CHECK_EVERY_MS = toMs(MINUTE);
 const MAX_LINES = 10;
 
-const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: string }>> = {
+const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: CardText }>> = {
   'guest-runs': { bad: 'guest-down', ok: 'guest-up', next: 'check the guest’s tasks in Proxmox, then start it.' },
-  backup: { bad: 'backup-too-old', ok: 'backup-recent', next: '{root}backup list' },
-  replica: { bad: 'replication-overdue', ok: 'replication-recovered', next: '{root}replication list' },
+  backup: { bad: 'backup-too-old', ok: 'backup-recent', next: asCode('{root}backup list') },
+  replica: { bad: 'replication-overdue', ok: 'replication-recovered', next: asCode('{root}replication list') },
   'backup-server-job': {
     bad: 'backup-server-job-late',
     ok: 'backup-sync-finished',

@@ -2,8 +2,9 @@ import { z } from 'zod';
 import { worded } from '../../core/alerts/advice.ts';
 import { NO_LONGER_SEEN, PROVEN_WELL, type Severity } from '../../core/alerts/news.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
-import type { Advice } from '../../core/chat/card.ts';
+import type { Advice, CardText } from '../../core/chat/card.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { isWebhookEndpoint, readNotification } from '../detectors/notification-text.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../detectors/read-answers.ts';
@@ -93,10 +94,10 @@ function sharedCause({ filename, fingerprint, notafter }: CertificateRow): strin
   return `certificate/${filename}/${fingerprint}`;
 }
 
-const renewOn = (node: string, says: string): Advice => ({ id: 'renew-certificate', says, needs: [node] });
+const renewOn = (node: string, says: CardText): Advice => ({ id: 'renew-certificate', says, needs: [node] });
 
 function howToRenew(file: string, node: string): Advice | undefined {
-  if (file === PROXMOX_FILE) return renewOn(node, `run on ${node}: pvecm updatecerts --force`);
+  if (file === PROXMOX_FILE) return renewOn(node, cardText`run on ${node}: ${asCode('pvecm updatecerts --force')}`);
   if (file === CUSTOM_FILE) return renewOn(node, `renew it in Proxmox, ${node} → System → Certificates.`);
   return undefined;
 }

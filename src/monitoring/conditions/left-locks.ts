@@ -5,7 +5,7 @@ import type { Advice } from '../../core/chat/card.ts';
 import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/locks.ts';
 import { GUEST_TOOL } from '../../core/pve/type-words.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
-import { cardText, commandText } from '../../core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { type GuestRow, guestRows } from '../detectors/resources.ts';
@@ -160,7 +160,7 @@ function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, w
   const advice = { id: 'unlock-guest', needs: [node] };
   if (!(lock in HALF_DONE)) {
     const line = `${GUEST_TOOL[type]} ${lock === 'mounted' ? 'unmount' : 'unlock'} ${vmid}`;
-    return { ...advice, says: `if nobody works on its disks, run on ${node}: ${line}` };
+    return { ...advice, says: cardText`if nobody works on its disks, run on ${node}: ${asCode(line)}` };
   }
   const command = `${type === 'lxc' ? 'ct' : 'vm'} unlock`;
   const options = { vmid: String(vmid) };

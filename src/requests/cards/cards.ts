@@ -12,6 +12,7 @@ import {
   STOP_NEEDS_SECOND_PERSON,
 } from '../../core/plans/script-stop.ts';
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
 import { capitalizeUnlessName } from '../failures.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
@@ -228,7 +229,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
     : formatCommandLine(request.command, request.options);
   const command = scene.root + line;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)
-    lines.push(`Next: if it is still needed, ${command}`);
+    lines.push(cardText`Next: if it is still needed, ${asCode(command)}`);
   return {
     title: `${result}: ${titleInSentence(plan)}`,
     tone: 'plain',

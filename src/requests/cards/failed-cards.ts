@@ -1,6 +1,6 @@
 import { formatCommandLine } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
-import type { Card } from '../../core/chat/card.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { guestsNotStartedByBoot } from '../../core/operations/node/power.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
@@ -56,12 +56,13 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const { command } = request;
   const options = optionsWithoutSetTime(request);
   const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] !== 'person');
-  if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
+  if (offersRest)
+    lines.push(cardText`To go on with the rest: ${asCode(scene.root + formatCommandLine(command, options))}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
-    lines: lines.flatMap((line) => line.split('\n')),
+    lines: lines.flatMap<CardText>((line) => (typeof line === 'string' ? line.split('\n') : [line])),
     offers: offersRest ? [{ label: 'Go on with the rest', command, options }] : undefined,
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
@@ -76,7 +77,7 @@ export const failureInWords = (request: RequestRecord, scene: RequestCardContext
 const MOST_GUESTS_NAMED = 20;
 
 /** Names the guests that went down with a reboot, and whose start the run did not reach. */
-function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardContext): readonly string[] {
+function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardContext): readonly CardText[] {
   const rows = new Map(steps.map((row) => [row.name, row]));
   const unreached = plan.steps.flatMap(({ name, probe }) => {
     const row = rows.get(name);
@@ -93,7 +94,7 @@ function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardCont
     if (names.length === 0) return [];
     return [
       `These guests are still off after the reboot of ${probe.node}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`,
-      `Next: start the guests that should run. This lists them: ${root}node show node:${probe.node}`,
+      cardText`Next: start the guests that should run. This lists them: ${asCode(`${root}node show node:${probe.node}`)}`,
     ];
   });
 }

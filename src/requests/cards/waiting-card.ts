@@ -1,10 +1,10 @@
-import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
 import type { PolicyNeed } from '../../core/people/policy.ts';
 import { titleForApprovers } from '../../core/plans/plan-title.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../../core/text/common-words.ts';
 import { capitalize } from '../../core/text/format.ts';
 import { REVOKING_ACTIONS } from '../changed-plans/as-approved.ts';
@@ -21,7 +21,7 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
 
   const lines = [...planText.lines];
   if (scene.lacksOtherAdmin)
-    lines.push(`There is no other admin to approve this. Next: ${adviceForOnlyAdmin(request, scene)}`);
+    lines.push(cardText`There is no other admin to approve this. Next: ${adviceForOnlyAdmin(request, scene)}`);
   else if (scene.isHiddenFromApprovers)
     lines.push(
       'Nobody else sees this card. Next: ask in a channel, or ask an admin to add one under alerts: in the config',
@@ -43,8 +43,9 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   };
 }
 
-function adviceForOnlyAdmin({ action, plan, risk }: RequestRecord, scene: RequestCardContext): string {
-  if (action === 'factor.reset') return `at the terminal of the bot’s machine: bascule enrol ${plan.target.id}`;
+function adviceForOnlyAdmin({ action, plan, risk }: RequestRecord, scene: RequestCardContext): CardText {
+  if (action === 'factor.reset')
+    return cardText`at the terminal of the bot’s machine: ${asCode(`bascule enrol ${plan.target.id}`)}`;
   const needsSeveral = scene.verdict.needs.some(
     (need) => need.kind === 'approvals' && need.role === 'admin' && need.need > 1,
   );

@@ -6,7 +6,7 @@ import {
   lengthOfLines,
 } from '../../core/chat/card-limits.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
@@ -103,7 +103,7 @@ export function fitFailureToCard<C extends Card>(card: C, id: string, root: stri
   const text = [card.title, ...lines.map((line) => withRoot(line, root)), ...code].map(visibleBlock).join('\n');
   return {
     ...card,
-    lines: [...first, `… This card is shortened. Every step: ${root}run show ${id}`, ...last],
+    lines: [...first, cardText`… This card is shortened. Every step: ${asCode(`${root}run show ${id}`)}`, ...last],
     code: card.code && [firstCodeLines(code.join('\n'))],
     files: [{ name: `run-${id}.txt`, type: 'text/plain', text: `${text}\n` }],
   };

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { backup, backupJob, fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
@@ -116,7 +117,7 @@ describe('ct restore', () => {
     };
     expect((await refusal({ start: 'yes' }, world)).why).toContain('would share hookscript, dev0 with the original');
     const { preview } = commandNamed('ct restore') as ChangeCommand;
-    expect(preview(await restoring({}, world)).dangers?.at(-1)?.says).toContain(
+    expect(cardTextAsString(preview(await restoring({}, world)).dangers!.at(-1)!.says)).toContain(
       'Before you start the copy, run this on ovh1: pct set 100 --delete hookscript,dev0',
     );
   });

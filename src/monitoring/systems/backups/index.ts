@@ -3,6 +3,7 @@ import type { RemoteStorage } from '../../../core/backups/backups.ts';
 import { DAY } from '../../../core/basics/time-units.ts';
 import { BACKUPS_PACE_SECONDS } from '../../../core/systems/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { serversWithHiddenDatastores } from '../../detectors/rights/sight.ts';
 import { isIgnoredInConfig, type SystemMemory, systemMemoryName } from '../detector.ts';
@@ -189,7 +190,9 @@ function noteMissingBackups(
       incident: 'backups',
       at,
       startedAt: at,
-      ...worded(`No recent backup found: ${listFirstNames(names, 6)}. Next: {root}system show backups`),
+      ...worded(
+        cardText`No recent backup found: ${listFirstNames(names, 6)}. Next: ${asCode('{root}system show backups')}`,
+      ),
       facts: { system: 'backups', missing: unreported.map(({ need }) => need.name) },
     },
   ];

@@ -232,11 +232,13 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
   [
     /^(SLOW_OPS|REQUEST_(SLOW|STUCK)|MDS_SLOW_\w+|OSD_SLOW_PING_\w+)$/,
     ({ says }, { place }) => {
-      const network = place.isExternal ? 'its network.' : 'the storage network: {root}system show network';
+      const network = place.isExternal
+        ? 'its network.'
+        : cardText`the storage network: ${asCode('{root}system show network')}`;
       return {
         state: 'slow requests',
         means: `Guests may be slow or hang. Ceph says: ${says}`,
-        next: { id: 'check-slow-disks', says: `check the disks that Ceph names, and ${network}` },
+        next: { id: 'check-slow-disks', says: cardText`check the disks that Ceph names, and ${network}` },
         after: 100,
         wire: true,
       };

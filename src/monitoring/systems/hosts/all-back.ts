@@ -180,7 +180,7 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   if (!hasAgent) lines.push('The node’s network, clock and other services need SSH access to be checked.');
   if (leftOff.length > 0) lines.push(cardText`Stopped, and not set to start: ${countGuests(leftOff, 'guest')}.`);
   if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
-  const check = 'check that before you reboot another node: {root}system list';
+  const check = cardText`check that before you reboot another node: ${asCode('{root}system list')}`;
   const end = cardText`end its maintenance mode: ${commandText('node return', { node })}`;
   let advice: Advice | undefined = inMaintenance ? { id: 'end-maintenance', says: end, needs: [node] } : undefined;
   if (hasUnknown) advice = { id: 'check-unknown', says: check, needs: [], further: advice && [nextStep(advice)] };

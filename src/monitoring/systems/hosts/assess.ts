@@ -3,7 +3,7 @@ import type { DetectedNews } from '../../../core/alerts/news.ts';
 import { readStoredTrouble } from '../../../core/alerts/stored-news.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { NODES_UNREACHABLE } from '../../../core/systems/systems.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart, nodesIn } from '../../../core/text/parts.ts';
 import { isHeldByTask } from '../../conditions/guest-downtime/tasks.ts';
@@ -30,7 +30,7 @@ import { assessNodeVersions } from './versions.ts';
 
 /** Builds the troubles of the nodes themselves, and their report. */
 
-const WITHOUT_SSH = 'Not checked: clock, network and most services. That takes SSH access: bascule init --ssh';
+const WITHOUT_SSH = cardText`Not checked: clock, network and most services. That takes SSH access: ${asCode('bascule init --ssh')}`;
 
 export function assess(memory: HostsMemory, context: SystemContext): SystemAssessment | undefined {
   const { nodes: members } = context.world;

@@ -2,6 +2,7 @@ import type { GuestName } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { mayHoldDisks } from '../../../core/pve/content-types.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';
@@ -105,9 +106,9 @@ function describeSharing(member: SpaceMember, worst: SpaceMember): string {
   return `${spaceMemberSubject(member)} shares this space: ${fill}${formatBytes(freeBytesOf(gauge))} free.`;
 }
 
-function nextStepFor({ is }: SpaceMember, isFullNow: boolean): string {
+function nextStepFor({ is }: SpaceMember, isFullNow: boolean): CardText {
   if (is === 'root') return 'free space on it: look at logs, old kernels and forgotten backups first.';
-  if (is === 'pool') return 'free space on it: zfs list -o space shows what takes it.';
+  if (is === 'pool') return cardText`free space on it: ${asCode('zfs list -o space')} shows what takes it.`;
   if (isFullNow) return 'free space on it, before anything else.';
   return 'free space on it, before backups and guests fail.';
 }

@@ -58,7 +58,7 @@ table('the card that people approve', preview, [
   ['or the shared storage', { needsNoReplica: 'shared-storage', backupJobs: [] }, { lines: [ANY, text('has no backup job', 'shared')] }],
   ['a single node hears nothing of HA', { needsNoReplica: 'single-node' }, { lines: [ANY, text(/nightly\.$/)] }],
   ['unknown jobs are not none', { backupJobs: undefined }, { lines: [ANY, text('not known')] }],
-  ['Docker and a script are above the buttons', { docker: true, ...SCRIPT }, { lines: [ANY, ANY, text('Docker'), text('base', '20 min'), text('21 bytes', 'abcd')] }],
+  ['Docker and a script are above the buttons', { docker: true, ...SCRIPT }, { lines: [ANY, ANY, text('Docker'), text('base', '20 min'), [ANY, having({ isCode: true }), text('21 bytes', 'abcd')]] }],
   ['so is access', access(), { lines: [ANY, ANY, text('alice (as al)', /for 1 h\.$/)], details: [text('al: SHA256:a'), ANY, ANY, ANY] }],
   ['with all its terms', { ...access({ sudo: true, leaseSeconds: null, ...jump(22) }), installs: ['sudo'] }, { lines: [ANY, ANY, text('no end', 'sudo', 'ovh2')], details: [ANY, text('Installs sudo'), ANY, ANY, ANY] }],
 ], unreplicated);
