@@ -140,8 +140,8 @@ test('the lengths of time are defined once', () => {
 });
 
 test('a new command in a text is written with asCode or commandText', () => {
-  // Most of these end up in plans, notes or failures, which are stored as strings. Lower a count when one goes.
-  const allowed: Record<string, number> = JSON.parse(
+  // The list names each chat command that stands in a plain string, under the reason why it may.
+  const byReason: Record<string, Record<string, number>> = JSON.parse(
     readFileSync(join(root, 'test/cases/plain-commands.json'), 'utf8'),
   );
   const plain = /(?<!asCode\(\s*['`]\$?)\{(?:\w+\.)?root\}[a-z2$]/g;
@@ -149,7 +149,8 @@ test('a new command in a text is written with asCode or commandText', () => {
     readFileSync(join(root, file), 'utf8')
       .replace(/^\s*(\/?\*|\/\/).*/gm, '')
       .match(plain)?.length ?? 0;
-  expect(files.filter((file) => countIn(file) > (allowed[file] ?? 0))).toEqual([]);
+  const found = files.map((file) => [file, countIn(file)] as const).filter(([, count]) => count > 0);
+  expect(Object.fromEntries(found)).toEqual(Object.assign({}, ...Object.values(byReason)));
 });
 
 test('no source file has more than 400 lines', () => {
