@@ -21,11 +21,11 @@ import { CheckedClock } from '../health/checked-clock.ts';
 import { serveHealth } from '../health/health.ts';
 import { nodeClockReader } from '../health/node-clocks.ts';
 import { configuredChannelsOn } from './doctor/chats.ts';
-import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
 import { missingAlertChannelFindings } from './missing-alert-channels.ts';
 import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
+import { startupGreeting, withFirstPostPrinted } from './terminal-greeting.ts';
 import { asOwnerOfStore, becomeServiceAccount } from './without-root.ts';
 
 const LAST_MESSAGE_WITHIN_MS = 15_000;

@@ -9,7 +9,7 @@ import {
   longDurationSetting,
 } from './durations.ts';
 import { adminSetting } from './schema-admin.ts';
-import { channelSchemaWith, mentionIdsSchema } from './schema-channels.ts';
+import { channelSchemaWith, mentionIdsSchema } from './schema-chat-ids.ts';
 import { houseRulesSchema, withImpliedHouseRules } from './schema-house-rules.ts';
 import { containerNetworkSettings, settleContainerNetwork } from './schema-network.ts';
 import {

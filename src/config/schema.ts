@@ -3,7 +3,7 @@ import { HOUR, WEEK } from '../core/basics/time-units.ts';
 import type { ChatService, GroupsSetting, Platform } from '../core/chat/platforms.ts';
 import { durationSetting, intervalSetting } from './durations.ts';
 import { adminSetting } from './schema-admin.ts';
-import { serviceChannelSchema } from './schema-channels.ts';
+import { serviceChannelSchema } from './schema-chat-ids.ts';
 import { clusterSchema, nameListSchema } from './schema-cluster.ts';
 import { pagerSchema } from './schema-pagers.ts';
 import {

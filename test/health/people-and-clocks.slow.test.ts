@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { accessReconcile } from '../../handlers/schedules/access-reconcile.ts';
 import { queuedGrants } from '../../handlers/schedules/queued-grants.ts';
 import { connectClusters } from '../../src/app.ts';
-import { departureFindings } from '../../src/cli/doctor/people.ts';
+import { departureFindings } from '../../src/cli/doctor/departed-people.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { saveStoreDoubt } from '../../src/core/store/store-doubt.ts';
 import { CheckedClock } from '../../src/health/checked-clock.ts';

@@ -37,6 +37,7 @@ import { type DoctorCheck, type DoctorReport, failedFinding, okFinding, runDocto
 import { offCommandFindings } from './commands.ts';
 import { withCluster, withNodes } from './connections.ts';
 import { containerNetworkFindings } from './container-network.ts';
+import { departureFindings } from './departed-people.ts';
 import { hostNameFindings } from './docker.ts';
 import { externalCephChecks } from './external-ceph.ts';
 import { guestAgentFindings } from './guest-agents.ts';
@@ -46,7 +47,6 @@ import { leftoverRightsFindings } from './leftover-rights.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { networkChecks } from './network.ts';
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
-import { departureFindings } from './people.ts';
 import { readingTokenFindings } from './reading-token.ts';
 import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';

@@ -19,8 +19,8 @@ import {
   storagesUnderDisk,
 } from './guest-trouble.ts';
 import type { SpaceMemory } from './memory.ts';
-import { fullSharedSpaceTrouble, spaceMemberResolvedText } from './shared-space-trouble.ts';
 import { fullestFirst, groupBySharedSpace, type SharedSpace, type SpaceMember } from './shared-spaces.ts';
+import { fullSharedSpaceTrouble, spaceMemberResolvedText } from './storage-trouble.ts';
 import { describeGoneStorage } from './words.ts';
 
 /** Gives one trouble for each thing that fills, and one for all that fills for the same reason. */
