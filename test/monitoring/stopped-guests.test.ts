@@ -412,3 +412,13 @@ test('a guest in a state that Bascule does not know counts as unknown, not as st
   site.passes(3);
   expect(site.outcome).toMatchObject({ state: 'unknown' });
 });
+
+test('after a pause of monitoring, a guest that was off on purpose and has just been started gets its usual time', () => {
+  const site = running();
+  site.task('vzshutdown', 'OK');
+  site.is('stopped');
+  expect(site.passes(5)).toEqual([]);
+  // The list of guests lags behind the task.
+  expect(site.passes(240, () => site.task('vzstart', 'OK', { ago: 6 }), 240)).toEqual([]);
+  expect(site.passes(5)).toEqual([2]);
+});

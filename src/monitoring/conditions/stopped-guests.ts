@@ -134,10 +134,13 @@ function followDowntime(memory: StoppedGuestsMemory, guest: ListedGuest, down: D
   down.failedStart = culprit && hasTaskFailed(culprit) ? rememberFailedTask(down.failedStart, culprit) : undefined;
   down.isManagedByHa = haRequestOf(guest, world) !== undefined || undefined;
   if (hasInterrupted(holder ?? culprit, down, world)) down.isInterrupted ??= true;
+  const { order } = memory.last?.[vmid] ?? {};
+  // It stayed off on purpose until that start, however long ago the last poll was.
+  if (down.shouldRun === false && order && STARTING_TASK.test(order.type))
+    down.offAt = Math.max(down.offAt ?? 0, Math.min(at, botTimeOf(order, order.start, world)));
   down.shouldRun = shouldRun(memory, downtime, world);
   if (down.shouldRun === false) down.offAt = at;
   delete down.heldUntil;
-  const { order } = memory.last?.[vmid] ?? {};
   if (Math.max(order?.start ?? 0, memory.bootedAt?.[guest.node] ?? 0) > down.since) delete down.isFromBefore;
   if (guest.status === 'stopped' && isStoppedOnPurpose(memory, downtime, world)) delete memory.ran[vmid];
   if (holder && down.shouldRun) {
