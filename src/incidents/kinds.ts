@@ -51,6 +51,8 @@ export interface MonitoringStart {
 export function predatesMonitoring(news: News, start: MonitoringStart): boolean {
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.nature === 'data' && news.severity === 'critical') return false;
+  // All changes wait for the button on its own card.
+  if (news.kind === 'store-outdated') return false;
   if (news.facts?.isFromBefore) return true;
   if (hasTrait(news.kind, 'lasting')) return !beganAfterFirstCheck(news, start);
   const happenedAt = news.endedAt ?? news.at ?? news.startedAt;

@@ -2,6 +2,7 @@ import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { readStoreDoubt } from '../../src/core/store/store-doubt.ts';
 import { CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
+import { showOlderStoreAlert } from '../../src/restart/older-store-alert.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { copyStoreOf } from '../support/fakes/store-copy.ts';
@@ -121,6 +122,15 @@ test('a task alone proves the store older, and allowing changes leaves a read-on
   await alice.reads(ALERT, 'Proxmox has 1 task');
   await alice.clicks('Allow changes');
   await alice.reads('Still read-only: off', 'work');
+});
+
+test('the alert keeps its own card and button, also if monitoring first starts a moment after it', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  const { bot, clock, config, store } = world;
+  const at = clock.now() - 1000;
+  const older = { from: at, until: at, held: ['off'], proof: 'A task is unknown.' };
+  await showOlderStoreAlert(older, at, { config, store, incidents: bot.incidents });
+  await world.alice.reads(ALERT, '[Allow changes]');
 });
 
 test('on Discord an open card lets its request go on, and a denied or unknown one proves the store older', async () => {
