@@ -257,11 +257,11 @@ describe('failures', () => {
 
   test('a snapshot of somebody else that takes the name meanwhile is neither overwritten nor taken back', async () => {
     await open();
-    world.simulator.onTask({ type: 'vzsnapshot' }, { delayMs: 60 });
-    world.simulator.onRequest({ method: 'POST', path: /snapshot$/ }, { kind: 'delay', ms: 1 });
+    world.tasks.hold(() => world.writes().includes(MAKE));
     await makes();
     await world.slack.waitFor(() => world.writes().includes(MAKE), MAKE);
     there(120, 'before', 0, 'theirs');
+    world.tasks.release();
     expect(await over('snapshot create')).toMatchObject({ state: 'failed', left: [] });
     expect(world.guest(120)!.snapshots).toMatchObject([{ name: 'before', description: 'theirs' }]);
     expect(world.writes()).toEqual([MAKE]);
