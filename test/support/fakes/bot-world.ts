@@ -612,7 +612,7 @@ export function somebody(
       .map((message) => slack.visibleText(message));
   return {
     ...waitsByWords(reads),
-    seesRequest: (...parts) => waitForCard('a waiting request with ', parts, requests),
+    seesRequest: (...parts) => waitForCard('a request for approval with ', parts, requests),
     reads,
     clicks,
     runsIt: (on) => clicks(RUN_IT, on),

@@ -4,7 +4,7 @@ import type { RequestRecord, RequestState } from '../../../src/core/plans/reques
 /** A request that waits for people does not move by itself. */
 const MOVING: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
 
-/** A minute of a real bot, and little more than a second here. One round may hand work to the next. */
+/** They take little more than a second. One round may hand work to the next. */
 export const QUIET_ROUNDS = 12;
 
 /** Called at each look of a wait. Throws if no card can appear or change any more. */
@@ -49,7 +49,9 @@ export class Standstill {
       if (isInRound) return;
       isInRound = true;
       const workers = [schedules, runner, incidents, offerChecks, outbox];
-      void Promise.allSettled(workers.map((worker) => worker.settled())).then(() => {
+      void Promise.allSettled(workers.map((worker) => worker.settled())).then((ends) => {
+        // The checks of offers give up waiting after a second, and say so.
+        if (ends.some((end) => 'value' in end && end.value === false)) this.disturb();
         this.#rounds += 1;
         isInRound = false;
       });
@@ -74,7 +76,7 @@ export class Standstill {
       const last = newest
         ? `the newest request, ${newest.id} (${newest.command}), is ${newest.state}`
         : 'no request was made';
-      throw new Error(`nothing is under way any more, and ${last}`);
+      throw new Error(`nothing more happens unless the clock is turned, and ${last}`);
     };
   }
 
