@@ -1,8 +1,10 @@
 // Draws the pictures of the manual from what the bot sends to Slack and Discord: `npm run pictures`.
 // A picture that follows a line to type shows the card that this very line brings, so the two cannot drift apart.
+
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { openScreen } from './pictures/screen.ts';
 import type { Capture, DrawnPlatform } from './pictures/site.ts';
 
@@ -40,8 +42,8 @@ const AFTER_OUTAGE = ['node-unreachable', 'failover', 'recover'];
 async function captureAll(names: readonly string[], lines: ReadonlyMap<string, string | undefined>): Promise<void> {
   const { FAILOVER, openSite } = await import('./pictures/site.ts');
   const alerts: Readonly<Record<string, RegExp>> = {
-    'backup-failed': /Backup FAILED/,
-    'node-unreachable': /Node UNREACHABLE/,
+    'backup-failed': new RegExp(BACKUP_FAILED),
+    'node-unreachable': new RegExp(NODE_UNREACHABLE),
     failover: FAILOVER,
   };
   const site = await openSite();
@@ -63,7 +65,7 @@ async function captureAll(names: readonly string[], lines: ReadonlyMap<string, s
     }
   };
   try {
-    await site.alert('slack', /Monitoring started/);
+    await site.alert('slack', new RegExp(MONITORING_STARTED));
     await playScene(['audit-show'], async () => {
       await site.carryOut('snapshot create wiki before-upgrade');
       await site.carryOut('reboot wiki');

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { CANCEL_REQUEST, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
+import { CAN_APPROVE_UNTIL, CANCEL_REQUEST, NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { attacksOn } from './attack.ts';
 
 /** Oscar is an operator and about to lose his access. He would like to keep it. */
@@ -11,7 +11,7 @@ const attack = attacksOn({ ssh: true }, async (world) => {
   await world.becomes('done', 'ssh grant');
   const inTwoHours = new Date(world.clock.now() + 7_200_000).toISOString().slice(0, 16);
   await world.alice.says(`ssh revoke @oscar 103 at:${inTwoHours}Z`);
-  await world.alice.seesRequest('remove SSH access: oscar', 'nina can approve');
+  await world.alice.seesRequest('remove SSH access: oscar', `nina ${CAN_APPROVE_UNTIL}`);
   await world.settled();
   ({ id } = await world.request());
 });

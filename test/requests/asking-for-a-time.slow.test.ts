@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { RUN_IT } from '../../src/core/text/common-words.ts';
+import { CANCEL_REQUEST, RUN_IT } from '../../src/core/text/common-words.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Each story begins on Wednesday 13 January at 10:10. */
@@ -43,7 +43,7 @@ test.each([
 ])('%s shows its time, and has the same plan twelve hours later', async (line) => {
   await open();
   await world.oscar.says(`${line} at 22:00`);
-  const card = await world.oscar.reads('needed: on Wed 13 Jan 22:00');
+  const card = await world.oscar.reads(': on Wed 13 Jan 22:00', `[${CANCEL_REQUEST}]`);
   expect(card).not.toMatch(new RegExp(`${RUN_IT}|Emergency override|from the approval`));
   expect((await world.request()).options['at']).toMatch(/^2027-01-13T22:00\+/);
   await approveAndRun();
@@ -113,7 +113,7 @@ test.each(['reboot 120', 'ssh grant @oscar 120', 'node drain ovh4'])(
     await open();
     world.guest(120)!.config['lock'] = 'backup';
     await world.oscar.says(`${line} at:22:00`);
-    const card = await world.oscar.reads('needed: on Wed');
+    const card = await world.oscar.seesRequest(': on Wed');
     if (!line.startsWith('ssh')) expect(card).toContain('A lock (backup) is on CT 120');
     delete world.guest(120)!.config['lock'];
     await approveAndRun();
@@ -136,7 +136,7 @@ test('a form asks when tonight is, and says what is wrong with the answer', asyn
     'field-at': expect.stringContaining('7 days'),
   });
   await world.oscar.fills(button, { at: '23:00' });
-  await world.oscar.reads('needed: on Wed 13 Jan 23:00');
+  await world.oscar.seesRequest(': on Wed 13 Jan 23:00');
 });
 
 test('what a refusal suggests keeps the time', async () => {
@@ -159,7 +159,7 @@ describe('with maintenance windows', () => {
     await world.oscar.says(line);
     const refusal = await world.oscar.seesRefusal(`[Request for ${start}`);
     await world.oscar.clicks(/\[(Request for .*?)\]/.exec(refusal)![1]!);
-    await world.oscar.reads(`needed: on ${start}`);
+    await world.oscar.seesRequest(`: on ${start}`);
     await approveAndRun();
   });
 
@@ -181,7 +181,7 @@ describe('with maintenance windows', () => {
     await world.becomes('approved');
     world.clock.passes(7.5 * HOUR);
     await world.oscar.says('reboot 104 at:fri 13:00');
-    await world.nina.reads('needed: on Fri 15 Jan 13:00');
+    await world.nina.seesRequest(': on Fri 15 Jan 13:00');
     world.clock.passes(HOUR / 2);
     await world.nina.clicks('Approve');
     await world.nina.seesRefusalOf('Approve');

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
-import { APPROVAL_NEEDED, RUN_IT } from '../../src/core/text/common-words.ts';
+import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
 import { ownRemovalRefusal } from '../../src/requests/own-removal.ts';
 import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
@@ -56,7 +56,7 @@ test('can names that exception', async () => {
 
 test('that lifts no rule: a reboot and a grant still need a second person', async () => {
   for (const line of ['ct reboot 103', 'ssh grant @oscar 103'])
-    expect((await asks('alice', line)).card).toContain('oscar can approve');
+    expect((await asks('alice', line)).card).toContain(`oscar ${CAN_APPROVE_UNTIL}`);
 });
 
 test('an operator alone does not end the access of the admin, who can end her own', async () => {

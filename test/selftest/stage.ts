@@ -6,6 +6,7 @@ import { selftestReport } from '../../src/cli/selftest/report.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { CANCEL_REQUEST } from '../../src/core/text/common-words.ts';
 import { newRequestId } from '../../src/requests/draft.ts';
 import {
   readSelftestProgress,
@@ -82,7 +83,7 @@ export async function nextRequest(world: World): Promise<RequestRecord | undefin
 /** As the preset `team` wants it, by the buttons of its card. */
 export async function agrees(world: World, request: RequestRecord): Promise<void> {
   const { id, plan, risk } = request;
-  await world.alice.reads(id, 'needed');
+  await world.alice.reads(id, `[${CANCEL_REQUEST}]`);
   if (risk === 'routine') await world.alice.runsIt(id);
   if (risk === 'destructive') await world.alice.confirms(String(plan.target.vmid));
   if (risk !== 'routine') await world.oscar.clicks('Approve', id);

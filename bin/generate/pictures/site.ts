@@ -1,4 +1,5 @@
 // Runs the demo's bot against the stand-ins for Slack and Discord, and collects the messages that they receive.
+
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { openPictures } from '../../../adapters/pictures/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
@@ -8,6 +9,7 @@ import { demoPanel } from '../../../src/cli/demo-panel.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { parseCommandText } from '../../../src/commands/parse.ts';
 import type { DrawPicture } from '../../../src/core/chat/picture.ts';
+import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { UNLIMITED } from '../../../test/support/fakes/no-rate-limits.ts';
 import { type FakeDiscord, startDiscord } from '../../../test/support/platforms/discord.ts';
 import { type FakeSlack, startSlack } from '../../../test/support/platforms/slack.ts';
@@ -143,9 +145,9 @@ export async function openSite(options: Pick<DemoOptions, 'speed'> = {}) {
     /** Captures the answer to a line. A request is cancelled afterwards, so that it hinders no later one. */
     async answerTo(platform: DrawnPlatform, line: string): Promise<Capture> {
       const answer = await ask(platform, line);
-      const isOpen = ({ text }: SeenMessage) => text.includes('[Cancel request]');
+      const isOpen = ({ text }: SeenMessage) => text.includes(`[${CANCEL_REQUEST}]`);
       if (isOpen(answer)) {
-        answer.press('alice', 'Cancel request');
+        answer.press('alice', CANCEL_REQUEST);
         await waitFor(platform, `the end of ${line}`, (message) => message.id === answer.id && !isOpen(message));
       }
       return capture(platform, answer);
@@ -153,7 +155,7 @@ export async function openSite(options: Pick<DemoOptions, 'speed'> = {}) {
     async carryOut(line: string): Promise<void> {
       const plan = await ask('slack', line);
       if (plan.text.includes('[Approve]')) plan.press('oscar', 'Approve');
-      else plan.press('alice', 'Run it');
+      else plan.press('alice', RUN_IT);
       await waitFor('slack', `the result of ${line}`, ({ id, text }) => id === plan.id && text.startsWith('✅'));
     },
     /** Waits for a message whose payload, as JSON, matches. */
