@@ -2,6 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
+import { makeShortForms } from '../../src/commands/short-forms.ts';
+import { shownCommandName } from '../../src/core/commands/command.ts';
 
 /**
  * A command in a text is one to be typed: `/pve ct list` in Slack, `/ct list` in Discord. Texts write `{root}ct list` or,
@@ -41,14 +43,29 @@ const bareLines = (source: string): readonly string[] =>
     .map((line) => line.trim().replace(/ \/\/ .*$/, ''))
     .filter((line) => /['"`]/.test(line) && !OTHERWISE.test(line) && bare.test(line));
 
+const files = ['handlers', 'src', 'adapters/proxmox', 'adapters/ssh', 'adapters/github'].flatMap((folder) =>
+  readdirSync(join(top, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file)),
+);
+
 test('no text names a command without what is typed before it', () => {
   expect(bareLines("next: 'see ct list',\nnext: `{root}ct list, ct show`,")).toHaveLength(2);
   expect(bareLines("next: 'see {root}ct list',\ncommand: 'ct list',\nnext: `${root}ct list`,")).toEqual([]);
-  const files = ['handlers', 'src', 'adapters/proxmox', 'adapters/ssh', 'adapters/github'].flatMap((folder) =>
-    readdirSync(join(top, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file)),
-  );
   const found = files
     .filter((file) => file.endsWith('.ts') && !NO_CHAT.has(file))
     .flatMap((file) => bareLines(readFileSync(join(top, file), 'utf8')).map((line) => `${file}: ${line}`));
   expect(found).toEqual([]);
+});
+
+test('every command that a text names exists', () => {
+  const byName = new Map(commands.map((command) => [command.name, command]));
+  const withSiteScripts = ['script list', 'script output'];
+  const known = [...commands.map(shownCommandName), ...withSiteScripts, ...makeShortForms(byName).keys()];
+  // A noun may stand alone, where its verb is filled in.
+  const unknownIn = (source: string) =>
+    [...source.matchAll(/\{(?:\w+\.)?root\}(([a-z2]+)(?: [a-z]+)?)/g)]
+      .filter(([, words, first]) => !known.some((name) => name === first || `${name} `.startsWith(`${words} `)))
+      .map(([, words]) => words);
+  expect(unknownIn('{root}cancel …, {root}run cancel, {root}ct cancel')).toEqual(['cancel', 'ct cancel']);
+  const sources = files.filter((file) => file.endsWith('.ts'));
+  expect(sources.flatMap((file) => unknownIn(readFileSync(join(top, file), 'utf8')))).toEqual([]);
 });

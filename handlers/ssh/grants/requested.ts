@@ -34,7 +34,7 @@ export function planCancellations(
     fail('conflict', {
       what,
       why,
-      next: cardText`ask again once it has run, or cancel it: ${asCode(`${root}cancel ${earlier.request.id}`)}`,
+      next: cardText`ask again once it has run, or cancel it: ${asCode(`${root}run cancel ${earlier.request.id}`)}`,
     });
   }
   const byId = Map.groupBy(requested, ({ request }) => request.id);
