@@ -163,11 +163,12 @@ describe('a lost answer', () => {
   test('to a create that takes effect only after it was asked again is ours all the same', async () => {
     await open();
     world.simulator.onRequest({ method: 'POST', path: /snapshot$/ }, { kind: 'drop' });
-    world.simulator.onTask({ type: 'vzsnapshot' }, { delayMs: 80 });
+    world.tasks.hold(() => world.writes().length === 2);
     await makes();
     await world.slack.waitFor(() => world.writes().length === 2, 'the second try');
     const { id } = await world.request('snapshot create');
     there(120, 'before', 0, `bascule:${id}\n`);
+    world.tasks.release();
     expect(await over('snapshot create')).toMatchObject({ state: 'done' });
     expect(world.simulator.tasks.of('ovh4')[0]?.exitstatus).toBe("snapshot name 'before' already used");
     expect(world.writes()).toEqual([MAKE, MAKE]);
