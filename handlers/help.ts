@@ -9,9 +9,9 @@ import { groupByObstacle, initCommandLine } from '../src/core/site/init-steps.ts
 import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
+import { LOOK_ALIKES, TASKS } from './help/topics/command-groups.ts';
 import { GOALS } from './help/topics/goals.ts';
 import { namesOtherCommand, nearestSearchWord, searchHelp } from './help/topics/search.ts';
-import { LOOK_ALIKES, TASKS } from './help/topics/tasks.ts';
 import { defineOption, optional } from './options/index.ts';
 
 /** This many rows fit the screen of a phone. */

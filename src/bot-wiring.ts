@@ -18,10 +18,10 @@ import { Pagers } from './incidents/pagers.ts';
 import type { AdminLookup } from './incidents/routes.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
 import { detailsFolder } from './messages/details.ts';
-import { createFallbackFinder, findOutcomeFallback, waitsForChannel } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Outbox } from './messages/outbox.ts';
+import { createFallbackFinder, findOutcomeFallback, waitsForChannel } from './messages/pick-other-channel.ts';
 import type { FindCommand } from './messages/stored-commands.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import {

@@ -4,6 +4,7 @@ import type { ApiCall } from '../../src/core/plans/plan.ts';
 import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { assertCleanApiPath, assertTokenForm, failOnBadAddress, isCleanApiPath, parseBaseUrl } from './addresses.ts';
+import { isEntryNodeBroken, isPmxcfsDown, isTimeoutAnswer, isTimeoutError, sentStateOf } from './error-kinds.ts';
 import {
   type ApiAttempt,
   closedConnectionFailure,
@@ -17,9 +18,8 @@ import { HangingNodes } from './hanging-nodes.ts';
 import type { ApiResponse } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
 import { ReadSlots } from './read-slots.ts';
-import { isEntryNodeBroken, isPmxcfsDown, isTimeoutAnswer, isTimeoutError, sentStateOf } from './retry.ts';
+import { type ProxmoxTimeouts, ProxmoxWire } from './timed-calls.ts';
 import { NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
-import { type ProxmoxTimeouts, ProxmoxWire } from './wire.ts';
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =

@@ -3,6 +3,7 @@ import { ProxyError } from '../../src/core/network/proxy-error.ts';
 import type { RefusedCertificate } from '../../src/core/network/refused-certificate.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
+import { isPmxcfsDown } from './error-kinds.ts';
 import {
   type FailedPermissionCheck,
   grantPrivilegeLine,
@@ -10,7 +11,6 @@ import {
   parsePermissionError,
   tokenIdOf,
 } from './missing-privileges.ts';
-import { isPmxcfsDown } from './retry.ts';
 import { PinMismatch } from './tls.ts';
 
 /** An attempt says what was tried, so that a failure can name it. Only the id of `token` is ever shown. */

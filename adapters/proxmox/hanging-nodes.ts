@@ -1,6 +1,6 @@
 import type { Respondent } from '../../src/core/waiting/deadline.ts';
+import { isTimeoutAnswer, isTimeoutError } from './error-kinds.ts';
 import type { ApiResponse } from './http.ts';
-import { isTimeoutAnswer, isTimeoutError } from './retry.ts';
 
 /** A node that has answered nothing for this long, although it was asked, hangs. */
 const HANGS_AFTER_MS = 2_000;

@@ -1,6 +1,6 @@
 import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { describeSilentStorage } from '../../src/core/pve/silent-storage.ts';
-import { isTimeoutError } from './retry.ts';
+import { isTimeoutError } from './error-kinds.ts';
 
 /** Proxmox's words for a storage that cannot be activated (pve-storage 9.1, source). */
 const NOT_ACTIVE = /is not online|(unable to|could not) activate storage|connection check for storage/;

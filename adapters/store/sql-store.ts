@@ -29,6 +29,7 @@ import {
   toAuditEntry,
 } from './audit.ts';
 import { checkAudit, createAuditReader } from './audit-reader.ts';
+import { forgetDeliveries, forgetEnded, type RetentionContext } from './delete-in-batches.ts';
 import { recordDelivery } from './deliveries.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
@@ -40,13 +41,12 @@ import * as offers from './offers.ts';
 import { RecordHistory } from './record-history.ts';
 import * as requests from './requests.ts';
 import { SlotTaken } from './requests.ts';
-import { forgetDeliveries, forgetEnded, type RetentionContext } from './retention.ts';
 import * as schedules from './schedules.ts';
 import type { Tables } from './schema.ts';
+import * as codes from './second-factor-attempts.ts';
 import * as settings from './settings.ts';
 import * as journal from './steps.ts';
 import { withoutSync } from './transactions.ts';
-import * as codes from './used-codes.ts';
 import * as votes from './votes.ts';
 import { type AcquireLead, WriteGate } from './write-gate.ts';
 

@@ -5,7 +5,7 @@ import { adjustVoteCounts } from './counts.ts';
 import { readRequestState, setRequestState } from './requests.ts';
 import { fromVote } from './rows.ts';
 import type { Tables } from './schema.ts';
-import { consumeCode } from './used-codes.ts';
+import { consumeCode } from './second-factor-attempts.ts';
 
 /** Returns false when the vote was there already, or the request no longer waits for votes. */
 export async function recordVote(

@@ -6,7 +6,7 @@ const HANDLERS = join(import.meta.dirname, '../../handlers');
 
 /** These hold what commands share, and no command. So does every subfolder of a noun's folder. */
 const SHARED = [
-  'aliases.ts',
+  'shell-habits.ts',
   'index.ts',
   'cards',
   'checks',

@@ -1,4 +1,4 @@
-import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backups/backup-check.ts';
+import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backups/backup-test-script.ts';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, Fact } from '../../src/core/chat/card.ts';

@@ -1,6 +1,6 @@
 import { type ChangeKind, isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/house-rules.ts';
 import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 

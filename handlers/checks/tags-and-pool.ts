@@ -3,7 +3,7 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import { disruptive, labelsAfter, routine } from '../../src/core/changes/guest-actions.ts';
 import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
-import type { Defaults } from '../../src/core/site/defaults.ts';
+import type { Defaults } from '../../src/core/site/house-rules.ts';
 import { GUEST_CHECKS } from '../../src/core/systems/systems.ts';
 import { SNAPSHOT_CLASSES, snapshotRetentionOf } from '../snapshot/schedule/retention.ts';
 

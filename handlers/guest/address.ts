@@ -9,7 +9,7 @@ import {
   parseIpInNetwork,
 } from '../../src/core/network/ip-addresses.ts';
 import { addressRuleOf, SHORTEST_GUEST_PREFIX } from '../../src/core/site/address-rule.ts';
-import type { CtRules } from '../../src/core/site/defaults.ts';
+import type { CtRules } from '../../src/core/site/house-rules.ts';
 
 /** The fixed address of a container follows from its vmid, by a pattern such as `10.1.0.{vmid}/24`, or is one of a range. */
 

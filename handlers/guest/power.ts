@@ -26,7 +26,7 @@ import { requireGuestReachable } from '../operations/preconditions.ts';
 import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
 import { guestName } from './name.ts';
-import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown-limits.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
 

@@ -8,14 +8,14 @@ import { bringsIdentities } from '../guest/placement/identity.ts';
 import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
 import { optional, yesNoOption } from '../options/index.ts';
 import { assertNoNodeRunInDoubt, guestsDownOption } from './maintenance/guests.ts';
-import { updateResult } from './update/cards.ts';
 import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
 import { dangersOfStages } from './update/dangers.ts';
 import { estimateUpdateSeconds, updatePlanFacts } from './update/facts.ts';
 import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
 import { orderNodesForUpdate } from './update/order.ts';
-import { updatePreview } from './update/preview.ts';
+import { updatePreview } from './update/plan-card.ts';
 import { updateProgress } from './update/progress.ts';
+import { updateResult } from './update/result-card.ts';
 import { readSettledProbe } from './update/settled.ts';
 import { planUpdateStage, type UpdateStage } from './update/stage.ts';
 

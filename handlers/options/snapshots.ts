@@ -1,4 +1,4 @@
-import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/house-rules.ts';
 import { AUTOSNAP_NAME } from '../guest/snapshots.ts';
 import { defineOption, type OptionReading, quoteTyped } from './define.ts';
 

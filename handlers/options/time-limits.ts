@@ -2,7 +2,7 @@ import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
 import type { CardTime } from '../../src/core/chat/card.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
-import type { Defaults } from '../../src/core/site/defaults.ts';
+import type { Defaults } from '../../src/core/site/house-rules.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { formatIsoDateTimeWithZone, formatWeekday, formatWholeDuration } from '../../src/core/text/format.ts';
 

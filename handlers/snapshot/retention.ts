@@ -6,7 +6,7 @@ import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { SnapshotClass } from '../../src/core/site/defaults.ts';
+import type { SnapshotClass } from '../../src/core/site/house-rules.ts';
 import { SITE_NEEDS } from '../../src/core/site/site-needs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';

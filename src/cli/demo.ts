@@ -16,7 +16,7 @@ import { MINUTE } from '../core/basics/time-units.ts';
 import type { Chat } from '../core/chat/chat.ts';
 import { systemClock } from '../core/clock.ts';
 import { type Log, makeLog } from '../core/log.ts';
-import { GUEST_RULES, NODE_RULES } from '../core/site/defaults.ts';
+import { GUEST_RULES, NODE_RULES } from '../core/site/house-rules.ts';
 import { saveBackupNights } from '../incidents/backup-nights.ts';
 import { connectSsh } from './connect-ssh.ts';
 import { demoGuide } from './demo-guide.ts';

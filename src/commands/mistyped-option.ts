@@ -1,5 +1,5 @@
 import type { Command, CommandOption } from '../core/commands/command.ts';
-import { assertOptionExists, nearestName } from './suggest-names.ts';
+import { assertOptionExists, nearestName } from './unknown-option.ts';
 
 /**
  * A guest or a node may be called almost like an option: `post:8080` is a guest with its port, and `prt:8080` is a typo.

@@ -6,12 +6,12 @@ import { findPastedUpid } from '../core/pve/task-handle.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
+import { readOptions } from './assign-words.ts';
 import { formatCommandLine } from './format-command-line.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
-import { readOptions } from './read-options.ts';
 import { type CommandRegistry, commandNamed, isOptionRequired } from './registry.ts';
-import { assertOptionExists, nearestName } from './suggest-names.ts';
 import { assertQuoteClosed, type CommandToken, tokenizeCommand } from './tokens.ts';
+import { assertOptionExists, nearestName } from './unknown-option.ts';
 
 export { formatCommandLine, nearestName };
 
@@ -27,7 +27,7 @@ export interface ParsedCommand {
   readonly reader?: ClusterReader;
 }
 
-/** Translates what an admin types out of habit into our command, or into a hint. handlers/aliases.ts has the list. */
+/** Translates what an admin types out of habit into our command, or into a hint. handlers/shell-habits.ts has the list. */
 export type AliasResolver = (
   words: readonly string[],
 ) => { readonly text: string } | { readonly hint: CardText } | undefined;

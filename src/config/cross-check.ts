@@ -1,7 +1,7 @@
 import { CHAT_SERVICES, PLATFORM_IDS } from '../core/chat/platforms.ts';
 import { checkCalendarEvent } from '../core/pve/calendar-event.ts';
 import { cronPatternProblem } from './cron.ts';
-import { readScript } from './defaults.ts';
+import { readScript } from './load-site-files.ts';
 import type { ClusterConfig, Config } from './schema.ts';
 import { crossCheckScripts } from './site-scripts.ts';
 import { readSiteTemplate } from './site-template.ts';

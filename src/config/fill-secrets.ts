@@ -4,7 +4,7 @@ import { describeFileError } from '../core/text/file-problem.ts';
 import { decodeText } from './decode-text.ts';
 import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 import { mayEndInComment, readFileValue, readVariableValue, whyNotAValue } from './pasted-secrets.ts';
-import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
+import { UNAVAILABLE_SECRET_PREFIX } from './syntax/secret.ts';
 
 /** It stands in for a secret that cannot be read here, and is long enough for every setting's minimum. */
 const UNAVAILABLE_SECRET = `${UNAVAILABLE_SECRET_PREFIX}-at-this-terminal`;

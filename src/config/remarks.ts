@@ -1,13 +1,13 @@
 import { asText } from '../core/basics/json.ts';
 import { formatMiB } from '../core/text/format.ts';
 import { linesWithLiteralSecrets } from '../core/text/script-secrets.ts';
-import { readScript } from './defaults.ts';
-import { hasLoneM } from './durations.ts';
+import { readScript } from './load-site-files.ts';
 import { type WrittenValue, writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
 import { chatOfAddress } from './schema-pagers.ts';
-import { expandAlertKind } from './schema-pasted-values.ts';
-import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
+import { hasLoneM } from './syntax/durations.ts';
+import { expandAlertKind } from './syntax/pasted-values.ts';
+import { UNAVAILABLE_SECRET_PREFIX } from './syntax/secret.ts';
 
 /**
  * Finds settings that are valid but probably not what was meant. Each line begins with the path of its setting. `start`

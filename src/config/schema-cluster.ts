@@ -1,30 +1,30 @@
 import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import { DAY, HOUR, MINUTE, WEEK } from '../core/basics/time-units.ts';
+import { adminSetting } from './schema-admin.ts';
+import { houseRulesSchema, withImpliedHouseRules } from './schema-house-rules.ts';
+import { containerNetworkSettings, settleContainerNetwork } from './schema-network.ts';
+import { unitRulesSchema } from './schema-scripts.ts';
+import { systemsSchema } from './schema-systems.ts';
+import { viaProxySetting } from './schema-via-proxy.ts';
+import { vmDefaultsSchema } from './schema-vms.ts';
+import { channelSchemaWith, mentionIdsSchema } from './syntax/chat-ids.ts';
 import {
   delaySetting,
   durationOrNeverSetting,
   durationSetting,
   intervalSetting,
   longDurationSetting,
-} from './durations.ts';
-import { adminSetting } from './schema-admin.ts';
-import { channelSchemaWith, mentionIdsSchema } from './schema-chat-ids.ts';
-import { houseRulesSchema, withImpliedHouseRules } from './schema-house-rules.ts';
-import { containerNetworkSettings, settleContainerNetwork } from './schema-network.ts';
+} from './syntax/durations.ts';
 import {
   alertKindSchema,
   certificateFingerprintSchema,
   hostKeySchema,
   tagListSchema,
   timeOfDaySchema,
-} from './schema-pasted-values.ts';
-import { quantitySetting } from './schema-quantities.ts';
-import { unitRulesSchema } from './schema-scripts.ts';
-import { secretSetting } from './schema-secret.ts';
-import { systemsSchema } from './schema-systems.ts';
-import { viaProxySetting } from './schema-via-proxy.ts';
-import { vmDefaultsSchema } from './schema-vms.ts';
+} from './syntax/pasted-values.ts';
+import { quantitySetting } from './syntax/quantities.ts';
+import { secretSetting } from './syntax/secret.ts';
 
 /** The settings of one entry of `clusters:`, and the kinds of values that other settings share with them. */
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { RULES_WITHOUT_VALUE } from '../core/site/defaults.ts';
+import { RULES_WITHOUT_VALUE } from '../core/site/house-rules.ts';
 
 /** The settings of `house.rules`, and which rules a config has chosen without naming them there. */
 

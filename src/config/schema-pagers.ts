@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { alertRule, nameListSchema } from './schema-cluster.ts';
-import { secretSetting, UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
+import { secretSetting, UNAVAILABLE_SECRET_PREFIX } from './syntax/secret.ts';
 
 /** The settings of one entry of `pagers:`: a service that is sent alerts, and takes no commands. */
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { MAX_SCRIPT_SECONDS } from '../core/node-program/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../core/systems/systemd-units.ts';
-import { intervalSetting } from './durations.ts';
-import { alertKindSchema } from './schema-pasted-values.ts';
+import { intervalSetting } from './syntax/durations.ts';
+import { alertKindSchema } from './syntax/pasted-values.ts';
 
 /** The settings of `scripts:` and `house.units`. What only fits together is checked in site-scripts.ts. */
 

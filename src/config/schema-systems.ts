@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/systems/systemd-units.ts';
 import { GUEST_CHECKS } from '../core/systems/systems.ts';
 import { parseWebAddress } from '../core/systems/web-probes.ts';
-import { longDurationSetting } from './durations.ts';
-import { quantitySetting } from './schema-quantities.ts';
-import { secretSetting } from './schema-secret.ts';
 import { viaProxySetting } from './schema-via-proxy.ts';
+import { longDurationSetting } from './syntax/durations.ts';
+import { quantitySetting } from './syntax/quantities.ts';
+import { secretSetting } from './syntax/secret.ts';
 
 const nonEmptyText = z.string().trim().min(1);
 

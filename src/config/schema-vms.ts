@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { quantitySetting } from './schema-quantities.ts';
+import { quantitySetting } from './syntax/quantities.ts';
 
 /** The settings of `house.vm`: what VMs are made from, and where they differ from the containers of `house.ct`. */
 

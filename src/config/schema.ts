@@ -1,28 +1,28 @@
 import { z } from 'zod';
 import { HOUR, WEEK } from '../core/basics/time-units.ts';
 import type { ChatService, GroupsSetting, Platform } from '../core/chat/platforms.ts';
-import { durationSetting, intervalSetting } from './durations.ts';
 import { adminSetting } from './schema-admin.ts';
-import { serviceChannelSchema } from './schema-chat-ids.ts';
 import { clusterSchema, nameListSchema } from './schema-cluster.ts';
 import { pagerSchema } from './schema-pagers.ts';
+import { scriptsSchema } from './schema-scripts.ts';
+import { viaProxySetting } from './schema-via-proxy.ts';
+import { serviceChannelSchema } from './syntax/chat-ids.ts';
+import { durationSetting, intervalSetting } from './syntax/durations.ts';
 import {
   certificateFingerprintSchema,
   discordUserSchema,
   githubLoginSchema,
   slackMemberSchema,
-} from './schema-pasted-values.ts';
-import { quantitySetting } from './schema-quantities.ts';
-import { scriptsSchema } from './schema-scripts.ts';
-import { secretSetting } from './schema-secret.ts';
+} from './syntax/pasted-values.ts';
+import { quantitySetting } from './syntax/quantities.ts';
+import { secretSetting } from './syntax/secret.ts';
 import {
   hasRawSignInPassword,
   namesSeveralHosts,
   RAW_SIGN_MESSAGE,
   SEVERAL_HOSTS_MESSAGE,
   UNVERIFIED_MESSAGE,
-} from './schema-store-url.ts';
-import { viaProxySetting } from './schema-via-proxy.ts';
+} from './syntax/store-url.ts';
 
 /**
  * The config is one YAML file, which is read once at the start. This schema is the single source of the defaults, the

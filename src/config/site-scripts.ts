@@ -6,7 +6,7 @@ import {
   type SiteScriptOption,
   whyNotScriptValue,
 } from '../core/site/site-scripts.ts';
-import { readScript } from './defaults.ts';
+import { readScript } from './load-site-files.ts';
 import type { Config } from './schema.ts';
 import type { TextFile } from './text-file.ts';
 

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { BACKUP_CHECK_SCRIPT } from '../core/backups/backup-check.ts';
+import { BACKUP_CHECK_SCRIPT } from '../core/backups/backup-test-script.ts';
 import type { AllowedArgument, WantedAllowances } from '../core/node-program/node-allowances.ts';
-import type { SiteTemplate } from '../core/site/defaults.ts';
+import type { SiteTemplate } from '../core/site/house-rules.ts';
 import type { SiteScriptOption } from '../core/site/site-scripts.ts';
 import { CLOUD_INIT_WAIT, listedSetupScript } from '../core/site/vm-setup.ts';
-import { readDefaults } from './defaults.ts';
+import { readDefaults } from './load-site-files.ts';
 import type { Config } from './schema.ts';
 import { readSiteScripts } from './site-scripts.ts';
 

@@ -4,7 +4,7 @@ import type { Chat, ChatFindings, ChatPlace, Platform } from '../core/chat/chat.
 import { isChatService, PLATFORMS } from '../core/chat/platforms.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import type { DeliveryFailures } from '../messages/delivery-failures.ts';
-import { substitutesOf } from '../messages/fallback.ts';
+import { substitutesOf } from '../messages/pick-other-channel.ts';
 import { alertPlaces, channelPlace, isDirectMessage, placeKey, placeOfSetting } from '../messages/places.ts';
 
 export interface ChatHealthParts extends Pick<BasicParts, 'config' | 'chats' | 'clock'> {

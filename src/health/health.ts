@@ -1,6 +1,6 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { PROMETHEUS_CONTENT_TYPE } from './prometheus.ts';
+import { PROMETHEUS_CONTENT_TYPE } from './exposition-format.ts';
 
 export interface HealthParts {
   /** Whether the process leads, its chats are connected and its store answers. */

@@ -8,7 +8,7 @@ import type { Store, StoreCounts } from '../core/store/store.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
 import type { PollCounts } from '../monitoring/poller-types.ts';
 import type { WebhookCounts } from '../monitoring/webhooks.ts';
-import { formatPrometheus, type MetricFamily, type MetricSample } from './prometheus.ts';
+import { formatPrometheus, type MetricFamily, type MetricSample } from './exposition-format.ts';
 
 /** The answer of `/metrics` is counted at each request, from the store and from what monitoring knows now. */
 

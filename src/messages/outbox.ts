@@ -7,7 +7,7 @@ import type { Log } from '../core/log.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { within } from '../core/waiting/within.ts';
 import { DeliveryFailures } from './delivery-failures.ts';
-import type { Fallback, FindFallback } from './fallback.ts';
+import type { Fallback, FindFallback } from './pick-other-channel.ts';
 
 /** The pauses after the first failed tries; after every later one comes the longest. */
 const FIRST_PAUSES_MS = [1, 2, 5, 15, MINUTE].map(toMs);

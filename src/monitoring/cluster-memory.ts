@@ -12,7 +12,7 @@ import {
   readDetectorMemory,
   systemQuestionsToAsk,
 } from './detectors/index.ts';
-import { monitoringLimitsOf } from './limits.ts';
+import { monitoringLimitsOf } from './from-config.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 
 /** While all is calm, the memory is saved this often. With news it is saved at once. */

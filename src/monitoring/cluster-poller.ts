@@ -10,11 +10,11 @@ import { corosyncPollInterval, hasCorosyncCuts } from './conditions/corosync-lin
 import { followUpEndpoints, memoryOf } from './detectors/detector-list.ts';
 import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
-import { isHaStatusStale, noAnswerDetector } from './detectors/no-answer.ts';
+import { isHaStatusStale, noAnswerDetector } from './detectors/silent-cluster.ts';
+import { clusterConfigOf } from './from-config.ts';
 import { widenHeapIfManyGuests } from './heap-room.ts';
 import { lostBackupsIn } from './known-backups/lost-chunks.ts';
 import { LateAnswers } from './late-answers.ts';
-import { clusterConfigOf } from './limits.ts';
 import { CorosyncLinkPoller } from './link-poller.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import {

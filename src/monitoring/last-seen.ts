@@ -5,8 +5,8 @@ import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups
 import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodeTables } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
-import { noAnswerDetector } from './detectors/no-answer.ts';
 import { wouldBeListed } from './detectors/rights/sight.ts';
+import { noAnswerDetector } from './detectors/silent-cluster.ts';
 import { updatesDetector } from './detectors/updates.ts';
 import { storageGauges } from './systems/index.ts';
 

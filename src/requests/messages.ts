@@ -27,14 +27,14 @@ import {
 } from '../runs/queue.ts';
 import { describeApprovers, lacksOtherAdmin } from './approvers.ts';
 import { requestCard } from './cards/cards.ts';
-import { denialCard, isFreshDenial } from './cards/denial.ts';
+import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
 import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
 import type { RequestCardContext } from './cards/plan-card.ts';
 import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
 import { REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
-import { internalErrorCard } from './failures.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
+import { internalErrorCard } from './refusal-cards.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
 export const LOG_EDIT_MS = 1000;

@@ -6,8 +6,8 @@ import { CAN_APPROVE_UNTIL } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import type { RequestCardContext } from './cards/plan-card.ts';
-import { capitalizeUnlessName } from './failures.ts';
 import { confirmationWord } from './forms.ts';
+import { capitalizeUnlessName } from './refusal-cards.ts';
 
 type Voters = Pick<RequestCardContext, 'approvers' | 'nameOf' | 'verdict'>;
 type ApprovalsNeed = Extract<PolicyNeed, { readonly kind: 'approvals' }>;

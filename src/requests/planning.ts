@@ -27,7 +27,7 @@ import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { formatSetTime, timeOfRun } from '../core/plans/set-time.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import type { Defaults } from '../core/site/defaults.ts';
+import type { Defaults } from '../core/site/house-rules.ts';
 import { describeMissed, namesInOptions, withSecondTry } from '../core/waiting/bystanders.ts';
 import type { Awaited } from '../core/waiting/deadline.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';

@@ -20,8 +20,8 @@ import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { newRequestId } from '../requests/draft.ts';
-import { stepOfFailure } from '../requests/failures.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
+import { stepOfFailure } from '../requests/refusal-cards.ts';
 import { withHeldLocksOnly } from '../requests/under-way.ts';
 import type { Roundups } from './roundups.ts';
 

@@ -1,6 +1,6 @@
-import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';

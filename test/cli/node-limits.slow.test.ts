@@ -8,7 +8,7 @@ import { checkLimits } from '../../adapters/ssh/doctor-limits.ts';
 import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from '../../adapters/ssh/node-paths.ts';
 import { readConfig } from '../../src/config/read.ts';
 import { wantedScripts } from '../../src/config/wanted-allowances.ts';
-import { BACKUP_CHECK_SCRIPT } from '../../src/core/backups/backup-check.ts';
+import { BACKUP_CHECK_SCRIPT } from '../../src/core/backups/backup-test-script.ts';
 import { eachTestHasContainer, key, node, result } from '../bascule-node/container.ts';
 import { OPEN_CONFIG } from '../bascule-node/world.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';

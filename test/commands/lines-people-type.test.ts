@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
 import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import {
   checkOptions,
   formatCommandLine,

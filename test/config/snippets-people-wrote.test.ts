@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { configLines } from '../../src/cli/config-show.ts';
-import { readScript } from '../../src/config/defaults.ts';
+import { readScript } from '../../src/config/load-site-files.ts';
 import { readConfigWithRemarks } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { Failed } from '../../src/core/failure.ts';

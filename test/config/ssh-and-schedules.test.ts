@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { readDefaults } from '../../src/config/defaults.ts';
+import { readDefaults } from '../../src/config/load-site-files.ts';
 import { parseConfig } from '../../src/config/read.ts';
 import { Failed } from '../../src/core/failure.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { resolved } from '../support/views/resolve-line.ts';

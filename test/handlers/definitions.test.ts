@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { withChoicesListed } from '../../src/commands/list-choices.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { answerOf, commandNamed, planOf } from '../support/views/call-command.ts';

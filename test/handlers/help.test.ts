@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../handlers/aliases.ts';
+import { LOOK_ALIKES } from '../../handlers/help/topics/command-groups.ts';
 import { GOALS } from '../../handlers/help/topics/goals.ts';
-import { LOOK_ALIKES } from '../../handlers/help/topics/tasks.ts';
 import { TOPICS } from '../../handlers/help/topics/words.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
+import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { formFields, labelOfOption } from '../../src/commands/form-fields.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import type { Defaults } from '../../src/core/site/defaults.ts';
+import type { Defaults } from '../../src/core/site/house-rules.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from '../checks/tables/given.ts';
 import { defaults } from '../support/views/call-command.ts';

@@ -14,7 +14,7 @@ import type { Snapshot } from '../../src/core/cluster/cluster.ts';
 import type { Notice, ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { type Plan, planFingerprint } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import type { SnapshotClass } from '../../src/core/site/defaults.ts';
+import type { SnapshotClass } from '../../src/core/site/house-rules.ts';
 import { type Around, BOT, defaults, planOf, refusalOf } from '../support/views/call-command.ts';
 import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../support/views/fake-nodes.ts';

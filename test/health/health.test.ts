@@ -3,10 +3,10 @@ import type { AddressInfo } from 'node:net';
 import { request } from 'undici';
 import { afterEach, describe, expect, test } from 'vitest';
 import { makeLog } from '../../src/core/log.ts';
+import { formatPrometheus } from '../../src/health/exposition-format.ts';
 import { serveHealth } from '../../src/health/health.ts';
 import { Heartbeat } from '../../src/health/heartbeat.ts';
 import { type MemoryForMetrics, metricsText } from '../../src/health/metrics.ts';
-import { formatPrometheus } from '../../src/health/prometheus.ts';
 import { openWorld } from '../support/fakes/bot-world.ts';
 
 /** What somebody outside sees of the bot: probes, numbers, and a sign of life. */

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 import { diskFaultOf, judgeFreeSpace } from '../../adapters/store/disk.ts';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { DAY } from '../../src/core/basics/time-units.ts';
-import { examineCertificates, examineClusterToken } from '../../src/health/api-access.ts';
-import { substitutesOf } from '../../src/messages/fallback.ts';
+import { examineCertificates, examineClusterToken } from '../../src/health/api-expiry.ts';
+import { substitutesOf } from '../../src/messages/pick-other-channel.ts';
 
 const answer = { cluster: 'off', at: 100 * DAY, via: 'ovh1', endpoint: '/', status: 200 };
 

@@ -9,7 +9,7 @@ import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { agePart } from '../../src/core/text/parts.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
-import { sharedReportCard } from '../../src/incidents/daily-report/shared.ts';
+import { sharedReportCard } from '../../src/incidents/daily-report/several-clusters.ts';
 import { withWording } from '../support/fakes/wording.ts';
 import { type Night, openNight, textOf } from './alerts-without-chat.ts';
 

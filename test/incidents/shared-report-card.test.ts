@@ -5,7 +5,7 @@ import type { News, Severity } from '../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import type { DailyReportFacts } from '../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
-import { sharedReportCard } from '../../src/incidents/daily-report/shared.ts';
+import { sharedReportCard } from '../../src/incidents/daily-report/several-clusters.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
 

@@ -15,7 +15,7 @@ import { aside, cardText, cardTextAsString, commandText } from '../../src/core/t
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import { ClusterSetups, type ClusterSetupsParts } from '../../src/messages/cluster-setups.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
-import { failureCard } from '../../src/requests/failures.ts';
+import { failureCard } from '../../src/requests/refusal-cards.ts';
 
 /** Cards are rewritten for a bot that only watches, and whose cluster may not even answer. */
 

@@ -5,8 +5,8 @@ import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { createFallbackFinder } from '../../src/messages/fallback.ts';
 import { Outbox } from '../../src/messages/outbox.ts';
+import { createFallbackFinder } from '../../src/messages/pick-other-channel.ts';
 
 const place: ChatPlace = { platform: 'slack', channel: 'C1' };
 const card = (title: string): Card => ({ title, tone: 'plain' });

@@ -6,7 +6,7 @@ import { withoutPlanFile } from '../../src/core/chat/card.ts';
 import { type FailureText, failure } from '../../src/core/failure.ts';
 import { redactHiddenGuests } from '../../src/core/people/guest-visibility.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { failureCard } from '../../src/requests/failures.ts';
+import { failureCard } from '../../src/requests/refusal-cards.ts';
 
 /** A node named proxmox must stay off, and guest 502 is hidden. */
 

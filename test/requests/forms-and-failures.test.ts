@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { failure } from '../../src/core/failure.ts';
 import type { PolicyNeed, PolicyVerdict } from '../../src/core/people/policy.ts';
-import { capitalizeUnlessName, failureCard, notAllowedFailure, verdictDetails } from '../../src/requests/failures.ts';
 import { formForButton, readConfirmation, readDenialReason, readReviewNote } from '../../src/requests/forms.ts';
+import {
+  capitalizeUnlessName,
+  failureCard,
+  notAllowedFailure,
+  verdictDetails,
+} from '../../src/requests/refusal-cards.ts';
 import { sample } from './samples.ts';
 
 /** What a button asks before it counts, and how a refusal is shown. */

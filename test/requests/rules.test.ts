@@ -8,7 +8,7 @@ import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { FACTOR_RESET_RECORDS } from '../../src/core/store/kept-records.ts';
 import { excludedApprovers, peopleNotToMention } from '../../src/requests/approvers.ts';
-import { denialCard, isFreshDenial } from '../../src/requests/cards/denial.ts';
+import { denialCard, isFreshDenial } from '../../src/requests/cards/denial-notice.ts';
 import { withEarlierFactsPlaced } from '../../src/requests/cards/earlier-facts.ts';
 import { describeGuestChanges } from '../../src/requests/changed-plans/guest-changes.ts';
 import { whyNodeMayBeOn } from '../../src/requests/plan-facts/node-still-off.ts';

@@ -3,7 +3,7 @@
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { openPictures } from '../../../adapters/pictures/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
-import { translateShellHabit } from '../../../handlers/aliases.ts';
+import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import { type DemoOptions, startDemo } from '../../../src/cli/demo.ts';
 import { demoPanel } from '../../../src/cli/demo-panel.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';

@@ -12,7 +12,7 @@ import {
   type GatewayRule,
   isFixedAddressRule,
 } from '../../../src/core/site/address-rule.ts';
-import type { CtRules } from '../../../src/core/site/defaults.ts';
+import type { CtRules } from '../../../src/core/site/house-rules.ts';
 import type { TypedAddress } from '../../options/networks.ts';
 
 /** This file joins what somebody typed about the network of a new container with what the config says. */

@@ -1,6 +1,6 @@
 import type { ClusterReader, NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import type { Subnet } from '../../../src/core/cluster/networks.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { areOnSameNetwork, connectedCards } from '../../checks/network/cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';

@@ -4,7 +4,7 @@ import { shutdownStep, startStep } from '../../../src/core/operations/guest/powe
 import type { Plan, PlanDanger } from '../../../src/core/plans/plan.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import { readHaService } from '../../guest/ha-and-tags.ts';
-import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, IF_LATE_UNDER_HA } from '../../guest/shutdown.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, IF_LATE_UNDER_HA } from '../../guest/shutdown-limits.ts';
 
 type DiskWork = Pick<Plan, 'risks' | 'steps'>;
 

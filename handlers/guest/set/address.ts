@@ -11,7 +11,7 @@ import {
 } from '../../../src/core/pve/guest-config.ts';
 import { isSameSetting } from '../../../src/core/pve/stored-setting.ts';
 import { addressRuleOf } from '../../../src/core/site/address-rule.ts';
-import type { CtRules } from '../../../src/core/site/defaults.ts';
+import type { CtRules } from '../../../src/core/site/house-rules.ts';
 import { areOnSameNetwork } from '../../checks/network/cards.ts';
 import { requireLinkOn } from '../../ct/create/link.ts';
 import {

@@ -1,7 +1,7 @@
 import type { TagRules } from '../../../src/core/cluster/guests.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
-import { GUEST_RULES } from '../../../src/core/site/defaults.ts';
+import { GUEST_RULES } from '../../../src/core/site/house-rules.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { TagEdit } from '../../options/index.ts';

@@ -5,7 +5,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { isNodeCall, type PlanGuard } from '../../../src/core/plans/plan.ts';
-import type { SiteTemplate } from '../../../src/core/site/defaults.ts';
+import type { SiteTemplate } from '../../../src/core/site/house-rules.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';

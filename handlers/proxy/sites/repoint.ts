@@ -2,7 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSite } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import type { SiteTemplate } from '../../../src/core/site/defaults.ts';
+import type { SiteTemplate } from '../../../src/core/site/house-rules.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { type NewSite, type ProxyLocation, rewriteSiteCall } from './steps.ts';

@@ -1,5 +1,5 @@
 import { fail } from '../../../src/core/failure.ts';
-import type { ProxyRules, SiteTemplate } from '../../../src/core/site/defaults.ts';
+import type { ProxyRules, SiteTemplate } from '../../../src/core/site/house-rules.ts';
 import { quoteTyped } from '../../options/index.ts';
 
 export const siteTemplatesOf = ({ template, templates }: ProxyRules): ReadonlyMap<string, SiteTemplate> =>

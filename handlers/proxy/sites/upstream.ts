@@ -2,7 +2,7 @@ import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import type { ProxyRules } from '../../../src/core/site/defaults.ts';
+import type { ProxyRules } from '../../../src/core/site/house-rules.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf } from '../../cluster/reading/attempt.ts';
 import { bareIp } from '../../guest/address.ts';

@@ -3,7 +3,7 @@ import type { PlanContext, ReadContext } from '../../../src/core/commands/comman
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSite, WebSites } from '../../../src/core/node-program/nodes.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import type { ProxyRules } from '../../../src/core/site/defaults.ts';
+import type { ProxyRules } from '../../../src/core/site/house-rules.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';

@@ -1,5 +1,5 @@
 import type { ClusterReader, GuestDetail, Node } from '../../../src/core/cluster/cluster.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';

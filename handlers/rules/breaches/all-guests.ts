@@ -1,6 +1,6 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import { type Defaults, GUEST_RULES } from '../../../src/core/site/defaults.ts';
+import { type Defaults, GUEST_RULES } from '../../../src/core/site/house-rules.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { countOf, formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';

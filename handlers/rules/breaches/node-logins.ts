@@ -1,7 +1,7 @@
 import type { VisibleCluster } from '../../../src/core/cluster/cluster.ts';
 import type { ReasonCode } from '../../../src/core/failure.ts';
 import type { NodeLogins, NodeReader } from '../../../src/core/node-program/nodes.ts';
-import type { Defaults, NodeRule } from '../../../src/core/site/defaults.ts';
+import type { Defaults, NodeRule } from '../../../src/core/site/house-rules.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 

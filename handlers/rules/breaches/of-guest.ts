@@ -2,7 +2,7 @@ import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import type { Defaults, GuestRule } from '../../../src/core/site/defaults.ts';
+import type { Defaults, GuestRule } from '../../../src/core/site/house-rules.ts';
 import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
 import { describeAddressMismatch } from '../../guest/address.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, Snapshot } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';

@@ -1,4 +1,4 @@
-import { type Defaults, GUEST_RULES, NODE_RULES, RULES_WITHOUT_VALUE } from '../../../src/core/site/defaults.ts';
+import { type Defaults, GUEST_RULES, NODE_RULES, RULES_WITHOUT_VALUE } from '../../../src/core/site/house-rules.ts';
 
 /** Nothing is posted about a rule that the config does not name. It counts on request where the site has chosen none. */
 

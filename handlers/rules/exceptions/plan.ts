@@ -3,7 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { fillPlaceholders, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import type { GuestRule } from '../../../src/core/site/defaults.ts';
+import type { GuestRule } from '../../../src/core/site/house-rules.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { unchosenRulesFacts } from '../breaches/unchosen-rules.ts';

@@ -6,7 +6,7 @@ import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { type PlanTarget, withPlanDefaults } from '../../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/site/defaults.ts';
+import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/site/house-rules.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { inQuotes } from '../../../src/core/text/parts.ts';

@@ -1,5 +1,5 @@
 import type { CommandOffer, Table } from '../../../src/core/chat/card.ts';
-import { GUEST_RULES } from '../../../src/core/site/defaults.ts';
+import { GUEST_RULES } from '../../../src/core/site/house-rules.ts';
 import { type Breach, type CheckedGuest, canFixBreach } from '../breaches/of-guest.ts';
 
 /** These functions show breaches, to one person or in a channel. */

@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { CommandOption, SuggestionContext } from '../../../src/core/commands/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { shortUnitName } from '../../../src/core/node-program/node-allowances.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systems/systemd-units.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { defineOption, guestOption, quoteTyped } from '../../options/index.ts';

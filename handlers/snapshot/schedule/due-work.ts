@@ -3,7 +3,7 @@ import type { Guest, Snapshot } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { SCHEDULED_SNAPSHOT_NAME, type SnapshotClass } from '../../../src/core/site/defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME, type SnapshotClass } from '../../../src/core/site/house-rules.ts';
 import { createPacer } from '../../../src/core/waiting/give-way.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { describeMissingDisks } from '../../guest/missing-disks.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, Snapshot } from '../../../src/core/cluster/cluster.ts';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
-import type { SnapshotClass } from '../../../src/core/site/defaults.ts';
+import type { SnapshotClass } from '../../../src/core/site/house-rules.ts';
 import { eachInSlices } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import {

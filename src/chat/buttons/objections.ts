@@ -8,7 +8,7 @@ import { describeRequestState } from '../../core/plans/request.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { CANCEL_REQUEST, NOT_ALLOWED } from '../../core/text/common-words.ts';
 import { excludedApprovers } from '../../requests/approvers.ts';
-import { notAllowedFailure, verdictDetails } from '../../requests/failures.ts';
+import { notAllowedFailure, verdictDetails } from '../../requests/refusal-cards.ts';
 import type { ClickFacts } from './click-facts.ts';
 
 /** All that can speak against a click on a button of a request. */

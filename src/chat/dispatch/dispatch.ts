@@ -7,7 +7,7 @@ import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { asAudited, Failed } from '../../core/failure.ts';
 import { setTimeAsTyped } from '../../core/plans/set-time.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
-import { failureCard } from '../../requests/failures.ts';
+import { failureCard } from '../../requests/refusal-cards.ts';
 import { readOrRemember } from '../answers/silent-cluster.ts';
 import { withWaitingNote } from '../answers/waiting-note.ts';
 import { FailedWithButtons, keepingSetTime, storeRefusalButtons } from '../buttons/offer-buttons.ts';

@@ -20,7 +20,7 @@ import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../../core/text/command-surroundings.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { truncate } from '../../core/text/untrusted.ts';
-import { failureCard } from '../../requests/failures.ts';
+import { failureCard } from '../../requests/refusal-cards.ts';
 import { FailedWithButtons } from '../buttons/offer-buttons.ts';
 import type { ChatForms } from '../forms/forms.ts';
 import { type NameSources, readVisibleNames } from './visible-names.ts';

@@ -6,7 +6,7 @@ import type { SetTime } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
 import { NOT_ALLOWED } from '../../core/text/common-words.ts';
-import { failureCard, notAllowedFailure, verdictDetails } from '../../requests/failures.ts';
+import { failureCard, notAllowedFailure, verdictDetails } from '../../requests/refusal-cards.ts';
 import { keepingSetTime, storeRefusalButtons, withActions } from '../buttons/offer-buttons.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { auditNotRun, type CommandInvocation } from '../dispatch/invocation.ts';

@@ -4,7 +4,7 @@ import type { Person } from '../../core/people/person.ts';
 import type { NewAuditEntry } from '../../core/store/store.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { truncate } from '../../core/text/untrusted.ts';
-import { failureCard } from '../../requests/failures.ts';
+import { failureCard } from '../../requests/refusal-cards.ts';
 import type { ClickFacts } from '../buttons/click-facts.ts';
 import type { Objection } from '../buttons/objections.ts';
 import type { ButtonParts } from '../dependencies.ts';

@@ -6,8 +6,8 @@ import { readTakenAddresses } from '../../../handlers/guest/taken-addresses.ts';
 import type { ClusterReader } from '../../core/cluster/cluster.ts';
 import { Failed, type Failure } from '../../core/failure.ts';
 import { gatewayOnNode } from '../../core/site/address-rule.ts';
-import type { CtRules } from '../../core/site/defaults.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import type { CtRules } from '../../core/site/house-rules.ts';
 
 /** Says what `ct create` would say about the network of house.ct, on the first node that can connect a container. */
 export async function containerNetworkFindings(

@@ -24,7 +24,7 @@ import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { findMonitoringGaps, rightsTableFrom } from '../../core/site/monitoring-rights.ts';
-import { examineClusterToken, examinePbsToken, USER_LISTS } from '../../health/api-access.ts';
+import { examineClusterToken, examinePbsToken, USER_LISTS } from '../../health/api-expiry.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';

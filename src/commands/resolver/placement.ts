@@ -1,7 +1,7 @@
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import type { ValueKind } from '../../core/commands/vocabulary.ts';
-import { nearestName } from '../suggest-names.ts';
 import { isTimeWord } from '../time-words.ts';
+import { nearestName } from '../unknown-option.ts';
 import { COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { accepts, evidentValue, withDigits } from './values.ts';

@@ -14,7 +14,7 @@ import type { PolicyVerdict, WhyHeldBack } from '../people/policy.ts';
 import type { Enrolment } from '../people/second-factors.ts';
 import type { AnyIntent, Intent, Plan } from '../plans/plan.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../plans/request.ts';
-import type { Defaults } from '../site/defaults.ts';
+import type { Defaults } from '../site/house-rules.ts';
 import type { BotLocation, ClusterSite } from '../site/locations.ts';
 import type { AuditFilter } from '../store/audit-chain.ts';
 import type { KeptRecords } from '../store/kept-records.ts';

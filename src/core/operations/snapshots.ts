@@ -13,7 +13,7 @@ import { apiReads, guestTypeAndVmid } from '../pve/api-reads.ts';
 import { type GuestRef, guestLabel, guestTool } from '../pve/guest-label.ts';
 import { GUEST_TOOL } from '../pve/type-words.ts';
 import { taskSucceeded, taskWasKilled } from '../pve/upid.ts';
-import { SCHEDULED_SNAPSHOT_NAME } from '../site/defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../site/house-rules.ts';
 import { onItsNode, vmidWord, wordOr } from './by-hand.ts';
 import { answerAfterTask, describeTaskEnd, hasMarkOfRun, matchesMark, stillRunning, withTaskEnd } from './evidence.ts';
 import { whyNotOff } from './guest/power.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { howToInspectBackup, unitsIfOnlyTheyFailed } from '../backups/backup-check.ts';
+import { howToInspectBackup, unitsIfOnlyTheyFailed } from '../backups/backup-test-script.ts';
 import type { Json } from '../basics/json.ts';
 import { MINUTE } from '../basics/time-units.ts';
 import type { PlanChange } from '../changes/change.ts';

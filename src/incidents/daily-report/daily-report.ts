@@ -20,7 +20,7 @@ import { nextTimeOfDay } from '../quiet-hours.ts';
 import { clusterAlertRoutes } from '../routes.ts';
 import { type BackupTestResult, type DailyReportFacts, dailyReportCard, isWeeklyReportDay } from './card.ts';
 import { addToDailyNotes, type DailyNotes, dailyNotesSchema, emptyDailyNotes, notesAfterReport } from './notes.ts';
-import { sharedReportCard } from './shared.ts';
+import { sharedReportCard } from './several-clusters.ts';
 
 /** A report waits this long for a poll that renews outdated outcomes. */
 const LONGEST_WAIT_MS = toMs(2 * MINUTE);

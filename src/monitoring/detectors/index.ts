@@ -24,9 +24,9 @@ import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answe
 import { haDetector, nodeTables } from './ha/index.ts';
 import { sidOfVmid } from './ha/memory.ts';
 import { maskObservation } from './mask-observation.ts';
-import { noAnswerDetector } from './no-answer.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
+import { noAnswerDetector } from './silent-cluster.ts';
 import { findAlertSayingDown } from './told-down.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 

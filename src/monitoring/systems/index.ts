@@ -10,7 +10,6 @@ import { hostsSystem } from './hosts/index.ts';
 import { kubernetesSystem } from './kubernetes/index.ts';
 import { networkSystem } from './network/index.ts';
 import type { NetworkMemory } from './network/memory.ts';
-import { poolsSystem } from './pools/index.ts';
 import { sanSystem } from './san/index.ts';
 import { servicesSystem } from './services/index.ts';
 import { sharesSystem } from './shares/index.ts';
@@ -19,6 +18,7 @@ import type { SpaceMemory, StorageGauge } from './space/memory.ts';
 import type { MonitoredSystem, SystemContext, SystemQuery } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
 import { webSystem } from './web/index.ts';
+import { poolsSystem } from './zfs-pools/index.ts';
 
 /** The systems are assessed in this order: one that carries others comes before them. */
 const systems: readonly MonitoredSystem[] = [

@@ -14,10 +14,10 @@ import {
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { capitalizeUnlessName } from '../failures.ts';
+import { capitalizeUnlessName } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
-import { quotedReasonLines } from './denial.ts';
+import { quotedReasonLines } from './denial-notice.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';

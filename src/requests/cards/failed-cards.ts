@@ -10,7 +10,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { listAtMost } from '../../core/text/format.ts';
-import { capitalizeUnlessName } from '../failures.ts';
+import { capitalizeUnlessName } from '../refusal-cards.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 

@@ -6,7 +6,7 @@ import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { capitalizeUnlessName } from '../failures.ts';
+import { capitalizeUnlessName } from '../refusal-cards.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
 export function awaitingSetTimeCard(request: RequestRecord, at: SetTime, scene: RequestCardContext): Card {

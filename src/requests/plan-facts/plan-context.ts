@@ -18,7 +18,7 @@ import type { Github } from '../../core/people/github.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyJudge, WhyHeldBack } from '../../core/people/policy.ts';
 import type { Plan } from '../../core/plans/plan.ts';
-import type { Defaults } from '../../core/site/defaults.ts';
+import type { Defaults } from '../../core/site/house-rules.ts';
 import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';

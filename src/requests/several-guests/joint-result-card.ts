@@ -16,7 +16,7 @@ import { type RequestCardContext, requestFooter } from '../cards/plan-card.ts';
 import { inPieces } from '../cards/plan-layout.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from '../cards/step-lines.ts';
 import { fitFailureToCard } from '../cards/whole-plan.ts';
-import { capitalizeUnlessName } from '../failures.ts';
+import { capitalizeUnlessName } from '../refusal-cards.ts';
 import { listGuests, listGuestsByState, type MemberResult, readMemberResults } from './member-results.ts';
 
 /** On a card that is too long, causes and warnings get this much beside the numbers of all guests. */

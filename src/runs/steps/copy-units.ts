@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { failedUnitsIn, howToInspectBackup } from '../../core/backups/backup-check.ts';
+import { failedUnitsIn, howToInspectBackup } from '../../core/backups/backup-test-script.ts';
 import type { CallResult } from '../../core/cluster/cluster.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import type { NodeReader } from '../../core/node-program/nodes.ts';

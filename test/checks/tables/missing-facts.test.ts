@@ -20,7 +20,7 @@ import { sizesForHaCheck } from '../../../handlers/checks/sizes-for-ha.ts';
 import { storageAnswersCheck } from '../../../handlers/checks/storage-answers.ts';
 import { usedNumberCheck } from '../../../handlers/checks/used-number.ts';
 import { wayInCheck } from '../../../handlers/checks/way-in.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { BOT, defaults } from '../../support/views/call-command.ts';
 import { grantEntry, granted } from '../../support/views/fake-access.ts';
 import { fakeView, fourNodes, job, NOW, prunable } from '../../support/views/fake-cluster-reader.ts';

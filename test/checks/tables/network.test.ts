@@ -6,7 +6,7 @@ import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { addToHaCall, haStep } from '../../../src/core/operations/ha.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { BOT, defaults } from '../../support/views/call-command.ts';
 import { card } from '../../support/views/fake-cluster-reader.ts';
 import {

@@ -5,7 +5,7 @@ import {
   failedUnitsIn,
   howToInspectBackup,
   unitsIfOnlyTheyFailed,
-} from '../../../src/core/backups/backup-check.ts';
+} from '../../../src/core/backups/backup-test-script.ts';
 import { isUsableBackup, withLostChunks } from '../../../src/core/backups/usable-backups.ts';
 import { backup } from '../../support/views/fake-cluster-reader.ts';
 import { refused } from '../../support/views/outcomes.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { findOldSnapshots } from '../../../handlers/rules/breaches/old-snapshots.ts';
 import type { Snapshot } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { answerOf, defaults, planOf } from '../../support/views/call-command.ts';
 import { type FakeWorld, fourNodes, snapshot } from '../../support/views/fake-cluster-reader.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { translateShellHabit } from '../../../handlers/aliases.ts';
 import { rulesWeekly } from '../../../handlers/schedules/rules-weekly.ts';
+import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';

@@ -6,7 +6,7 @@ import {
   pbsNoLongerSeenNews,
   pbsSuccessNews,
 } from '../../../src/monitoring/detectors/backup-server/news.ts';
-import { assignBackupNewsToAlerts, givenUpBackupNews } from '../../../src/monitoring/detectors/backups/alerts.ts';
+import { assignBackupNewsToAlerts, givenUpBackupNews } from '../../../src/monitoring/detectors/backups/open-and-end.ts';
 import { courseOf, NOW } from './course.ts';
 
 /** How the alerts about failed backups and about the jobs of a backup server end. */

@@ -14,7 +14,7 @@ import { checkReplicationJob } from '../../../src/monitoring/detectors/replicati
 import { restartedGuestsDetector } from '../../../src/monitoring/detectors/restarted-guests.ts';
 import { answeredAgainNews } from '../../../src/monitoring/detectors/unanswered/news.ts';
 import { earlierCephIncidentDetector } from '../../../src/monitoring/systems/ceph/earlier-releases.ts';
-import { endPoolAlertsUnseen, updateDamageAlert } from '../../../src/monitoring/systems/zfs/news.ts';
+import { endPoolAlertsUnseen, updateDamageAlert } from '../../../src/monitoring/systems/zfs-pools/posting/news.ts';
 import { type Course, courseOf, NOW } from './course.ts';
 
 /** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */

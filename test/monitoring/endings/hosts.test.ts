@@ -3,8 +3,8 @@ import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/ind
 import { assessUnreadCeph } from '../../../src/monitoring/systems/ceph/assess.ts';
 import { drivesSystem } from '../../../src/monitoring/systems/drives/index.ts';
 import { assess } from '../../../src/monitoring/systems/hosts/assess.ts';
-import { poolsSystem } from '../../../src/monitoring/systems/pools/index.ts';
 import { servicesSystem } from '../../../src/monitoring/systems/services/index.ts';
+import { poolsSystem } from '../../../src/monitoring/systems/zfs-pools/index.ts';
 import { NOW } from './course.ts';
 
 /** What proves that the clock, a service, a pool or the disks of a node are well again. */

@@ -29,7 +29,7 @@ import type { Github } from '../../../src/core/people/github.ts';
 import type { Person, RoleSource } from '../../../src/core/people/person.ts';
 import type { Enrolment } from '../../../src/core/people/second-factors.ts';
 import type { Intent, Plan } from '../../../src/core/plans/plan.ts';
-import type { Defaults } from '../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import type { KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';

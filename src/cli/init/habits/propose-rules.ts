@@ -1,6 +1,6 @@
 import { checkGuestAgainstRules, DEFAULT_SWAP_MIB } from '../../../../handlers/rules/breaches/of-guest.ts';
 import { withImpliedHouseRules } from '../../../config/schema-house-rules.ts';
-import { type Defaults, GUEST_RULES, type GuestRule } from '../../../core/site/defaults.ts';
+import { type Defaults, GUEST_RULES, type GuestRule } from '../../../core/site/house-rules.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { rankByCount } from './evidence.ts';
 import { parseContainerHabits } from './settings.ts';

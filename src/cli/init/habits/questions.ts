@@ -2,7 +2,7 @@ import { issuesOfClosestForm } from '../../../config/zod-messages.ts';
 import { parseIpAddress } from '../../../core/network/ip-addresses.ts';
 import { checkCalendarEvent } from '../../../core/pve/calendar-event.ts';
 import { addressRuleOf, meansNone } from '../../../core/site/address-rule.ts';
-import { GUEST_RULES, NODE_RULES } from '../../../core/site/defaults.ts';
+import { GUEST_RULES, NODE_RULES } from '../../../core/site/house-rules.ts';
 import { splitTypedList } from './evidence.ts';
 import { containerStoragesOf, nodesThatCanReplicate } from './propose-disks.ts';
 import { bridgeNamesOf } from './propose-network.ts';

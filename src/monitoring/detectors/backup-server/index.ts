@@ -4,14 +4,6 @@ import { readUpid } from '../../../core/pve/upid.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
 import { wouldBeListed } from '../rights/sight.ts';
-import {
-  changeDatastoreDamage,
-  endPbsAlertsWithoutProof,
-  releaseHeldPbsRuns,
-  seePbsRunLog,
-  seePbsRuns,
-  upgradeOldPbsAlerts,
-} from './alerts.ts';
 import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
 import {
   notePbsDatastores,
@@ -39,6 +31,14 @@ import {
   REMEMBER_PBS_RUNS_FOR,
   upgradePbsMemory,
 } from './memory.ts';
+import {
+  changeDatastoreDamage,
+  endPbsAlertsWithoutProof,
+  releaseHeldPbsRuns,
+  seePbsRunLog,
+  seePbsRuns,
+  upgradeOldPbsAlerts,
+} from './open-and-end.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
 import { notePbsContent, relistDoubtedTargets } from './sync-targets.ts';

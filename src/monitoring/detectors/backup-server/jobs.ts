@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { flag, maybe, num } from '../../../core/pve/answers/fields.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
-import { endPbsAlertsWithoutProof } from './alerts.ts';
 import {
   alertsOfDatastore,
   type FullPbsMemory,
@@ -14,6 +13,7 @@ import {
   type PbsMemory,
   type PbsRun,
 } from './memory.ts';
+import { endPbsAlertsWithoutProof } from './open-and-end.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { readPbsRuns, unescapePbsTaskId } from './tasks.ts';
 

@@ -1,7 +1,6 @@
 import type { DetectedNews, DetectorWorld, Observation } from '../../../core/alerts/news.ts';
 import { DAY, HOUR } from '../../../core/basics/time-units.ts';
 import { wouldBeListed } from '../rights/sight.ts';
-import { seeListedDamage } from './alerts.ts';
 import { failedBackupsIn, snapshotList } from './damage.ts';
 import { namespaceAclPath } from './jobs.ts';
 import {
@@ -12,6 +11,7 @@ import {
   pbsDatastoreKey,
   pbsJobKey,
 } from './memory.ts';
+import { seeListedDamage } from './open-and-end.ts';
 import { verifyJobOf } from './tasks.ts';
 
 /**

@@ -5,7 +5,6 @@ import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { ARCHIVE_LIST_PATH } from '../../systems/backups/memory.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
-import { assignBackupNewsToAlerts, type BackupNewsSource, givenUpBackupNews } from './alerts.ts';
 import {
   type AwaitedBackups,
   type AwaitedBackupsMemory,
@@ -21,6 +20,7 @@ import { type IncompleteBackups, noteIncompleteBackups } from './incomplete.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from './jobs.ts';
 import { endHangingBackupAlert, reportHangingBackups } from './long-running.ts';
 import { backupRunNews, classifyBackupRun, type RunNews } from './news.ts';
+import { assignBackupNewsToAlerts, type BackupNewsSource, givenUpBackupNews } from './open-and-end.ts';
 import {
   type BackupTask,
   type BackupTasksMemory,

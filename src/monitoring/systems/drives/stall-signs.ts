@@ -5,10 +5,10 @@ import { RrdRow } from '../../../core/pve/answers/rrd.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
 import { pathWithoutQuery, readableRows, strictText } from '../../detectors/read-answers.ts';
 import { taskRows } from '../../detectors/task-rows.ts';
-import { isKernelPoolsEndpoint, kernelPoolsAnswer, poolRow } from '../pools/kernel.ts';
-import { hasNoZfs, isResilvering, isScrubbing, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts';
 import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
+import { isKernelPoolsEndpoint, kernelPoolsAnswer, poolRow } from '../zfs-pools/kernel.ts';
+import { hasNoZfs, isResilvering, isScrubbing, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../zfs-pools/status.ts';
 
 /** Records the signs that the drives of a node hang, and the work that only looks like it. Times are epoch seconds. */
 

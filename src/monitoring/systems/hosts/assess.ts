@@ -10,6 +10,10 @@ import { isHeldByTask } from '../../conditions/guest-downtime/tasks.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, isReadingAbsent, isReadingRefused, type LastReading } from '../readings.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
+import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
+import { reportCrashes } from './crashes.ts';
+import { isLoadProvenLow, loadTrouble, unjudgedMemoryLines } from './load-text.ts';
+import type { HostsMemory } from './memory.ts';
 import {
   allBackNews,
   isCheckedAfterReboot,
@@ -19,11 +23,7 @@ import {
   notBackTrouble,
   type TroubleAtNode,
   unavailableStorageTroubles,
-} from './all-back.ts';
-import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
-import { reportCrashes } from './crashes.ts';
-import { isLoadProvenLow, loadTrouble, unjudgedMemoryLines } from './load.ts';
-import type { HostsMemory } from './memory.ts';
+} from './reboot-text.ts';
 import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
 import { failedUnitsOf, isNodeUnitFixed, knowsAllUnits, nodeServiceTroubles } from './services.ts';
 import { assessNodeVersions } from './versions.ts';

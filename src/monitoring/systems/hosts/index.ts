@@ -6,7 +6,7 @@ import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { assess } from './assess.ts';
 import { nodeClockAnswer } from './clocks.ts';
 import { recordPowerTasks, SHUTDOWN_TASKS_ENDPOINT, shutdownTaskQueries } from './crashes.ts';
-import { recordHeavyTasks, recordLoads, recordZfsCache, ZFS_CACHE_SIGNS, zfsCacheQueries } from './load-memory.ts';
+import { recordHeavyTasks, recordLoads, recordZfsCache, ZFS_CACHE_SIGNS, zfsCacheQueries } from './load-limits.ts';
 import type { HostsMemory } from './memory.ts';
 import { guestConfigQueries, isRebootCheckNear, REBOOT_GRACE, recordReboots, recordStartAtBoot } from './reboots.ts';
 import { failedUnitsAnswer, knowsAllUnits, recordApiReading, recordApiUnits } from './services.ts';

@@ -1,6 +1,6 @@
 import type { ReadingsByNode } from '../readings.ts';
 import type { NodeClock } from './clocks.ts';
-import type { LoadsByNode } from './load-memory.ts';
+import type { LoadsByNode } from './load-limits.ts';
 import type { RebootsMemory } from './reboots.ts';
 import type { NodeUnitsMemory } from './services.ts';
 import type { NodeVersionsMemory } from './versions.ts';

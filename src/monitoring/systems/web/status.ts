@@ -3,6 +3,7 @@ import { parseWebAddress } from '../../../core/systems/web-probes.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import type { SystemContext } from '../system.ts';
+import { isProxySite, type MonitoredSite, monitoredSitesByName, type ProxyMemory, type WebMemory } from './memory.ts';
 import {
   type DowntimeExcuse,
   downtimeExcuseOf,
@@ -10,8 +11,7 @@ import {
   hadTimeToStart,
   hasFailedLongEnough,
   hasGuestCrashed,
-} from './excuses.ts';
-import { isProxySite, type MonitoredSite, monitoredSitesByName, type ProxyMemory, type WebMemory } from './memory.ts';
+} from './when-to-post.ts';
 
 /** Holds the proxy and each site against what is known of the cluster now. */
 

@@ -3,7 +3,7 @@ import { resolveNetworkRequest } from '../../../../handlers/ct/create/network-re
 import type { NodeInterface } from '../../../../src/core/cluster/networks.ts';
 import type { WebSites } from '../../../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../../../src/core/plans/plan.ts';
-import type { Defaults } from '../../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { all, type Given, guest, hidden, off, ssh, unanswered, world } from '../../../checks/tables/given.ts';
 import { grantEntry, queueEntry } from '../../../support/views/fake-access.ts';

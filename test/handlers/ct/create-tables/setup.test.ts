@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import type { FailureKind } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
-import type { Defaults } from '../../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { all, around, failure, node, ssh, world } from '../../../checks/tables/given.ts';
 import { defaults } from '../../../support/views/call-command.ts';

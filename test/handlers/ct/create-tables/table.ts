@@ -5,7 +5,7 @@ import type { NetworkCard, VisibleCluster } from '../../../../src/core/cluster/c
 import type { PlanContext } from '../../../../src/core/commands/command.ts';
 import type { Failed, FailureKind } from '../../../../src/core/failure.ts';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
-import type { CtRules, Defaults } from '../../../../src/core/site/defaults.ts';
+import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import { around, contextOf, type Given, guest, planWith, sceneWith } from '../../../checks/tables/given.ts';
 import { textWith } from '../../../checks/tables/table.ts';

@@ -4,7 +4,7 @@ import type { ChangeCommand, PlanContext } from '../../../../src/core/commands/c
 import type { LoginFacts } from '../../../../src/core/node-program/guest-logins.ts';
 import type { CtUser, NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../../../src/core/plans/plan.ts';
-import type { Defaults } from '../../../../src/core/site/defaults.ts';
+import type { Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { Grant, KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import { alice, commandNamed, defaults, parse, planContext } from '../../../support/views/call-command.ts';
 import { access, around, type FakeAccess, grantEntry, granted, key, user } from '../../../support/views/fake-access.ts';

@@ -7,9 +7,9 @@ import { oncePerAnswer, readableRows } from '../../detectors/read-answers.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from '../../detectors/resources.ts';
 import { taskRows } from '../../detectors/task-rows.ts';
 import { HEAVY_TASKS } from '../drives/stall-signs.ts';
-import { hasNoZfs } from '../pools/status.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, UNKNOWN_FORM } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
+import { hasNoZfs } from '../zfs-pools/status.ts';
 
 /** Follows for how long each node has been at its limit of processor or memory. Times are epoch seconds. */
 

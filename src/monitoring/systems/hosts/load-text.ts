@@ -4,7 +4,7 @@ import { cardText } from '../../../core/text/card-text.ts';
 import { formatAge, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import { guestsPart, vmidAndName } from '../../../core/text/parts.ts';
 import type { DetectedTrouble } from '../system.ts';
-import { type LoadsByNode, type NodeLoad, STRAIN_LASTS, type Strain } from './load-memory.ts';
+import { type LoadsByNode, type NodeLoad, STRAIN_LASTS, type Strain } from './load-limits.ts';
 
 /** Words the one alert of a node that stays at its limit of processor, of memory, or of both. */
 

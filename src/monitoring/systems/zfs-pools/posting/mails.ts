@@ -1,8 +1,8 @@
-import { worded } from '../../../core/alerts/advice.ts';
-import type { DetectedNews } from '../../../core/alerts/news.ts';
-import { asCode, cardText } from '../../../core/text/card-text.ts';
-import { hasDiskFailed, poolDiskName, readPoolDisks } from '../pools/disks.ts';
-import type { MailedPoolStatus, ZedMail } from '../zed-mail.ts';
+import { worded } from '../../../../core/alerts/advice.ts';
+import type { DetectedNews } from '../../../../core/alerts/news.ts';
+import { asCode, cardText } from '../../../../core/text/card-text.ts';
+import type { MailedPoolStatus, ZedMail } from '../../zed-mail.ts';
+import { hasDiskFailed, poolDiskName, readPoolDisks } from '../disks.ts';
 import {
   type FullZfsMemory,
   isPoolGuid,

@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import { HOUR, MINUTE } from '../core/basics/time-units.ts';
-import { type LoneM, meansNoEnd, readConfigDuration } from '../core/text/read-duration.ts';
+import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
+import { type LoneM, meansNoEnd, readConfigDuration } from '../../core/text/read-duration.ts';
 
 /** Whether a duration is one number with a bare `m`, such as `10m`. */
 export const hasLoneM = (text: string): boolean => /^\s*\d+\s*m\s*$/i.test(text);

@@ -1,5 +1,5 @@
-import type { PoolDisk, PoolDiskRole } from '../pools/disks.ts';
-import type { DiskLabelsByNode } from '../pools/labels.ts';
+import type { PoolDisk, PoolDiskRole } from '../disks.ts';
+import type { DiskLabelsByNode } from '../labels.ts';
 
 /** Describes what is kept for the alerts about pools. Keys are `node/pool`, and times are epoch seconds. */
 

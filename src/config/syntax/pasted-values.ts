@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { NEWS_KINDS } from '../core/alerts/news.ts';
-import { findClosestMatch } from '../core/text/closest-match.ts';
+import { NEWS_KINDS } from '../../core/alerts/news.ts';
+import { findClosestMatch } from '../../core/text/closest-match.ts';
 
 /** Schemas for ids, names and times as people paste or type them. Each yields the one form that the bot compares. */
 

@@ -1,11 +1,11 @@
 import { Agent, type Dispatcher } from 'undici';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { parseJson } from '../../src/core/basics/json.ts';
+import { wasConnectionCut } from './error-kinds.ts';
 import type { ApiAttempt } from './errors.ts';
 import { type HangingNodes, subjectOfPath } from './hanging-nodes.ts';
 import { type ApiParams, type ApiResponse, dispatchApiCall, encodeApiParams, statusLineOf } from './http.ts';
 import { MAX_READ_CONNECTIONS, type ReadSlots } from './read-slots.ts';
-import { wasConnectionCut } from './retry.ts';
 import { createTlsConnector, type TlsTrust } from './tls.ts';
 
 /** All timeouts are in milliseconds. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { CHAT_SERVICES, PLATFORM_IDS, PLATFORMS, type Platform } from '../core/chat/platforms.ts';
+import { CHAT_SERVICES, PLATFORM_IDS, PLATFORMS, type Platform } from '../../core/chat/platforms.ts';
 
 /** Schemas for channels and mentions. They follow from the table of platforms, so that a new one is in all of them. */
 

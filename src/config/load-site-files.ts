@@ -1,4 +1,4 @@
-import type { Defaults, ProxyRules } from '../core/site/defaults.ts';
+import type { Defaults, ProxyRules } from '../core/site/house-rules.ts';
 import type { ClusterConfig, Config } from './schema.ts';
 import { readSiteTemplate } from './site-template.ts';
 import { readTextFile, type TextFile } from './text-file.ts';

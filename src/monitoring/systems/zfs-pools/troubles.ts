@@ -13,7 +13,7 @@ import type { MonitoredPool } from './memory.ts';
 import { describeScanProgress, isResilvering } from './status.ts';
 
 /**
- * Says what is wrong with a pool, only to be shown. Its alerts are posted by `../zfs/`, which reads ZED's mails too.
+ * Says what is wrong with a pool, only to be shown. Its alerts are posted by `posting/`, which reads ZED's mails too.
  */
 
 export type PoolOnNode = MonitoredPool & { readonly node: string; readonly at: number };

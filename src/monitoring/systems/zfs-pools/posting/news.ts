@@ -1,9 +1,9 @@
-import { worded } from '../../../core/alerts/advice.ts';
-import { type DetectedNews, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
-import type { CardText } from '../../../core/chat/card.ts';
-import { cardText, cardTextAsString } from '../../../core/text/card-text.ts';
-import { timePart } from '../../../core/text/parts.ts';
-import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
+import { worded } from '../../../../core/alerts/advice.ts';
+import { type DetectedNews, NO_LONGER_SEEN, PROVEN_WELL } from '../../../../core/alerts/news.ts';
+import type { CardText } from '../../../../core/chat/card.ts';
+import { cardText, cardTextAsString } from '../../../../core/text/card-text.ts';
+import { timePart } from '../../../../core/text/parts.ts';
+import { hasDiskFailed, poolDiskName } from '../disks.ts';
 import {
   alertPartOfDisk,
   damagedDataFinding,
@@ -12,9 +12,9 @@ import {
   isPoolUsable,
   type PoolFinding,
   poolDiskLines,
-} from '../pools/findings.ts';
-import { describeDiskLabel } from '../pools/labels.ts';
-import { describeScanProgress, isResilvering, scanSecondsLeft } from '../pools/status.ts';
+} from '../findings.ts';
+import { describeDiskLabel } from '../labels.ts';
+import { describeScanProgress, isResilvering, scanSecondsLeft } from '../status.ts';
 import { type FullZfsMemory, splitPoolKey } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */

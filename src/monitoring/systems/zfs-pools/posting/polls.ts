@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import type { DetectedNews } from '../../../core/alerts/news.ts';
-import { HOUR } from '../../../core/basics/time-units.ts';
-import { maybe } from '../../../core/pve/answers/fields.ts';
-import { readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
+import type { DetectedNews } from '../../../../core/alerts/news.ts';
+import { HOUR } from '../../../../core/basics/time-units.ts';
+import { maybe } from '../../../../core/pve/answers/fields.ts';
+import { readableRows, strictName, strictText } from '../../../detectors/read-answers.ts';
 import {
   countDataDisks,
   isCacheOrSpare,
@@ -11,10 +11,10 @@ import {
   poolDiskName,
   readPoolDisks,
   unhealthyDisks,
-} from '../pools/disks.ts';
-import { isDegradedWithoutCause, isPoolUsable } from '../pools/findings.ts';
-import { kernelPoolsAnswer, poolRow } from '../pools/kernel.ts';
-import { parseDataErrors } from '../pools/status.ts';
+} from '../disks.ts';
+import { isDegradedWithoutCause, isPoolUsable } from '../findings.ts';
+import { kernelPoolsAnswer, poolRow } from '../kernel.ts';
+import { parseDataErrors } from '../status.ts';
 import {
   type FullZfsMemory,
   isPoolGuid,

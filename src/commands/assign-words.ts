@@ -6,9 +6,9 @@ import { isTypeAndVmid, leadingSelection } from './guest-lists.ts';
 import { assertNoMistypedOption, mayBeMistypedOption, type NamedWord } from './mistyped-option.ts';
 import { isFreeName, isGuestOption, isNumberWithUnit, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from './registry.ts';
-import { assertOptionExists } from './suggest-names.ts';
 import { mayBeginTime, namesSetTime } from './time-words.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
+import { assertOptionExists } from './unknown-option.ts';
 
 /**
  * Decides which words belong to which option. A bare word fills a positional option only if it cannot be part of the value
