@@ -1,11 +1,11 @@
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import type { RequestRecord, RequestState } from '../../src/core/plans/request.ts';
+import { OPEN_REQUEST_STATES, type RequestRecord, type RequestState } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
 import type { FoundRows } from '../../src/core/store/store.ts';
 import { asCode, cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { OPEN_REQUEST_STATES, requestStateText } from '../cards/requests.ts';
+import { requestStateText } from '../cards/requests.ts';
 import { choiceOption, defineOption, optional, wholeNumber } from '../options/index.ts';
 
 /** Small, because each line has a link, and Discord cuts a card at 4,096 characters. */

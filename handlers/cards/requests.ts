@@ -18,9 +18,6 @@ import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 
-/** In these states something may still happen. */
-export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
-
 const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   ...REQUEST_STATE_LABELS,
   'in-doubt': 'result unknown',

@@ -4,10 +4,10 @@ import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail } from '../../src/core/failure.ts';
+import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
-import { OPEN_REQUEST_STATES } from '../cards/requests.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',

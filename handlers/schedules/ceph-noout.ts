@@ -6,6 +6,7 @@ import { hasElapsed } from '../../src/core/clock.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { parseStamp } from '../../src/core/plans/plan.ts';
+import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
 import { dangerOfUnsettingNoout, NOOUT, type NooutRecord, readNooutRecord } from '../ceph/flags/noout.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
@@ -34,7 +35,7 @@ async function run(context: ScheduleContext): Promise<void> {
     await context.remember(null);
   }
   if (!noout || parseStamp(noout.until) > clock.now() || clock.check?.isInDoubt()) return;
-  const openRequests = await context.requests(['waiting', 'approved', 'running', 'undoing', 'in-doubt']);
+  const openRequests = await context.requests(OPEN_REQUEST_STATES);
   if (openRequests.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
   const { until } = noout;
   const triedAt = memory?.until === until ? memory.triedAt : 0;

@@ -4,7 +4,7 @@ import { defineSchedule, type Notice, type ScheduleContext } from '../../src/cor
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
-import type { RequestState } from '../../src/core/plans/request.ts';
+import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import {
   GRANT_RECORDS,
   type Grant,
@@ -224,8 +224,7 @@ class KeyCheck {
   }
 
   async #hasOpenSync(person: string): Promise<boolean> {
-    const open: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
-    const requests = await this.#context.requests(open);
+    const requests = await this.#context.requests(OPEN_REQUEST_STATES);
     return requests.some(({ command, plan }) => command === 'ssh sync' && plan.target.id === person);
   }
 

@@ -3,6 +3,7 @@ import type { Platform } from '../core/chat/chat.ts';
 import type { FindPerson } from '../core/commands/command.ts';
 import { unlessFailed } from '../core/failure.ts';
 import type { Json } from '../core/plans/plan.ts';
+import { OPEN_REQUEST_STATES } from '../core/plans/request.ts';
 import type { KeptRecord, KeptRecords, RequestedAccess } from '../core/store/kept-records.ts';
 import {
   GITHUB_LINK_RECORDS,
@@ -29,7 +30,7 @@ export function recordsWithCurrentIds(
     async requested() {
       const found: RequestedAccess[] = [];
       // A plan with a call that this version does not know cannot run.
-      for (const request of await store.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] }))
+      for (const request of await store.requests({ states: OPEN_REQUEST_STATES }))
         for (const change of (await unlessFailed(async () => changesOfPlan(request.plan))) ?? []) {
           if (!('givenTo' in change) || change.givenTo === undefined) continue;
           const { cluster = request.cluster, vmid } = change.kind === 'access' ? change : {};

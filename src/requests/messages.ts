@@ -7,7 +7,13 @@ import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
-import { noteWithWarnings, type RequestRecord, type RequestState, type StepRecord } from '../core/plans/request.ts';
+import {
+  noteWithWarnings,
+  OPEN_REQUEST_STATES,
+  type RequestRecord,
+  type RequestState,
+  type StepRecord,
+} from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { StoredOffer, StoredStep } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
@@ -41,7 +47,6 @@ export const LOG_EDIT_MS = 1000;
 export const THREAD_LOG_LINES = 40;
 /** Cards of requests that ended longer ago are not redrawn when the bot starts. */
 const REDRAW_WITHIN_MS = toMs(DAY);
-const OPEN_STATES = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] as const;
 const ENDED_STATES = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'] as const;
 const STATES_THAT_NEED_PEOPLE: ReadonlySet<RequestState> = new Set(['waiting', 'failed', 'in-doubt']);
 
@@ -122,7 +127,7 @@ export class RequestMessages {
    */
   async redraw(cluster?: string): Promise<void> {
     const { clock, store } = this.#parts;
-    const open = await store.requests({ states: OPEN_STATES, cluster });
+    const open = await store.requests({ states: OPEN_REQUEST_STATES, cluster });
     const ended = await store.requests({ states: ENDED_STATES, cluster, endedSince: 0, limit: 100 });
     const since = clock.now() - REDRAW_WITHIN_MS;
     // The end of a request with a set time must be posted however long the bot was away.
@@ -291,7 +296,7 @@ export class RequestMessages {
   async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
     const written = this.#cardOrErrorCard(request, scene, place);
     // Only what has ended names next steps and offers commands.
-    const isOpen = OPEN_STATES.some((state) => state === request.state);
+    const isOpen = OPEN_REQUEST_STATES.includes(request.state);
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
     const root = commandPrefixAt(place, this.#parts.config);
     const named = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);

@@ -1,7 +1,7 @@
 import { type Card, withoutPlanFile } from '../../core/chat/card.ts';
 import type { ButtonPress, ChatPlace } from '../../core/chat/chat.ts';
 import type { RequestHistory } from '../../core/commands/command.ts';
-import type { RequestRecord } from '../../core/plans/request.ts';
+import { OPEN_REQUEST_STATES, type RequestRecord } from '../../core/plans/request.ts';
 import { type Clicker, gatherClickFacts } from '../buttons/click-facts.ts';
 import { objectionsToClick } from '../buttons/objections.ts';
 import type { ChatParts } from '../dependencies.ts';
@@ -24,7 +24,7 @@ export async function homeTabRequests(
   records: RequestHistory,
   parts: ChatParts,
 ): Promise<HomeTabRequests> {
-  const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] });
+  const open = await records.requests({ states: OPEN_REQUEST_STATES });
   const cards: Card[] = [];
   for (const request of open.filter(({ state }) => state === 'waiting').slice(0, MAX_TRIED)) {
     if (cards.length === MAX_CARDS) break;

@@ -12,7 +12,7 @@ import type { ClusterReader, Guest, VisibleCluster } from '../../core/cluster/cl
 import { ALL_CLUSTERS, type Command, type CommandOption, shownCommandName } from '../../core/commands/command.ts';
 import { shortUnitName } from '../../core/node-program/node-allowances.ts';
 import type { Person } from '../../core/people/person.ts';
-import { describeRequestState } from '../../core/plans/request.ts';
+import { describeRequestState, OPEN_REQUEST_STATES } from '../../core/plans/request.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { clusterOfChannel } from '../targets/choose-cluster.ts';
@@ -193,7 +193,7 @@ const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<
   },
   async request({ contexts, person, query }) {
     const records = contexts.records(person, query.place);
-    const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] });
+    const open = await records.requests({ states: OPEN_REQUEST_STATES });
     const requests = new Map([...(await records.requests({ limit: 50 })), ...open].map((one) => [one.id, one]));
     return [...requests.values()].map(({ id, plan, left, state }) => ({
       label: `${id} ${plan.title} (${describeRequestState({ state, left })})`,

@@ -22,6 +22,9 @@ export type RequestState =
   | 'expired'
   | 'superseded';
 
+/** In these states something may still happen. */
+export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+
 export const REQUEST_STATE_LABELS: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',
   approved: 'approved, not started yet',
