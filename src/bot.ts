@@ -4,10 +4,11 @@ import { connectChats } from './chat/connect.ts';
 import type { ChatReceiver } from './chat/receiver.ts';
 import { registerMenus } from './chat/register-menu.ts';
 import type { Observation } from './core/alerts/news.ts';
-import { DAY, HOUR, toMs } from './core/basics/time-units.ts';
+import { HOUR, toMs } from './core/basics/time-units.ts';
 import type { Platform } from './core/chat/chat.ts';
 import { hasElapsed } from './core/clock.ts';
 import { Failed } from './core/failure.ts';
+import { DELIVERIES_KEPT_MS, INCIDENTS_KEPT_MS, REQUESTS_KEPT_MS } from './core/store/retention.ts';
 import type { StoreFault } from './core/store/store.ts';
 import { metricsText } from './health/metrics.ts';
 import type { SelfMonitor } from './health/self-monitor.ts';
@@ -32,12 +33,6 @@ const STANDBY_RETRY_MS = toMs(1);
 export const STANDBY_LINE = 'another process leads; standing by';
 /** How often old records are deleted from the store. */
 const CLEANUP_INTERVAL_MS = toMs(HOUR);
-/** How long deliveries are remembered, so that repeats are ignored. No platform repeats one for longer than some hours. */
-const DELIVERIES_KEPT_MS = toMs(7 * DAY);
-/** How long resolved incidents are listed. */
-const INCIDENTS_KEPT_MS = toMs(90 * DAY);
-/** Finished requests are kept with their plans and steps for those who ask what was done a year ago. The audit is never deleted. */
-const REQUESTS_KEPT_MS = toMs(400 * DAY);
 
 export type { BotParts };
 

@@ -1,6 +1,6 @@
 import type { App, types } from '@slack/bolt';
-import { ACKNOWLEDGE_LABEL } from '../../src/core/alerts/incident.ts';
 import type { ChatListener } from '../../src/core/chat/chat.ts';
+import { ACKNOWLEDGE_LABEL } from '../../src/core/text/common-words.ts';
 import { commandView, FIELD_ID_PREFIX, type ModalMetadata, promptView, readFilledFields } from './forms.ts';
 import { slackActor, slackPlace } from './inputs.ts';
 import { BUTTON_ID_PREFIX } from './render.ts';

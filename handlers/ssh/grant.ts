@@ -19,7 +19,7 @@ import { githubLoginOption } from '../person/link/plan.ts';
 import { NO_JUMP_HOST_CONFIGURED } from './accounts/preconditions.ts';
 import { githubLinkWarnings } from './grants/first-access.ts';
 import type { GrantIntent } from './grants/intent.ts';
-import { sshLoginLine, sshTarget } from './grants/key-lines.ts';
+import { sshLoginLine, sshTarget } from './grants/login-command.ts';
 import { planGrant } from './grants/plan-grant.ts';
 import { planQueuedGrant } from './grants/plan-queued-grant.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';

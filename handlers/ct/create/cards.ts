@@ -8,7 +8,7 @@ import { asCode, aside, cardText, commandText } from '../../../src/core/text/car
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateMoment } from '../../options/time-limits.ts';
-import { sshLoginLine } from '../../ssh/grants/key-lines.ts';
+import { sshLoginLine } from '../../ssh/grants/login-command.ts';
 import { nameSshNeeds } from '../../ssh/grants/prepare-step.ts';
 import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
 import { grantAgainCommands, JUMP_LATER } from './access.ts';

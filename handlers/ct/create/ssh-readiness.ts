@@ -4,7 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { SSH_NEEDS, type SshNeed } from '../../../src/core/node-program/guest-logins.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { SSH_PORT } from '../../ssh/grants/key-lines.ts';
+import { SSH_PORT } from '../../ssh/grants/login-command.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from '../../ssh/grants/prepare-step.ts';
 import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
 import type { InitialAccess, PlannedContainer } from './access.ts';

@@ -1,5 +1,6 @@
 import { type Json, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { type Grant, grantKey } from '../../../src/core/store/kept-records.ts';
+import { SSH_PORT, sshTarget } from './login-command.ts';
 
 /** This file describes a grant while it is planned, and writes its lines for authorized_keys. */
 
@@ -72,25 +73,11 @@ export function containerKeyLines(access: Pick<KeyLineFields, 'id' | 'lines' | '
   return access.lines.map((key) => authorizedKeysLine(key, { ends: access.ends, marker: grantMarker(access) }));
 }
 
-export const SSH_PORT = 22;
-
-/** Writes address and port of a guest's sshd: `10.1.0.103:22`, `[fd00::103]:22`. */
-export const sshTarget = (address: string, port = SSH_PORT): string =>
-  address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
-
 /** The usual port is left out of records and intents, so that they stay as earlier versions wrote them. */
 export const sshPortField = (port: number): { readonly port?: number } => (port === SSH_PORT ? {} : { port });
 
 export function withSshPort(access: PlannedGrant, port: number): PlannedGrant {
   return access.jump ? { ...access, jump: { ...access.jump, ...sshPortField(port) } } : access;
-}
-
-/** Writes the command that logs in. `through` is the jump host, as `-J` takes it. */
-export function sshLoginLine(user: string, address: string, port = SSH_PORT, through?: string): string {
-  const words = ['ssh'];
-  if (through !== undefined) words.push('-J', through);
-  if (port !== SSH_PORT) words.push('-p', String(port));
-  return [...words, `${user}@${address}`].join(' ');
 }
 
 export function jumpKeyLines(access: KeyLineFields): readonly string[] {

@@ -10,7 +10,8 @@ import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { foreignSudoDangers, uncheckedSudoFacts } from '../accounts/sudo.ts';
 import { kindAndVmid } from './granted-guest.ts';
-import { type PlannedGrant, SSH_PORT } from './key-lines.ts';
+import type { PlannedGrant } from './key-lines.ts';
+import { SSH_PORT } from './login-command.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step.ts';
 
 /** Before anybody approves a grant, this file finds out whether its login would work, and what must be done first. */

@@ -13,9 +13,6 @@ import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import type { ShownOutcome } from './outcome.ts';
 
-/** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
-export const ACKNOWLEDGE_LABEL = 'Acknowledge';
-
 /**
  * What people see as one alert: a thread that is opened, edited in place and resolved. It is stored as JSON. Times are
  * epoch milliseconds.

@@ -5,6 +5,8 @@ export const APPROVAL_NEEDED = 'Approval needed';
 export const CAN_APPROVE_UNTIL = 'can approve until';
 export const RUN_IT = 'Run it';
 export const CANCEL_REQUEST = 'Cancel request';
+/** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
+export const ACKNOWLEDGE_LABEL = 'Acknowledge';
 
 /** Follows the name of a command or button that the policies refuse. */
 export const NOT_ALLOWED = 'NOT ALLOWED';

@@ -1,9 +1,10 @@
-import { ACKNOWLEDGE_LABEL, type Incident } from '../../core/alerts/incident.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
+import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
 import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../../monitoring/detectors/ha/copy-text.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';

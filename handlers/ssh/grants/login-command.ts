@@ -1,0 +1,13 @@
+export const SSH_PORT = 22;
+
+/** Writes address and port of a guest's sshd: `10.1.0.103:22`, `[fd00::103]:22`. */
+export const sshTarget = (address: string, port = SSH_PORT): string =>
+  address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+
+/** Writes the command that logs in. `through` is the jump host, as `-J` takes it. */
+export function sshLoginLine(user: string, address: string, port = SSH_PORT, through?: string): string {
+  const words = ['ssh'];
+  if (through !== undefined) words.push('-J', through);
+  if (port !== SSH_PORT) words.push('-p', String(port));
+  return [...words, `${user}@${address}`].join(' ');
+}
