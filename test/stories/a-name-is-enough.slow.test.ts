@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FleetClusterName } from '../../adapters/simulator/fleet/worlds.ts';
 import { APPROVAL_NEEDED, RUN_IT } from '../../src/core/text/common-words.ts';
-import { OPS, PEOPLE, type Somebody, somebody } from '../support/fakes/bot-world.ts';
+import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { type FleetWorld, openFleetWorld } from '../support/fakes/fleet-world.ts';
+import { type Somebody, somebody } from '../support/fakes/somebody.ts';
 
 /**
  * Three clusters: `z1` has the guests 101100 to 101117, and the single hosts `s1` and `s6` both have 100 to 104. Oscar

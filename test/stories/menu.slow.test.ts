@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { openWorld, type Somebody, type World } from '../support/fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
+import type { Somebody } from '../support/fakes/somebody.ts';
 
 /** The commands that somebody may run are remembered, but never beyond what the policies were told. */
 

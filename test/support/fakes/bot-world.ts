@@ -19,19 +19,16 @@ import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { AuditSealer } from '../../../src/core/store/audit-chain.ts';
-import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { inFields } from '../../contract/slack-driver.ts';
 import { unreadableLines } from '../oracles/suggested-lines.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
-import { openedOnSlack } from '../platforms/opened-details.ts';
-import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '../platforms/slack.ts';
+import { type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
 import { startBackupServer } from './backup-server.ts';
-import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { longPause, pause } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
+import { labels, OPS, type Somebody, somebody } from './somebody.ts';
 import { type GiveUp, Standstill } from './standstill.ts';
 
 /**
@@ -53,38 +50,6 @@ export const PEOPLE = {
   mallory: { slack: 'U0MALLORY', roles: [] },
 } as const;
 export type Name = keyof typeof PEOPLE;
-
-export interface Somebody extends CardWaits {
-  /** Types a command without its root and waits until Slack has its acknowledgement. */
-  says(text: string): Promise<void>;
-  /** Types a command that lacks something and waits for the form that asks for it. */
-  opens(text: string): Promise<SlackView>;
-  /**
-   * Presses the newest button of that label this person can see: of any message, of one that holds this text, or
-   * on an old screen.
-   */
-  clicks(label: string, on?: string | SlackMessage): Promise<void>;
-  /** Confirms a request that needs nobody else. */
-  runsIt(on?: string | SlackMessage): Promise<void>;
-  /** Withdraws a request. */
-  cancels(on?: string | SlackMessage): Promise<void>;
-  /** Presses a button that asks for something, types it and submits. */
-  types(label: string, text: string, field?: string): Promise<void>;
-  /** The same with several fields; resolves what Slack shows below those that are not right. */
-  fills(label: string, answers: Readonly<Record<string, string>>): Promise<Readonly<Record<string, string>>>;
-  /** Presses Deny and says why, or leaves that empty. */
-  denies(reason?: string, on?: string): Promise<void>;
-  /** Types what their own newest card asks for to confirm it. */
-  confirms(text: string): Promise<void>;
-  /** Everything this person can see in #ops, oldest first, as it stands now. */
-  sees(): string[];
-  /** The notes "Waiting for…". `sees` leaves them out, since a busy machine brings them to any test. */
-  waitingNotes(): string[];
-  /** A copy of the newest message that holds all of these, as an old screen would go on showing it. */
-  screen(...parts: string[]): SlackMessage;
-  /** Waits until some message this person sees holds all of these; resolves that message's text. */
-  reads(...parts: string[]): Promise<string>;
-}
 
 export interface World extends Readonly<Record<Name, Somebody>> {
   readonly slack: FakeSlack;
@@ -177,7 +142,7 @@ export const ALL_RULES = {
   sudo: true,
 };
 
-export const OPS = 'C000OPS';
+export { OPS };
 
 /** `policy:` of a world in which two others approve what destroys, without a second factor. */
 export const TWO_OTHERS = { directory: join(import.meta.dirname, '../../rules') };
@@ -554,101 +519,4 @@ const discordOf = (
   shortMenu?: boolean,
 ) => createDiscord({ botToken, guildId, apiUrl, shortMenu, log: (event) => log.info({ discord: event }, 'discord') });
 
-export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*…\nThe answer follows here\./.test(text);
-
-export function somebody(
-  slack: FakeSlack,
-  id: string,
-  name: string,
-  logged: readonly string[],
-  giveUp?: () => GiveUp | undefined,
-): Somebody {
-  const user = slack.user(id, { name });
-  const messages = (): SlackMessage[] => slack.messages(OPS, { as: id });
-  const texts = () => messages().map((message) => slack.visibleText(message));
-  const sees = () => texts().filter((text) => !isWaitingNote(text));
-  const withButton = (wanted: string | RegExp, holds = ''): Promise<SlackMessage> => {
-    const fits = (label: string) => (typeof wanted === 'string' ? label === wanted : wanted.test(label));
-    const find = () => messages().findLast((one) => labels(one).some(fits) && slack.visibleText(one).includes(holds));
-    const ifHopeless = giveUp?.();
-    const explain = ({ message }: Error) => {
-      throw new Error(`${name} never got a button ${wanted} (${message}), but:\n${sees().join('\n----\n')}`);
-    };
-    return slack.waitFor(
-      () => find() ?? ifHopeless?.().then(() => undefined, explain),
-      `a button ${wanted} for ${name}`,
-    );
-  };
-  const acked = async (exchange: { acked(): Promise<{ status: string; reason?: string }> }) => {
-    const outcome = await exchange.acked();
-    if (outcome.status !== 'ok')
-      throw new Error(`Slack shows ${name} an error: ${outcome.status} ${outcome.reason ?? ''}`);
-  };
-  const submits = async (message: SlackMessage, label: string, answers: Readonly<Record<string, string>>) => {
-    const exchange = user.clicks(message, label);
-    await acked(exchange);
-    const submitted = await user.submits(await exchange.view(), inFields(answers));
-    await acked(submitted);
-    return submitted.errors;
-  };
-  const clicks = async (label: string, on?: string | SlackMessage) => {
-    await acked(user.clicks(typeof on === 'object' ? on : await withButton(label, on), label));
-  };
-  const waitForCard = async (what: string, parts: string[], among: () => string[]) => {
-    const ifHopeless = giveUp?.();
-    const find = () => among().findLast((text) => parts.every((part) => text.includes(part)));
-    try {
-      return await slack.waitFor(() => find() ?? ifHopeless?.().then(() => undefined));
-    } catch (error) {
-      const [why] = (error as Error).message.split('; seen:');
-      const seen = `${sees().join('\n----\n')}\nlog:\n${logged.slice(-15).join('')}`;
-      throw new Error(`${name} never saw ${what}${JSON.stringify(parts)} (${why}), but:\n${seen}`);
-    }
-  };
-  const reads = (...parts: string[]) => waitForCard('', parts, sees);
-  const requests = () =>
-    messages()
-      .filter(({ blocks }) => asksForDecision(blocks))
-      .map((message) => slack.visibleText(message));
-  return {
-    ...waitsByWords(reads),
-    seesRequest: (...parts) => waitForCard('a request for approval with ', parts, requests),
-    reads,
-    clicks,
-    runsIt: (on) => clicks(RUN_IT, on),
-    cancels: (on) => clicks(CANCEL_REQUEST, on),
-    sees,
-    waitingNotes: () => texts().filter(isWaitingNote),
-    screen(...parts) {
-      const found = messages().findLast((one) => parts.every((part) => slack.visibleText(one).includes(part)));
-      if (!found) throw new Error(`${name} sees no message with ${JSON.stringify(parts)}:\n${sees().join('\n----\n')}`);
-      return found;
-    },
-    says: (text) => acked(user.says(`/pve ${text}`, { channel: OPS })),
-    async opens(text) {
-      const exchange = user.says(`/pve ${text}`, { channel: OPS });
-      await acked(exchange);
-      return exchange.view();
-    },
-    async types(label, text, field = 'typed') {
-      await submits(await withButton(label), label, { [field]: text });
-    },
-    fills: async (label, answers) => submits(await withButton(label), label, answers),
-    async denies(reason, on) {
-      await submits(await withButton('Deny', on), 'Deny', reason === undefined ? {} : { reason });
-    },
-    async confirms(text) {
-      const message = await withButton(new RegExp(`^(Confirm|${RUN_IT})…$`));
-      await submits(message, labels(message).find((label) => label.endsWith('…'))!, { typed: text });
-    },
-  };
-}
-
 const asks = (message: SlackMessage): boolean => labels(message).includes('Approve');
-
-function labels(message: SlackMessage): string[] {
-  return [...message.blocks, ...openedOnSlack(message).blocks]
-    .filter((block) => block.type === 'actions')
-    .flatMap((block) => block.elements as { text: { text: string } }[])
-    .map((element) => element.text.text);
-}

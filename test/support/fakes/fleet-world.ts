@@ -20,8 +20,9 @@ import { makeLog } from '../../../src/core/log.ts';
 import { nodePrograms } from '../../monitoring/month/nodes.ts';
 import { listen } from '../platforms/loopback.ts';
 import { type SlackMessage, startSlack } from '../platforms/slack.ts';
-import { OPS, PEOPLE, somebody, sshOf } from './bot-world.ts';
+import { OPS, PEOPLE, sshOf } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
+import { somebody } from './somebody.ts';
 
 /**
  * The whole bot on the simulator's site of many clusters, in a time that passes only when the test says so. All alerts

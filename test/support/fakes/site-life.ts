@@ -16,9 +16,10 @@ import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { BUNDLED_MAIN } from '../bundled-main.ts';
 import { startSlack } from '../platforms/slack.ts';
-import { hurried, OPS, PEOPLE, somebody } from './bot-world.ts';
+import { hurried, OPS, PEOPLE } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { pause } from './pauses.ts';
+import { somebody } from './somebody.ts';
 
 const TASK_MS = 7;
 /** In the simulator a boot takes as long as five tasks. */
