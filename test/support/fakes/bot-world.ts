@@ -25,6 +25,7 @@ import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
 import { type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
 import { startBackupServer } from './backup-server.ts';
+import { waitToSee } from './card-waits.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { longPause, pause } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
@@ -290,17 +291,11 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     },
     async becomes(state, command) {
       const what = `a request ${command ?? ''} that is ${state}`;
-      const ifHopeless = giveUp();
-      const look = async () => {
-        const found = await newest(command);
-        if (found?.state === state) return found;
-        await ifHopeless?.().catch((error: Error) => {
-          const seen = slack.messages(OPS).map((one) => slack.visibleText(one));
-          throw new Error(`waited for ${what}, but ${error.message}; seen:\n${seen.join('\n----\n')}`);
-        });
-        return undefined;
-      };
-      const found = await slack.waitFor(look, what);
+      const sees = () => slack.messages(OPS).map((one) => slack.visibleText(one));
+      const found = await waitToSee({ name: 'the test', chat: slack, sees, logged, giveUp }, what, async () => {
+        const request = await newest(command);
+        return request?.state === state ? request : undefined;
+      });
       // A card that is told off too late would take the next click for the next request.
       const old = () => slack.messages(OPS).some((one) => asks(one) && slack.visibleText(one).includes(found.id));
       if (state !== 'waiting') await slack.waitFor(() => !old(), `the card of ${found.id} to ask nobody any more`);

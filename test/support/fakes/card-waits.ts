@@ -1,5 +1,7 @@
 import { KINDS, type NewsKind } from '../../../src/core/alerts/news-kinds.ts';
 import { NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
+import type { FakeSlack } from '../platforms/slack.ts';
+import type { GiveUp } from './standstill.ts';
 
 /**
  * Waits for a kind of card, whatever its wording. Each resolves the text of the newest such card that also holds all
@@ -25,3 +27,27 @@ export const waitsByWords = (reads: (...parts: string[]) => Promise<string>): Om
   seesRefusalOf: (what, ...parts) => reads(`${what} ${NOT_ALLOWED}`, ...parts),
   seesAlert: (kind, subject, ...parts) => reads(`${KINDS[kind].label}: ${subject}`, ...parts),
 });
+
+interface Watcher {
+  readonly name: string;
+  readonly chat: Pick<FakeSlack, 'waitFor'>;
+  readonly sees: () => string[];
+  readonly logged: readonly string[];
+  readonly giveUp: (() => GiveUp | undefined) | undefined;
+}
+
+/** Waits until `find` has something. If that is hopeless or takes too long, the error shows the chat and the log. */
+export async function waitToSee<T>(
+  { name, chat, sees, logged, giveUp }: Watcher,
+  what: string,
+  find: () => T | undefined | Promise<T | undefined>,
+): Promise<T> {
+  const ifHopeless = giveUp?.();
+  try {
+    return await chat.waitFor(async () => (await find()) ?? ifHopeless?.().then(() => undefined));
+  } catch (error) {
+    const [why] = (error as Error).message.split('; seen:');
+    const seen = `${sees().join('\n----\n')}\nlog:\n${logged.slice(-15).join('')}`;
+    throw new Error(`${name} never saw ${what} (${why}), but:\n${seen}`);
+  }
+}

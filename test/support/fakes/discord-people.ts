@@ -1,7 +1,7 @@
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import type { DiscordMessage, FakeDiscord } from '../platforms/discord.ts';
 import type { World } from './bot-world.ts';
-import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
+import { asksForDecision, type CardWaits, waitsByWords, waitToSee } from './card-waits.ts';
 
 /** Somebody of a {@link World} at the keyboard of their Discord. */
 export interface OnDiscord extends CardWaits {
@@ -26,16 +26,9 @@ export function atDiscord(discord: FakeDiscord, world: World): (name: string) =>
     const sees = () => messages().map((message) => discord.visibleText(message));
     const has = (message: DiscordMessage, label: string) =>
       JSON.stringify(message.components).includes(`"label":"${label}"`);
-    const waitForMessage = async (what: string, fits: (message: DiscordMessage) => boolean) => {
-      const ifHopeless = world.giveUp();
-      try {
-        return await discord.waitFor(() => messages().findLast(fits) ?? ifHopeless?.().then(() => undefined));
-      } catch (error) {
-        const [why] = (error as Error).message.split('; seen:');
-        const log = world.logged.slice(-15).join('');
-        throw new Error(`${name} never saw ${what} on Discord (${why}), but:\n${sees().join('\n----\n')}\n${log}`);
-      }
-    };
+    const watcher = { name, chat: discord, sees, logged: world.logged, giveUp: world.giveUp };
+    const waitForMessage = (what: string, fits: (message: DiscordMessage) => boolean) =>
+      waitToSee(watcher, `${what} on Discord`, () => messages().findLast(fits));
     const withButton = (label: string) => waitForMessage(`a button ${label}`, (message) => has(message, label));
     const waitForCard = async (parts: string[], fits: (message: DiscordMessage) => boolean = () => true) => {
       let text = '';

@@ -2,7 +2,7 @@ import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { inFields } from '../../contract/slack-driver.ts';
 import { openedOnSlack } from '../platforms/opened-details.ts';
 import type { FakeSlack, SlackMessage, SlackView } from '../platforms/slack.ts';
-import { asksForDecision, type CardWaits, waitsByWords } from './card-waits.ts';
+import { asksForDecision, type CardWaits, waitsByWords, waitToSee } from './card-waits.ts';
 import type { GiveUp } from './standstill.ts';
 
 export const OPS = 'C000OPS';
@@ -53,17 +53,11 @@ export function somebody(
   const messages = (): SlackMessage[] => slack.messages(OPS, { as: id });
   const texts = () => messages().map((message) => slack.visibleText(message));
   const sees = () => texts().filter((text) => !isWaitingNote(text));
+  const watcher = { name, chat: slack, sees, logged, giveUp };
   const withButton = (wanted: string | RegExp, holds = ''): Promise<SlackMessage> => {
     const fits = (label: string) => (typeof wanted === 'string' ? label === wanted : wanted.test(label));
     const find = () => messages().findLast((one) => labels(one).some(fits) && slack.visibleText(one).includes(holds));
-    const ifHopeless = giveUp?.();
-    const explain = ({ message }: Error) => {
-      throw new Error(`${name} never got a button ${wanted} (${message}), but:\n${sees().join('\n----\n')}`);
-    };
-    return slack.waitFor(
-      () => find() ?? ifHopeless?.().then(() => undefined, explain),
-      `a button ${wanted} for ${name}`,
-    );
+    return waitToSee(watcher, `a button ${wanted}`, find);
   };
   const acked = async (exchange: { acked(): Promise<{ status: string; reason?: string }> }) => {
     const outcome = await exchange.acked();
@@ -80,16 +74,9 @@ export function somebody(
   const clicks = async (label: string, on?: string | SlackMessage) => {
     await acked(user.clicks(typeof on === 'object' ? on : await withButton(label, on), label));
   };
-  const waitForCard = async (what: string, parts: string[], among: () => string[]) => {
-    const ifHopeless = giveUp?.();
+  const waitForCard = (what: string, parts: string[], among: () => string[]) => {
     const find = () => among().findLast((text) => parts.every((part) => text.includes(part)));
-    try {
-      return await slack.waitFor(() => find() ?? ifHopeless?.().then(() => undefined));
-    } catch (error) {
-      const [why] = (error as Error).message.split('; seen:');
-      const seen = `${sees().join('\n----\n')}\nlog:\n${logged.slice(-15).join('')}`;
-      throw new Error(`${name} never saw ${what}${JSON.stringify(parts)} (${why}), but:\n${seen}`);
-    }
+    return waitToSee(watcher, `${what}${JSON.stringify(parts)}`, find);
   };
   const reads = (...parts: string[]) => waitForCard('', parts, sees);
   const requests = () =>
