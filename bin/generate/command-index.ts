@@ -6,8 +6,8 @@ const HANDLERS = join(import.meta.dirname, '../../handlers');
 
 /** These hold what commands share, and no command. So does every subfolder of a noun's folder. */
 const SHARED = [
-  'shell-habits.ts',
   'index.ts',
+  'shell-habits.ts',
   'cards',
   'checks',
   'failover',
