@@ -1,5 +1,4 @@
-import type { Upid } from '../pve/upid.ts';
-import { taskSucceeded } from '../pve/upid.ts';
+import { taskSucceeded, type Upid } from '../pve/upid.ts';
 
 /** Something that Proxmox did or does, whoever asked for it. */
 export interface ProxmoxTask extends Upid {

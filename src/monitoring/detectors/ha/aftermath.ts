@@ -17,8 +17,7 @@ import {
   wasJobRemoved,
 } from './copy-state.ts';
 import { switchedOffLines } from './copy-text.ts';
-import type { FailoverAftermath, HaContext, HaMemory } from './memory.ts';
-import { sidOfVmid } from './memory.ts';
+import { type FailoverAftermath, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
 import { haViewOf } from './view.ts';
 
 /**

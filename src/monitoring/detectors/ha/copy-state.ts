@@ -4,8 +4,7 @@ import { type HaView, haMoveTo, haPlacementOf, withHaSettings } from '../../../c
 import { type CopyFacts, judgeCopy } from '../../../core/ha/judge-copy.ts';
 import { findAwaitedNodes } from '../../../core/ha/rejoin.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
-import type { EndangeredJob, HaContext, HaMemory } from './memory.ts';
-import { sidOfVmid } from './memory.ts';
+import { type EndangeredJob, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
 
 /** Gathers what monitoring has seen of an endangered copy, and of the settings that keep it. */
 

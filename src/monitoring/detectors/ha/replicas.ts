@@ -5,8 +5,7 @@ import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicati
 import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { unfinishedFailoverOf } from './failover.ts';
-import type { HaContext } from './memory.ts';
-import { sidOfVmid } from './memory.ts';
+import { type HaContext, sidOfVmid } from './memory.ts';
 import { namesMissingDisk } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
