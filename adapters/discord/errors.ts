@@ -2,6 +2,7 @@ import { DiscordAPIError, HTTPError, RateLimitError } from 'discord.js';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { Failed, type Failure, failure, type SentState } from '../../src/core/failure.ts';
 import { explainConnectionError } from '../../src/core/network/explain.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import {
   discordRefusal,
   INVALID_WEBHOOK_TOKEN,
@@ -98,7 +99,10 @@ function explainApiError(error: DiscordAPIError, what: string): Failure {
     return failure('refused', { ...text, next: 'ask again: an answer must come within 15 minutes' });
   }
   if (error.status === 401)
-    return failure('refused', { ...text, next: 'enter a new bot token: bascule init --replace discord.botToken' });
+    return failure('refused', {
+      ...text,
+      next: cardText`enter a new bot token: ${asCode('bascule init --replace discord.botToken')}`,
+    });
   if (error.status === 429) return failure('unavailable', { ...text, next: 'try again in a minute' });
   return failure('refused', { ...text, next: 'report this with the log' });
 }

@@ -15,6 +15,7 @@ import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { describeConnectionError, explainConnectionError } from '../../src/core/network/explain.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import { failedFromDiscordError, networkCode } from './errors.ts';
 import type { createIdentifyThrottler } from './identify-throttler.ts';
@@ -173,7 +174,7 @@ const badToken = (what: string): Failure =>
     what,
     reason: 'credentials',
     why: 'Discord does not know this bot token',
-    next: 'make a new one: Developer Portal, Bot, Reset Token. Then enter it: bascule init --replace discord.botToken',
+    next: cardText`make a new one: Developer Portal, Bot, Reset Token. Then enter it: ${asCode('bascule init --replace discord.botToken')}`,
   });
 
 /**

@@ -4,6 +4,7 @@ import type { Chat, ChatListener } from '../../src/core/chat/chat.ts';
 import type { DrawPicture } from '../../src/core/chat/picture.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import { FIRST_ANSWER_MS } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
@@ -92,7 +93,7 @@ export function createDiscord(options: DiscordOptions): Chat {
     const rest = newRest(apiUrl, botToken);
     try {
       for (const { about, state, says, remedy } of await examineChannels(rest, guildId, options.channels ?? []))
-        if (state !== 'ok') log({ level: 'warn', says: `${about}: ${says}`, next: remedy });
+        if (state !== 'ok') log({ level: 'warn', says: `${about}: ${says}`, next: remedy && cardTextAsString(remedy) });
     } finally {
       closeRest(rest);
     }

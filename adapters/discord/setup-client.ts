@@ -7,6 +7,7 @@ import {
   type RESTAPIPartialCurrentUserGuild,
   Routes,
 } from 'discord.js';
+import { withRemedy } from '../../src/core/site/doctor-finding.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
@@ -64,7 +65,7 @@ export function createDiscordSetupClient(botToken: string, apiUrl: string): Disc
     async problemIn(server, channel) {
       const [finding] = await examineChannels(rest, server, [channel]);
       if (finding?.state !== 'wrong') return undefined;
-      return `${finding.says}. Next: ${finding.remedy ?? 'run bascule doctor'}`;
+      return withRemedy(finding);
     },
     members: (server, name) =>
       explainErrors(async () => {

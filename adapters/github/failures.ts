@@ -1,3 +1,5 @@
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
+
 /** The failures that people see when the keys of a login cannot be used. */
 
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
@@ -65,7 +67,7 @@ export function failNoUsableKey({
   return fail('not-found', {
     what: `No usable SSH key on GitHub: ${login}`,
     why,
-    next: 'they run ssh-keygen -t ed25519, add the key at github.com/settings/keys, then ask again',
+    next: cardText`they run ${asCode('ssh-keygen -t ed25519')}, add the key at github.com/settings/keys, then ask again`,
   });
 }
 

@@ -4,6 +4,7 @@ import type { ApiCall } from '../../src/core/plans/plan.ts';
 import { BackupJobsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { backupJobMemberParams } from '../../src/core/pve/backup-jobs.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { backupJobsFrom } from './backup-jobs.ts';
 import type { ProxmoxClient, ReadOnlyClient } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
@@ -26,7 +27,7 @@ export async function changeBackupJobMembers(
     fail('changed', {
       what: `Backup job ${id} was not changed`,
       why,
-      next: 'see what there is: {root}backup jobs',
+      next: cardText`see what there is: ${asCode('{root}backup jobs')}`,
       sent: 'no',
     });
   if (!job) return failAsChanged('There is no such job any more');

@@ -5,6 +5,7 @@ import { findNodeByName } from '../../src/core/cluster/find-node.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { awaitAnswer } from '../../src/core/waiting/bystanders.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { hiddenListFailure } from './errors.ts';
@@ -45,7 +46,7 @@ export class CachingReader {
     return fail('not-found', {
       what: `there is no node ${JSON.stringify(name.slice(0, 80))}`,
       why: `the nodes of ${this.name} are ${nodes.map((known) => known.name).join(', ')}`,
-      next: 'name one of these: {root}node list',
+      next: cardText`name one of these: ${asCode('{root}node list')}`,
     });
   }
 

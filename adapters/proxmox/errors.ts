@@ -1,6 +1,8 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import { type Failure, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
 import { ProxyError } from '../../src/core/network/proxy-error.ts';
 import type { RefusedCertificate } from '../../src/core/network/refused-certificate.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { isPmxcfsDown } from './error-kinds.ts';
@@ -85,29 +87,32 @@ function maskAnswer(text: string, attempt: ApiAttempt): string {
   );
 }
 
+const CHECK_QUORUM = cardText`check the quorum first: ${asCode('{root}quorum')}`;
+const NOT_IN_BACKUP = cardText`it is not in this backup: ${asCode('{root}file versions')} shows where it is`;
+
 /**
  * Proxmox has no error codes: most refusals are a 500 with a sentence. These sentences were recorded on 8.4 and
  * 9.2; they become kinds here and nothing behind this border looks at words again.
  */
 // biome-ignore format: this is a table
-const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, string])[] = [
+const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, CardText])[] = [
   // Proxmox has three ways to say that this node may not write; the third is pmxcfs gone read-only.
-  [/no quorum[?!]/i,                                          'no-quorum', 'check the quorum first: {root}quorum'],
-  [/unable to open file '\/etc\/pve\/.*tmp.*Permission denied/, 'no-quorum', 'check the quorum first: {root}quorum'],
-  [/Configuration file '.*' does not exist|unable to find configuration file for VM/, 'not-found', 'check whether the guest was moved or destroyed: {root}ct list, {root}vm list'],
-  [/no such (replication )?job/,                              'not-found', 'list the jobs: {root}replication list'],
+  [/no quorum[?!]/i,                                          'no-quorum', CHECK_QUORUM],
+  [/unable to open file '\/etc\/pve\/.*tmp.*Permission denied/, 'no-quorum', CHECK_QUORUM],
+  [/Configuration file '.*' does not exist|unable to find configuration file for VM/, 'not-found', cardText`check whether the guest was moved or destroyed: ${asCode('{root}ct list')}, ${asCode('{root}vm list')}`],
+  [/no such (replication )?job/,                              'not-found', cardText`list the jobs: ${asCode('{root}replication list')}`],
   [/no such task/,                                            'not-found', 'check the guest itself: the node has no record of this task'],
-  [/no such cluster node|hostname lookup '.*' failed/,        'not-found', 'list the nodes: {root}node list'],
+  [/no such cluster node|hostname lookup '.*' failed/,        'not-found', cardText`list the nodes: ${asCode('{root}node list')}`],
   [/^(Guest|Target|snapshot) '.*' does not exist/i,                    'not-found', 'check the name and try again'],
-  [/^no such (resource|ha rule|ha group) /,                     'not-found', 'list them: {root}ha list'],
+  [/^no such (resource|ha rule|ha group) /,                     'not-found', cardText`list them: ${asCode('{root}ha list')}`],
   [/resource '.*' does not exist in cluster|not HA managed/,  'not-found', 'check the name and try again'],
   [/storage '.*' does not exist/,                             'not-found', 'choose another storage'],
   [/binary not installed: .*ceph|ceph (configuration )?not /,  'not-found', 'there is no Ceph here'],
-  [/not found in catalog|parent is not a directory/,          'not-found', 'it is not in this backup: {root}file versions shows where it is'],
+  [/not found in catalog|parent is not a directory/,          'not-found', NOT_IN_BACKUP],
   // Backups with split metadata say it so. Any other `lookup failed` is an archive that could not be read.
-  [/lookup failed - error opening/,                           'not-found', 'it is not in this backup: {root}file versions shows where it is'],
-  [/on a non-directory|expected directory entry, got/,        'not-found', 'it is not in this backup: {root}file versions shows where it is'],
-  [/cannot run file-restore VM/,                              'unavailable', 'on that node: apt install proxmox-backup-restore-image'],
+  [/lookup failed - error opening/,                           'not-found', NOT_IN_BACKUP],
+  [/on a non-directory|expected directory entry, got/,        'not-found', NOT_IN_BACKUP],
+  [/cannot run file-restore VM/,                              'unavailable', cardText`on that node: ${asCode('apt install proxmox-backup-restore-image')}`],
   [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', 'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node'],
   [/already (exists|defined|running|used|a pool member)/,     'conflict',  'check what has this name or number now'],
   // From the source of 9.3.
@@ -128,7 +133,7 @@ const ALREADY_SO = /already (exists|defined|running|used|a pool member|at specif
 
 const ROOT_ONLY = /only root|root@pam/i;
 
-function classifyMessage(message: string): { readonly kind: FailureKind; readonly next: string } | undefined {
+function classifyMessage(message: string): { readonly kind: FailureKind; readonly next: CardText } | undefined {
   for (const [pattern, kind, next] of KNOWN_MESSAGES) if (pattern.test(message)) return { kind, next };
   return undefined;
 }
@@ -148,7 +153,10 @@ function classifyRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
   const base = { what: describeAttempt(attempt), why: message, status: answer.status, sent: 'refused' as const };
   if (/list not finished in time/.test(message)) return failure('unavailable', { ...base, next: WAIT_FOR_BACKUP });
   if (isPmxcfsDown({ ...answer, reason: message }))
-    return failure('unavailable', { ...base, next: 'on the node that answers: systemctl status pve-cluster' });
+    return failure('unavailable', {
+      ...base,
+      next: cardText`on the node that answers: ${asCode('systemctl status pve-cluster')}`,
+    });
   // The call had its lock and had begun: Proxmox stops such work after 60 s (PVE 9.2, source).
   if (isWrite(attempt) && /-locked command timed out/.test(message))
     return failure('in-doubt', {
@@ -185,7 +193,7 @@ function unreachableNodeFailure(attempt: ApiAttempt, status: number, message: st
   return failure(kindWithoutAnswer(attempt, 'unknown'), {
     what: describeAttempt(attempt, 'unknown'),
     why: `${who} ${trouble} (${status} ${message})`,
-    next: node ? `check whether ${who} is online: {root}node list` : 'try again in a minute',
+    next: node ? cardText`check whether ${who} is online: ${asCode('{root}node list')}` : 'try again in a minute',
     needs: node ? [who] : undefined,
     sent: 'unknown',
     status,
@@ -195,7 +203,7 @@ function unreachableNodeFailure(attempt: ApiAttempt, status: number, message: st
 function explainBadToken(attempt: ApiAttempt, message: string) {
   return {
     why: `Proxmox does not accept the token ${tokenIdOf(attempt.token)}: ${message}`,
-    next: 'check that the token exists, has not expired and its user is enabled. For a new one: bascule init --replace pve-token',
+    next: cardText`check that the token exists, has not expired and its user is enabled. For a new one: ${asCode('bascule init --replace pve-token')}`,
   };
 }
 
@@ -209,10 +217,10 @@ function badParametersFailure(
   return failure(kind, { ...base, why: list.join(' · '), next, parameters });
 }
 
-function grantHint(right: FailedPermissionCheck, { token, held }: ApiAttempt): string {
+function grantHint(right: FailedPermissionCheck, { token, held }: ApiAttempt): CardText {
   if (right.path === undefined || right.privileges.length === 0)
     return 'give the token this right on the guest, or name a pool where it has it';
-  return `on a node, as root: ${grantPrivilegeLine(right.path, right.privileges, token, held)}`;
+  return cardText`on a node, as root: ${asCode(grantPrivilegeLine(right.path, right.privileges, token, held))}`;
 }
 
 /** Where rights are missing, Proxmox answers some lists with 200 and no rows instead of 403. */
@@ -220,7 +228,7 @@ export function hiddenListFailure(attempt: ApiAttempt, path: string, privilege: 
   return failure('no-privilege', {
     what: describeAttempt(attempt),
     why: `the list is empty and the token ${tokenIdOf(attempt.token)} lacks ${privilege} on ${path}`,
-    next: `on a node, as root: ${grantPrivilegeLine(path, [privilege], attempt.token, attempt.held)}`,
+    next: cardText`on a node, as root: ${asCode(grantPrivilegeLine(path, [privilege], attempt.token, attempt.held))}`,
     sent: 'refused',
   });
 }
@@ -280,7 +288,7 @@ export function refusedCertificateOf(url: string, error: unknown): RefusedCertif
   return UNKNOWN_AUTHORITY.has(code) || UNFIT_CERTIFICATE.includes(code) ? { url } : undefined;
 }
 
-const ACCEPT_CERTIFICATE = 'type bascule init on the machine of the bot, which shows the new certificate and takes it';
+const ACCEPT_CERTIFICATE = cardText`type ${asCode('bascule init')} on the machine of the bot, which shows the new certificate and takes it`;
 
 function untrustedCertificateFailure(attempt: ApiAttempt, url: string, code: string): Failure {
   const notSent = { what: describeAttempt(attempt), sent: 'no', reason: 'certificate' } as const;
@@ -288,7 +296,7 @@ function untrustedCertificateFailure(attempt: ApiAttempt, url: string, code: str
     return failure('unavailable', {
       ...notSent,
       why: `${url} has a certificate from an unknown authority: if it worked before, its certificate or CA has changed; nothing was sent`,
-      next: `${ACCEPT_CERTIFICATE}; or set fingerprints: or ca: of the cluster in the config`,
+      next: cardText`${ACCEPT_CERTIFICATE}; or set fingerprints: or ca: of the cluster in the config`,
     });
   return failure('unavailable', {
     ...notSent,
@@ -311,7 +319,7 @@ function wrongCertificateFailure(attempt: ApiAttempt, url: string, error: PinMis
   return failure('unavailable', {
     what: describeAttempt(attempt),
     why: `${url} has another certificate than the config expects (${error.expected.join(' or ')}): ${error.seen}; nothing was sent`,
-    next: `it has changed. If \`pvenode cert info\` on the node shows the same fingerprint, it was renewed: ${ACCEPT_CERTIFICATE}`,
+    next: cardText`it has changed. If ${asCode('pvenode cert info')} on the node shows the same fingerprint, it was renewed: ${ACCEPT_CERTIFICATE}`,
     reason: 'certificate',
     sent: 'no',
   });

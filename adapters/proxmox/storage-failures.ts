@@ -1,5 +1,6 @@
 import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { describeSilentStorage } from '../../src/core/pve/silent-storage.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { isTimeoutError } from './error-kinds.ts';
 
 /** Proxmox's words for a storage that cannot be activated (pve-storage 9.1, source). */
@@ -19,7 +20,7 @@ export function failOnSilentNode(cluster: string, node: string, state: string): 
   return fail('unavailable', {
     what: `The storages of ${node} could not be read: cluster ${cluster}`,
     why: `${node} ${state}`,
-    next: `check whether ${node} is online: {root}node list`,
+    next: cardText`check whether ${node} is online: ${asCode('{root}node list')}`,
     needs: [node],
   });
 }

@@ -10,6 +10,7 @@ import { num } from '../../src/core/pve/answers/fields.ts';
 import { TaskLogAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { maskLogLines } from '../../src/core/text/outside-text.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
@@ -56,7 +57,11 @@ async function fetchTaskPage(client: ReadOnlyClient, node: string, filter: TaskF
 export async function fetchTaskWithLog(client: ReadOnlyClient, upid: string): Promise<TaskWithLog> {
   const task = readUpid(upid);
   if (!task)
-    return fail('bad-input', { what: 'The task was not read', why: 'That is no UPID', next: 'see {root}task list' });
+    return fail('bad-input', {
+      what: 'The task was not read',
+      why: 'That is no UPID',
+      next: cardText`see ${asCode('{root}task list')}`,
+    });
   const state = await fetchTaskState(client, upid, task.node);
   const known = { ...task, upid, exit: state.running ? undefined : state.exit };
   try {

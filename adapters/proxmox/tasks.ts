@@ -9,6 +9,7 @@ import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { isSameTokenSeries } from '../../src/core/pve/token-series.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { GrowingLogMasker } from '../../src/core/text/mask-growing-log.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
@@ -100,7 +101,7 @@ function requireUpid(upid: string): Upid {
   return fail('internal', {
     what: 'the task cannot be followed',
     why: `${JSON.stringify(upid.slice(0, 100))} is not a UPID`,
-    next: 'see what became of it: {root}task list',
+    next: cardText`see what became of it: ${asCode('{root}task list')}`,
     sent: 'unknown',
   });
 }

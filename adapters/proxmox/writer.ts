@@ -4,6 +4,7 @@ import type { CallResult, ClusterWriter, ProbeAnswer, StepTrace, TaskResult } fr
 import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plans/plan.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
 import { probeCluster } from './probe.ts';
@@ -42,7 +43,7 @@ export class ProxmoxWriter implements ClusterWriter {
       fail('in-doubt', {
         what: `${this.name}: ${call.method} ${call.path} was accepted`,
         why: 'the answer does not name the task that does it',
-        next: 'see what became of it: {root}task list',
+        next: cardText`see what became of it: ${asCode('{root}task list')}`,
         sent: 'unknown',
       });
     }

@@ -1,6 +1,7 @@
 import type { ChatFindings } from '../../src/core/chat/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { type DoctorFinding, failedChatFinding } from '../../src/core/site/doctor-finding.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
 import { OPTIONAL_SCOPES, REQUIRED_SCOPES } from './manifest.ts';
 
@@ -80,8 +81,7 @@ async function examineAppToken(appToken: string, apiUrl: string): Promise<Doctor
     return { about, state: 'ok', says: 'opens Socket Mode' };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const remedy =
-      'Basic Information, App-Level Tokens: make one with connections:write, and enter it: bascule init --replace slack.appToken';
+    const remedy = cardText`Basic Information, App-Level Tokens: make one with connections:write, and enter it: ${asCode('bascule init --replace slack.appToken')}`;
     return { about, state: 'wrong', says: error.failure.why, remedy };
   } finally {
     api.stop();

@@ -1,4 +1,6 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { FailureKind } from '../../src/core/failure.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 
 /**
  * What becomes of a call that Slack refuses, by its error code. `why` is for people. A code that is not listed counts
@@ -8,7 +10,7 @@ export interface SlackRefusal {
   /** `unavailable`: worth another try. `not-found`: deleted. `conflict`: it stands, but cannot be edited any more. */
   readonly kind: FailureKind;
   readonly why?: string;
-  readonly next?: string;
+  readonly next?: CardText;
   /** Nobody can read an answer in that place, so the asker gets it privately. */
   readonly isPlaceClosed?: true;
   /** Slack does not take the form of the message: its text alone may pass. */
@@ -23,8 +25,8 @@ const temporary = (why: string): SlackRefusal => ({ kind: 'unavailable', why, ne
 const UNKNOWN_OUTCOME: SlackRefusal = { kind: 'unavailable', next: 'try again later', mayHaveWorked: true };
 const closedPlace = (why: string, next: string): SlackRefusal => ({ kind: 'refused', why, next, isPlaceClosed: true });
 const BAD_BLOCKS: SlackRefusal = { kind: 'refused', next: 'report this with the log', isAboutBlocks: true };
-const badSetup = (next: string): SlackRefusal => ({ kind: 'refused', next });
-const badToken = (next: string): SlackRefusal => ({ ...badSetup(next), isAboutToken: true });
+const badSetup = (next: CardText): SlackRefusal => ({ kind: 'refused', next });
+const badToken = (next: CardText): SlackRefusal => ({ ...badSetup(next), isAboutToken: true });
 
 const ASK_MANAGER = 'ask a manager of that channel to let the app post, or use another channel';
 const INVITE = 'invite the app into that channel';
@@ -72,15 +74,21 @@ export const REFUSALS: Readonly<Record<string, SlackRefusal>> = {
   msg_blocks_too_long: BAD_BLOCKS,
   msg_too_long: BAD_BLOCKS,
 
-  invalid_auth: badToken('enter a new token: bascule init --replace slack'),
-  not_authed: badToken('enter a new token: bascule init --replace slack'),
+  invalid_auth: badToken(cardText`enter a new token: ${asCode('bascule init --replace slack')}`),
+  not_authed: badToken(cardText`enter a new token: ${asCode('bascule init --replace slack')}`),
   not_allowed_token_type: badToken('botToken begins with xoxb-, appToken with xapp-: put each in its place'),
   account_inactive: badToken(
-    'the app was removed: install it again and enter the bot token: bascule init --replace slack.botToken',
+    cardText`the app was removed: install it again and enter the bot token: ${asCode('bascule init --replace slack.botToken')}`,
   ),
-  token_revoked: badToken('install the app again and enter the bot token: bascule init --replace slack.botToken'),
-  token_expired: badToken('install the app again and enter the bot token: bascule init --replace slack.botToken'),
-  missing_scope: badToken('update the app with the manifest of `bascule setup slack` and install it again'),
+  token_revoked: badToken(
+    cardText`install the app again and enter the bot token: ${asCode('bascule init --replace slack.botToken')}`,
+  ),
+  token_expired: badToken(
+    cardText`install the app again and enter the bot token: ${asCode('bascule init --replace slack.botToken')}`,
+  ),
+  missing_scope: badToken(
+    cardText`update the app with the manifest of ${asCode('bascule setup slack')} and install it again`,
+  ),
   plan_upgrade_required: badSetup('user groups need a paid Slack plan: list people under roles in the config instead'),
   no_such_subteam: badSetup('check the user group id in the config'),
 };

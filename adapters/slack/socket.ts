@@ -8,6 +8,7 @@ import { type Failure, failure } from '../../src/core/failure.ts';
 import { webSocketConnection } from '../../src/core/network/connectors.ts';
 import { describeConnectionError } from '../../src/core/network/explain.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import type { EventProcessor, SlackReceiver } from './ack-first.ts';
 import { createDeduplicator } from './deduplicate.ts';
 import { redactedReason, type SlackLog } from './log.ts';
@@ -110,7 +111,7 @@ class SocketReceiver implements SlackReceiver {
     return failure('unavailable', {
       what: 'Slack sends no commands and clicks',
       why: `Socket Mode has no connection${reason}`,
-      next: 'run bascule doctor, which checks the app token and the way to Slack. The bot keeps trying',
+      next: cardText`run ${asCode('bascule doctor')}, which checks the app token and the way to Slack. The bot keeps trying`,
     });
   }
 

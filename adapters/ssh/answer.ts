@@ -1,7 +1,9 @@
+import { asCode, cardText, untyped } from '../../src/core/text/card-text.ts';
+
 /** Turns the output of the node program into its result, or into a failure that says whether anything was done. */
 
 import { z } from 'zod';
-import { Failed, type Failure, failure, NODE_REASONS } from '../../src/core/failure.ts';
+import { Failed, type Failure, failure, NODE_REASONS, withNext } from '../../src/core/failure.ts';
 import { reasonOfReleasedFailure, withoutRootPipe } from '../../src/core/old-programs/reasons.ts';
 import type { Json } from '../../src/core/plans/plan.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
@@ -29,7 +31,7 @@ export const MAX_ANSWER_DEPTH = 32;
 /** In these fields the program quotes other programs. Paths, keys and the contents of files must stay as they are. */
 const QUOTING_FIELDS = new Set(['why', 'evidence', 'troubles']);
 
-const RUN_SETUP = 'run `bascule setup node --node NODE` for that node';
+const RUN_SETUP = cardText`run ${asCode('bascule setup node --node NODE')} for that node`;
 
 /**
  * What sudo 1.9.13 and the shell say, in English as the command asks for, when the program was never started.
@@ -107,9 +109,9 @@ export function readNodeResult(output: ChannelOutput, request: RequestSummary): 
 /** The node program itself reported a failure. It calls one `internal` when it died halfway through. */
 function reportedFailure({ error }: Extract<Envelope, { ok: false }>, request: RequestSummary): Failure {
   const { kind, what, why, next: advice, ...given } = error;
-  const next = withoutRootPipe(advice);
+  const next = untyped(withoutRootPipe(advice));
   const isResultUnknown = kind === 'in-doubt' || (kind === 'internal' && request.changes);
-  if (isResultUnknown) return { ...noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next };
+  if (isResultUnknown) return withNext(noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next);
   const code = given.reason ? given : reasonOfReleasedFailure(request.verb, error);
   return failure(kind, { what: `${request.node}: ${what}`, why, next, sent: 'refused', ...code });
 }

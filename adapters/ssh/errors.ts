@@ -1,3 +1,6 @@
+import type { CardText } from '../../src/core/chat/card.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
+
 /** The failures of a request to a node. Each says whether the request was sent, refused, or has an unknown result. */
 
 import { Failed, type Failure, type FailureKind, failure } from '../../src/core/failure.ts';
@@ -29,14 +32,14 @@ function failureTitle({ node, verb, changes }: RequestSummary): string {
 export function notSentFailure(
   request: RequestSummary,
   why: string,
-  next: string,
+  next: CardText,
   kind: FailureKind = 'unavailable',
 ): Failure {
   return failure(kind, { what: failureTitle(request), why, next, sent: 'no' });
 }
 
 /** The node said no before anything was done. */
-export function refusedByNodeFailure(request: RequestSummary, why: string, next: string, kind: FailureKind): Failure {
+export function refusedByNodeFailure(request: RequestSummary, why: string, next: CardText, kind: FailureKind): Failure {
   return failure(kind, { what: failureTitle(request), why, next, sent: 'refused' });
 }
 
@@ -57,8 +60,8 @@ export class SshConnectionError extends Error {
   override readonly name = 'NoConnection';
   readonly kind: FailureKind;
   readonly why: string;
-  readonly next: string;
-  constructor(kind: FailureKind, why: string, next: string, cause?: unknown) {
+  readonly next: CardText;
+  constructor(kind: FailureKind, why: string, next: CardText, cause?: unknown) {
     super(why, { cause });
     this.kind = kind;
     this.why = why;
@@ -100,7 +103,7 @@ export function explainLoginError(
       'no-privilege',
       `${where} refuses the SSH key of ${user}`,
       // The client gets the same answer for a wrong key, a locked account, AllowUsers and an expired line (OpenSSH 9.2).
-      `run there: journalctl -u ssh -g ${user}; bascule setup node --node NODE makes the account and its key, and bascule init --replace shell.key a new key`,
+      cardText`run there: ${asCode(`journalctl -u ssh -g ${user}`)}; ${asCode('bascule setup node --node NODE')} makes the account and its key, and ${asCode('bascule init --replace shell.key')} a new key`,
       error,
     );
   if (error.level === 'agent' || /^Failed to (connect to agent|retrieve identities)/.test(error.message))
@@ -127,6 +130,6 @@ export function explainLoginError(
   );
 }
 
-export function invalidRequestError(request: RequestSummary, why: string, next: string): Failed {
+export function invalidRequestError(request: RequestSummary, why: string, next: CardText): Failed {
   return new Failed(notSentFailure(request, why, next, 'bad-input'));
 }

@@ -1,8 +1,9 @@
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, nextOf } from '../../src/core/failure.ts';
 import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/core/node-program/nodes.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { Json } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { parseVerbAnswer } from '../../src/core/verbs/index.ts';
 import { readNodeResult } from './answer.ts';
 import { downloadOpener, explainBrokenUpload, readDownload } from './archive-stream.ts';
@@ -178,7 +179,7 @@ export class NodeProgramClient {
     } catch (error) {
       // This request was not sent, whatever became of the hello.
       if (error instanceof Failed)
-        throw new Failed(notSentFailure(summary, error.failure.why, error.failure.next, error.failure.kind));
+        throw new Failed(notSentFailure(summary, error.failure.why, nextOf(error.failure), error.failure.kind));
       throw error;
     }
   }
@@ -189,7 +190,7 @@ export class NodeProgramClient {
       throw new SshConnectionError(
         'unavailable',
         `${NODE_PROGRAM_PATH} on ${this.#name} is not the expected program: expected sha256 ${sha256}, seen ${hello.sha256} (version ${safeNodeText(hello.version)})`,
-        'compare it with what `bascule setup node` prints, and install it again',
+        cardText`compare it with what ${asCode('bascule setup node')} prints, and install it again`,
       );
   }
 

@@ -10,6 +10,7 @@ import { withReasonOfReleasedUser } from '../../src/core/old-programs/reasons.ts
 import { withoutUntrustedHashes } from '../../src/core/old-programs/untrusted-hashes.ts';
 import { ProgramVersions } from '../../src/core/old-programs/version-cache.ts';
 import { fillPlaceholders, type Json } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { askAhead, askOnce, awaitAnswer } from '../../src/core/waiting/bystanders.ts';
 import { nodeUpdateReader, type ReadVerb } from './update-answers.ts';
@@ -52,7 +53,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     return fail('unavailable', {
       what: `${verb} got no usable answer from ${node}`,
       why: `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'it has an unknown form'}`,
-      next: 'an admin runs `bascule node update`',
+      next: cardText`an admin runs ${asCode('bascule node update')}`,
       sent: 'refused',
     });
   };
@@ -143,7 +144,7 @@ function failNoAccess(cluster: string, node: string, wouldSee: string): never {
   return fail('unavailable', {
     what: `${node} was not asked`,
     why: `there is no SSH access to it in ${cluster}; with it this command would see ${wouldSee}`,
-    next: 'an admin runs `bascule init --ssh`, which sets up that node',
+    next: cardText`an admin runs ${asCode('bascule init --ssh')}, which sets up that node`,
     sent: 'no',
   });
 }

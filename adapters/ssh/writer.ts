@@ -2,9 +2,10 @@ import { z } from 'zod';
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { CallResult, ProbeAnswer } from '../../src/core/cluster/cluster.ts';
-import { Failed, fail, failure } from '../../src/core/failure.ts';
+import { Failed, fail, failure, withNext } from '../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeWriter } from '../../src/core/node-program/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { shortLine } from '../../src/core/verbs/fields.ts';
 import { changingVerb, isChangingVerb, parseVerbAnswer } from '../../src/core/verbs/index.ts';
 import { EndedBadly } from '../../src/core/verbs/scripts.ts';
@@ -56,11 +57,8 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
       } catch (error) {
         if (!(error instanceof Failed) || error.failure.reason !== 'unknown-mode') throw error;
         const why = `the program on ${node} is older than 1.10.0, so the script runs until it ends or its time is up`;
-        throw new Failed({
-          ...error.failure,
-          why,
-          next: `for later scripts, an admin runs: bascule node update ${node}`,
-        });
+        const next = cardText`for later scripts, an admin runs: ${asCode(`bascule node update ${node}`)}`;
+        throw new Failed(withNext({ ...error.failure, why }, next));
       }
     },
     async probe(call, run) {
@@ -103,7 +101,7 @@ export function readChangeAnswer(answer: Json, call: NodeCall): CallResult {
     {
       what: `Done on ${node}, details unknown: ${verb}`,
       why: `its answer cannot be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'it has an unknown form'}`,
-      next: 'check the result on the node, then install bascule-node again: bascule node update',
+      next: cardText`check the result on the node, then install bascule-node again: ${asCode('bascule node update')}`,
       sent: 'unknown',
     },
     parsed.error,

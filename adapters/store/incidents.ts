@@ -1,11 +1,15 @@
 import type { Kysely } from 'kysely';
 import type { Incident, IncidentFilter } from '../../src/core/alerts/incident.ts';
-import { readStoredAlert } from '../../src/core/alerts/stored-news.ts';
+import { readStoredAlert, withUntypedNews } from '../../src/core/alerts/stored-news.ts';
 import { storableText, type Tables } from './schema.ts';
 
 /** Each incident is stored whole as JSON, beside the columns that it is searched by. */
 
-const toIncident = ({ incident_json }: Tables['incidents']): Incident => readStoredAlert(JSON.parse(incident_json));
+function toIncident({ incident_json }: Tables['incidents']): Incident {
+  const { hasTypedCommands, ...stored } = JSON.parse(incident_json);
+  const incident = readStoredAlert(stored);
+  return hasTypedCommands ? incident : withUntypedNews(incident);
+}
 
 /** The newest incidents come first. */
 export async function listStoredIncidents(
@@ -32,7 +36,7 @@ export async function saveIncident(db: Kysely<Tables>, incident: Incident): Prom
     state: incident.state,
     opened_at: incident.openedAt,
     changed_at: incident.changedAt,
-    incident_json: JSON.stringify(incident),
+    incident_json: JSON.stringify({ ...incident, hasTypedCommands: true }),
   };
   await db
     .insertInto('incidents')

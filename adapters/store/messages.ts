@@ -18,7 +18,7 @@ export async function queueOutboxMessage(
   // The recovery plan of hundreds of nodes has megabytes.
   const isLarge = message.card.files?.some(({ text }) => text.length > LARGE_CARD_LENGTH);
   if (isLarge) await giveWay();
-  const card_json = JSON.stringify(message.card);
+  const card_json = JSON.stringify({ ...message.card, hasTypedCommands: true });
   if (isLarge) await giveWay();
   await db
     .insertInto('messages')

@@ -161,9 +161,11 @@ export function fromStep(step: StoredStep): Tables['steps'] {
   };
 }
 
-/** Up to 0.4.0, a shortened plan named its file in plain words. */
+/** Up to 0.5.0, commands were plain words, and up to 0.4.0 also the file of a shortened plan. */
 function readStoredCard(json: string): Card {
-  const card: Card = JSON.parse(json);
+  const { hasTypedCommands, ...stored } = JSON.parse(json);
+  if (hasTypedCommands) return stored;
+  const card: Card = { ...stored, isUntyped: true };
   const [file] = card.files ?? [];
   if (!card.wholePlan || !file) return card;
   const says = `in ${file.name}, or `;

@@ -7,6 +7,7 @@ import type {
   SecondFactorChecker,
   StoredEnrolment,
 } from '../../src/core/people/second-factors.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { decryptTotpSecret, encryptTotpSecret } from './encrypt.ts';
 
 /** Every authenticator app supports these settings. */
@@ -139,7 +140,7 @@ export class SecondFactors implements SecondFactorChecker {
         {
           what: 'The code was not checked',
           why: `the second factor of ${enrolment.person} cannot be decrypted: it was stored with another factor.key`,
-          next: `put the right factor.key back, or run bascule enrol ${enrolment.person} in a terminal on the bot’s machine`,
+          next: cardText`put the right factor.key back, or run ${asCode(`bascule enrol ${enrolment.person}`)} in a terminal on the bot’s machine`,
         },
         error,
       );

@@ -62,6 +62,7 @@ export const approvalShow = defineCommand({
       code: parts.slice(shown - 1, shown),
       hints: [asCode(`${root}run show ${found.id}`), asCode(`${root}audit show ${found.id}`)],
       private: true,
+      isUntyped: true,
     };
     if (shown > 1) return card;
     const lines = [...voteLines(found, zone), ...more];

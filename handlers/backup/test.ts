@@ -13,6 +13,7 @@ import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -146,7 +147,7 @@ async function serviceCheckStep(
   const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { why };
   const refusal = archived.setup.unprivileged ? undefined : await findPrivilegedRefusal(context.nodes, copy);
-  if (refusal) return { why: `${refusal.why}. To allow them, ${refusal.next}` };
+  if (refusal) return { why: `${refusal.why}. To allow them, ${cardTextAsString(refusal.next)}` };
   const step = nodeProgramStep(call, { name: 'check', says: `Checking the services in the copy ${vmid}` });
   return { step: { ...step, goesWith: 'restore' } };
 }

@@ -4,7 +4,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { labelsAfter } from '../../src/core/changes/guest-actions.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, nextOf } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
@@ -256,7 +256,7 @@ function otherJobDangers(known: readonly Pruning[]): readonly PlanDanger[] {
 
 function refuseUnknown({ storage, failure }: UnknownPruning, { what }: CheckContext): never {
   const why = `Which backups would be deleted is unknown: ${storage} cannot be read: ${failure.why}`;
-  if (failure.kind === 'no-privilege') return fail('no-privilege', { what, why, next: failure.next });
+  if (failure.kind === 'no-privilege') return fail('no-privilege', { what, why, next: nextOf(failure) });
   return fail('unavailable', { what, why, next: 'ask again when it answers' });
 }
 

@@ -57,7 +57,7 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
     fail('conflict', {
       what,
       why: `${label(guest)} has no network card, and only by that Proxmox shows what runs on ${node}, ${unknown}`,
-      next: `check on ${node}, as root: ${checkCommand}. If it does not run there, do this in Proxmox, under Replication`,
+      next: cardText`check on ${node}, as root: ${asCode(checkCommand)}. If it does not run there, do this in Proxmox, under Replication`,
     });
   }
   return `no-second-copy:${node}`;

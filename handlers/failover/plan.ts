@@ -210,7 +210,7 @@ function refuseWithoutSsh(
   return fail('unavailable', {
     what,
     why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
-    next: `if you have seen that ${node} is off, on ${to}: ${lines.join(' && ')}`,
+    next: cardText`if you have seen that ${node} is off, on ${to}: ${asCode(lines.join(' && '))}`,
   });
 }
 

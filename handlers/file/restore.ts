@@ -16,7 +16,7 @@ import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts'
 import type { NodeCall, Plan, PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { damagedBackupDangers } from '../backup/inventory/owners.ts';
@@ -211,7 +211,10 @@ async function plan(
       ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
     },
     guards: [sourceGuard(found), targetGuard(inPlace, live !== undefined)],
-    observations: [...(await restoreObservations(found, guest, context)), ...uncheckedFacts(unchecked)],
+    observations: [
+      ...(await restoreObservations(found, guest, context)),
+      ...uncheckedFacts(unchecked.map(cardTextAsString)),
+    ],
     risks: [
       ...(found.ownerDangers ?? []),
       ...(found.backup ? damagedBackupDangers(found.backup) : []),

@@ -83,7 +83,7 @@ async function answer(
 
   const { backup, ownerDangers = [] } = picked;
   const doubts = [...ownerDangers, ...(backup ? damagedBackupDangers(backup) : [])].map(({ says }) => says);
-  const notes = [...doubts, ...unchecked.map((source) => `Not checked for a newer version: ${source}`)];
+  const notes = [...doubts, ...unchecked.map((source) => cardText`Not checked for a newer version: ${source}`)];
   if (isSecret) notes.push('The contents are never shown, because this path may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see the contents of files (file.contents).');
   if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);

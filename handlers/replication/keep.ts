@@ -1,6 +1,7 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
 import { findSelectedGuests } from '../../src/core/commands/guest-selection.ts';
-import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { because, fail, unlessFailed } from '../../src/core/failure.ts';
 import { isCopyAtRisk, isCopyKept, type JudgedCopy } from '../../src/core/ha/endangered-copy.ts';
 import { readHaView } from '../../src/core/ha/ha-moves.ts';
 import { type OldCopy, readOldCopies } from '../../src/core/ha/old-copies.ts';
@@ -9,8 +10,9 @@ import { oldCopiesAfter, thenCheckOldCopies } from '../../src/core/operations/ol
 import { SWITCH_REPLICATION } from '../../src/core/operations/replication.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
-import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
+import { joinText } from '../../src/core/text/parts.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import {
   foundCopyLines,
@@ -119,7 +121,7 @@ async function plan(
     target: first && others.length === 0 ? guestTarget(first.guest) : { kind: 'node', id: node, name: node, node },
     title: `Keep the lost changes on ${node}`,
     intent: { node, vmids, jobs: jobs.map(({ id }) => id), holds: held.holds },
-    notes: removals.length > 0 ? removals : undefined,
+    notes: removals.length > 0 ? removals.map(cardTextAsString) : undefined,
     steps: thenCheckOldCopies(steps, [node], vmids),
     locks: [...new Set([...jobs.map(({ guest }) => guestLock(reader.name, guest)), ...held.locks])],
     forSome: `{root}replication keep node:${node} vmid:`,
@@ -127,29 +129,31 @@ async function plan(
 }
 
 /** A job that is being removed runs even if it is disabled (pve-guest-common 6.0, source). */
-const removalWarnings = (copies: readonly OldCopy[]): readonly string[] =>
+const removalWarnings = (copies: readonly OldCopy[]): readonly CardText[] =>
   copies.flatMap(({ node, jobs }) =>
     jobs
       .filter(({ removing }) => removing)
       .map(
         ({ id }) =>
-          `Replication ${id} is being removed, which deletes the disks on ${node}. To remove only the job, on a node that is up: pvesr delete ${id} --force 1`,
+          cardText`Replication ${id} is being removed, which deletes the disks on ${node}. To remove only the job, on a node that is up: ${asCode(`pvesr delete ${id} --force 1`)}`,
       ),
   );
 
 function refuseWithoutSteps(copies: readonly OldCopy[], holds: readonly HaHold[], what: string): never {
   const open = copies.find(({ judged }) => !isCopyKept(judged))?.judged;
   if (!open) return fail('conflict', { what, why: 'The lost changes are kept already', next: 'nothing to do' });
-  const why = [
-    ...foundCopyLines([open]).map(cardTextAsString),
-    ...leftToPersonLines(holds).map(cardTextAsString),
-    ...removalWarnings(copies),
-  ].join(' ');
+  const reasons = [...foundCopyLines([open]), ...leftToPersonLines(holds), ...removalWarnings(copies)];
+  const why = because([joinText(reasons, ' ')]);
   const typed = linesToType(holds);
   if (typed.length > 0)
-    return fail('unavailable', { what, why, needs: [], next: `on a node that is up: ${typed.join('; ')}` });
+    return fail('unavailable', {
+      what,
+      ...why,
+      needs: [],
+      next: cardText`on a node that is up: ${asCode(typed.join('; '))}`,
+    });
   const next = holdInProxmox(open) ?? commandText('replication list', {});
-  return fail('conflict', { what, why, next });
+  return fail('conflict', { what, ...why, next });
 }
 
 function preview(plan: Plan<KeepIntent>): PlanPreview {

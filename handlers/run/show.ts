@@ -34,6 +34,7 @@ export const runShow = defineCommand({
       tone: toneOf(run),
       lines,
       facts: requestFacts(found, zone, clock.now()),
+      isUntyped: true,
     };
     if (run.steps.length > 0)
       card = { ...card, table: { columns: ['Step', 'State', 'Took', 'Message'], rows: stepRows(run) } };

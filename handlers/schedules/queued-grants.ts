@@ -9,7 +9,7 @@ import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, untyped } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { whyVmIsClosed } from '../ssh/accounts/guest-accounts.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
@@ -165,7 +165,7 @@ async function carryOut(
     const headline = state === 'jump-only' ? 'Jump host access removed' : done;
     const why = revokeReason ?? `This was approved earlier, and the ${noun} runs now.`;
     const doubtCode = kind === 'revoke' ? 'foreign-lines' : LOGIN_IN_DOUBT;
-    const doubts = request.plan.risks.filter(({ code }) => code === doubtCode).map(({ says }) => says);
+    const doubts = request.plan.risks.filter(({ code }) => code === doubtCode).map(({ says }) => untyped(says));
     const lines = [...doubts, why, cardText`To check: ${asCode(`${context.root}ssh who vmid:${grant.vmid}`)}`];
     const details = [approval];
     if (doubts.length > 0)

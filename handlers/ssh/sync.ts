@@ -15,7 +15,7 @@ import {
 } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
@@ -188,7 +188,7 @@ async function planEachGrant(
     const refusal = addsToPrivileged ? await findPrivilegedRefusal(nodes, guest) : undefined;
     if (refusal) {
       // The node would refuse the whole step for a new key, and the old ones would stay.
-      left.push(`${refusal.why}, so it gets no new keys. To allow them, ${refusal.next}`);
+      left.push(`${refusal.why}, so it gets no new keys. To allow them, ${cardTextAsString(refusal.next)}`);
       if (change.removed.length === 0) continue;
       change = { ...change, added: [] };
     }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Config } from '../config/schema.ts';
+import type { CardText } from '../core/chat/card.ts';
 import type { Chat, Platform } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed, type Failure } from '../core/failure.ts';
@@ -13,7 +14,9 @@ import {
   QUEUED_GRANT_RECORDS,
   readRecords,
 } from '../core/store/kept-records.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
+import { joinText } from '../core/text/parts.ts';
 import type { People } from './people.ts';
 
 interface DepartureParts {
@@ -59,13 +62,13 @@ async function examinePerson(id: string, grants: readonly Grant[], parts: Depart
   const evidence = isDropped ? 'the config no longer lists' : `the team has no active ${where} account for`;
   const held = roles.map((role) => `the role ${role}`);
   if (hasSsh) held.unshift(grants.some(({ sudo }) => sudo) ? 'SSH access with sudo' : 'SSH access');
-  const steps = entry ? [`delete people.${id} from the config and restart the bot`] : [];
-  if (hasSsh) steps.unshift(`run {root}person remove person:${id}`);
+  const steps: CardText[] = entry ? [`delete people.${id} from the config and restart the bot`] : [];
+  if (hasSsh) steps.unshift(cardText`run ${asCode(`{root}person remove person:${id}`)}`);
   return {
     about,
     state: 'warning',
     says: `${evidence} ${name}, who still has ${held.join(' and ')}`,
-    remedy: `if ${name} has left the team, ${steps.join(', then ')}`,
+    remedy: cardText`if ${name} has left the team, ${joinText(steps, ', then ')}`,
     alert: {
       title: `No longer in ${where}: ${name} still has ${hasSsh ? 'SSH access' : 'a role'}`,
       over: `${name} is back, or has no access left`,

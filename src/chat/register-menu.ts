@@ -3,8 +3,9 @@ import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, MenuEntry } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
 import type { Notice } from '../core/commands/schedule.ts';
-import { Failed, type Failure } from '../core/failure.ts';
+import { Failed, type Failure, nextOf } from '../core/failure.ts';
 import { formatStamp } from '../core/plans/plan.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { within } from '../core/waiting/within.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
@@ -54,7 +55,7 @@ async function retryUntilRegistered(chat: Chat, first: Failure, parts: Registeri
   for (let retries = 0; failure && !signal.aborted; retries += 1) {
     if (failure.kind !== 'unavailable' || retries >= FIRST_RETRY_DELAYS.length) {
       const effect = 'Commands may be missing or outdated there. The bot tries again by itself.';
-      const lines = [failure.why, effect, `Next: ${failure.next}`];
+      const lines = [failure.why, effect, cardText`Next: ${nextOf(failure)}`];
       await postOnce(parts, { key, card: { title: `Commands NOT registered on ${name}`, tone: 'warning', lines } });
       wasPosted = true;
     }

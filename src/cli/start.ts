@@ -1,3 +1,5 @@
+import { withRemedy } from '../core/site/doctor-finding.ts';
+
 // `bascule start` runs the bot until a signal ends it.
 
 import { flushCompileCache } from 'node:module';
@@ -136,8 +138,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   if (config.log === 'debug' || config.log === 'trace') logHttpCalls(log);
   for (const remark of remarks) log.warn({ config: file }, remark);
   for (const obstacle of obstaclesToStart(config)) fail('bad-input', { what: 'Bascule did not start', ...obstacle });
-  for (const { about, says, remedy } of missingAlertChannelFindings(config))
-    log.warn({ config: file }, `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
+  for (const finding of missingAlertChannelFindings(config))
+    log.warn({ config: file }, `${finding.about}: ${withRemedy(finding)}`);
 
   let chats = await openChats(config, log);
   const greeted = Promise.withResolvers<void>();

@@ -48,6 +48,8 @@ export interface Failure extends ReasonCode {
   readonly what: string;
   /** The reason, for example `ovh2 is offline`. */
   readonly why: string;
+  /** The lines that `why` was made of, if {@link because} made it. Cards read them with {@link whyOf}. */
+  readonly whyLines?: readonly CardText[];
   /** What to try, for example `choose another node: node:ovh1`. */
   readonly next: string;
   /** The parts that `next` was made of, if it has any. Cards read them with {@link nextOf}. */
@@ -79,12 +81,23 @@ export function failure(kind: FailureKind, { next, ...text }: FailureText): Fail
   return { kind, ...text, next: cardTextAsString(next), nextParts: next };
 }
 
+export const withNext = (other: Failure, next: CardText): Failure => failure(other.kind, { ...other, next });
+
+/** A reason of several lines, which may have typed parts. */
+export const because = (whyLines: readonly CardText[]) => ({
+  why: whyLines.map(cardTextAsString).join('\n'),
+  whyLines,
+});
+
+export const whyOf = ({ why, whyLines = [] }: Failure): readonly CardText[] =>
+  because(whyLines).why === why ? whyLines : why.split('\n');
+
 /** A copy of a failure that was given another `next` still has the parts of the first, which no longer count. */
 export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
   cardTextAsString(nextParts) === next ? nextParts : next;
 
-/** The audit keeps the words of the next step, without their parts. */
-export const asAudited = ({ nextParts: _, otherwise, ...audited }: Failure) =>
+/** The audit keeps the words, without their parts. */
+export const asAudited = ({ nextParts: _, whyLines: __, otherwise, ...audited }: Failure) =>
   otherwise === undefined ? audited : { ...audited, otherwise: cardTextAsString(otherwise) };
 
 /** The other side said no, and will again until somebody changes something. */

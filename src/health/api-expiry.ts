@@ -5,6 +5,7 @@ import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import { describeRefusedCertificate } from '../core/network/refused-certificate.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import { idOfToken } from '../core/site/monitoring-rights.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { expiryDate } from '../monitoring/conditions/certificates.ts';
 
 /** These checks warn before the bot loses an API. Once it has, monitoring posts that with its cause. */
@@ -64,7 +65,7 @@ function judgeExpiry(
     about,
     state: 'warning',
     says: `${what} expires on ${expiryDate(endsAt)} (UTC). From then on, Bascule has no access to ${subject}`,
-    remedy: `give it a later date in Proxmox, ${menu}${endsAt === user.expire ? '' : ', or replace it with bascule init'}`,
+    remedy: cardText`give it a later date in Proxmox, ${menu}${endsAt === user.expire ? '' : cardText`, or replace it with ${asCode('bascule init')}`}`,
     alert: {
       title: `API token EXPIRES on ${expiryDate(endsAt)}: ${subject}`,
       over: `The API token of ${subject} no longer expires soon`,

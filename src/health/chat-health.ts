@@ -2,6 +2,7 @@ import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatFindings, ChatPlace, Platform } from '../core/chat/chat.ts';
 import { isChatService, PLATFORMS } from '../core/chat/platforms.ts';
+import { nextOf } from '../core/failure.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import type { DeliveryFailures } from '../messages/delivery-failures.ts';
 import { substitutesOf } from '../messages/pick-other-channel.ts';
@@ -77,7 +78,7 @@ export class ChatHealth {
     const { token, channels } = this.#examined.get(place.platform) ?? {};
     const found = [token, channels?.get(place.channel)].find((finding) => finding?.blocksPosts);
     const refusal = this.#parts.failures.refusalAt(place);
-    return found ?? (refusal && { says: refusal.why, remedy: refusal.next });
+    return found ?? (refusal && { says: refusal.why, remedy: nextOf(refusal) });
   }
 
   #works(place: ChatPlace): boolean {
@@ -152,5 +153,5 @@ function connectionFinding(chat: Chat, { token }: ChatFindings): DoctorFinding {
   if (token.state !== 'ok') return { about, state: 'unknown', says: lost.why };
   const titles = { title: `Bascule gets NO COMMANDS from ${name}`, over: `Bascule gets commands from ${name} again` };
   const alert = { ...titles, severity: 'error', after: 5 * MINUTE } as const;
-  return { about, state: 'wrong', says: lost.why, remedy: lost.next, alert };
+  return { about, state: 'wrong', says: lost.why, remedy: nextOf(lost), alert };
 }

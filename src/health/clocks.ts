@@ -1,7 +1,9 @@
 import { toSeconds } from '../core/basics/time-units.ts';
+import type { CardText } from '../core/chat/card.ts';
 import type { Clock, ClockOffset } from '../core/clock.ts';
 import type { ClusterReader } from '../core/cluster/cluster.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
 import { offsetOfMajority } from './checked-clock.ts';
 
@@ -43,7 +45,7 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
         about: 'clock of this machine',
         state: 'wrong',
         says: `${describeOffset(-firstMs)} ${allNodes}`,
-        remedy: 'type here as root, or on the machine that this container runs on: timedatectl set-ntp true',
+        remedy: cardText`type here as root, or on the machine that this container runs on: ${asCode('timedatectl set-ntp true')}`,
       },
     ];
   }
@@ -74,8 +76,7 @@ export async function examineOwnClock({ check }: Clock): Promise<DoctorFinding> 
     about,
     state: 'wrong',
     says: `the bot has compared its machine with the nodes. The ${differences.join(', and the ')}`,
-    remedy:
-      'check date -u on the bot’s machine. If it is wrong, run timedatectl set-ntp true there, or on the host of its container. For the clock of a node, follow bascule doctor, since a jump can make HA restart that node',
+    remedy: cardText`check ${asCode('date -u')} on the bot’s machine. If it is wrong, run ${asCode('timedatectl set-ntp true')} there, or on the host of its container. For the clock of a node, follow ${asCode('bascule doctor')}, since a jump can make HA restart that node`,
     alert: {
       title: 'Clocks DIFFER between the bot and the nodes',
       over: 'The clocks of the bot and the nodes agree again',
@@ -90,9 +91,9 @@ function describeOffset(ms: number): string {
   return `${formatAge(toSeconds(Math.abs(ms)))} ${direction}`;
 }
 
-const REMEDY_FOR_TWO_CLOCKS = 'type date -u on both to see which is wrong, and there as root: timedatectl set-ntp true';
+const REMEDY_FOR_TWO_CLOCKS = cardText`type ${asCode('date -u')} on both to see which is wrong, and there as root: ${asCode('timedatectl set-ntp true')}`;
 
-function remedyOnNode(node: string, ms: number): string {
-  if (ms > -RISKY_JUMP_MS) return `type on ${node} as root: systemctl restart chrony`;
-  return `type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm`;
+function remedyOnNode(node: string, ms: number): CardText {
+  if (ms > -RISKY_JUMP_MS) return cardText`type on ${node} as root: ${asCode('systemctl restart chrony')}`;
+  return cardText`type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: ${asCode('systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm')}`;
 }

@@ -2,11 +2,11 @@ import type { BasicParts } from '../config/basic-parts.ts';
 import { adviceLines, worded } from '../core/alerts/advice.ts';
 import { type DetectedNews, endsAs, type News } from '../core/alerts/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import type { Card } from '../core/chat/card.ts';
+import type { Card, CardText } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { DoctorFinding, FindingAlert, SelfCheck } from '../core/site/doctor-finding.ts';
 import type { Store } from '../core/store/store.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
+import { cardText, cardTextAsString } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -124,7 +124,7 @@ function plainCard({ title: parts, lines, advice, phase, unseen }: DetectedNews)
   return unseen ? { title: `No longer seen: ${title}`, tone: 'plain' } : { title: `Resolved: ${title}`, tone: 'good' };
 }
 
-const withFullStop = (text: string): string => (text.endsWith('.') ? text : `${text}.`);
+const withFullStop = (text: CardText): CardText => (cardTextAsString(text).endsWith('.') ? text : cardText`${text}.`);
 
 function troubleOf(key: string, finding: DoctorFinding, earlier: Told | undefined): Trouble<Told> | undefined {
   const { about, says, remedy, alert } = finding;

@@ -2,7 +2,7 @@ import type { Card, CardLink, CardText, CardTextPart } from '../core/chat/card.t
 import type { Chat, ChatPlace, IncomingCommand } from '../core/chat/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/chat/platforms.ts';
 import type { CardReaders } from '../core/store/store.ts';
-import { cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
+import { asCode, cardTextAsString, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
 import { withTableDetails } from '../core/text/table.ts';
 import type { FoldDetails } from './details.ts';
@@ -55,7 +55,15 @@ const same = (text: string) => text;
 /** Rewrites each text of a card for one chat. */
 export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = {}): Card {
   const { findCommand, nameOptions = same, spell = same, withNames = same, onLink } = rewriting;
-  const mark = (text: CardText) => (findCommand ? markCommands(text, root, findCommand) : text);
+  const { isUntyped, ...rest } = card;
+  const mark = (text: CardText): CardText => {
+    if (!findCommand) return text;
+    const parts = cardTextParts(text).flatMap((part) =>
+      isCommandPart(part) && !part.isAside ? asCode(part.says) : part,
+    );
+    const isGuessed = isUntyped || parts.some((part) => typeof part !== 'string' && 'isUntyped' in part);
+    return isGuessed ? markCommands(parts, root, findCommand) : parts;
+  };
   const fill = (words: string) => withNames(withRoot(words, root));
   const write = (words: string) => spell(fill(words));
   const writePart = (part: CardTextPart): CardTextPart => {
@@ -72,7 +80,7 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   };
 
   const { actions, code, details, facts, footer, hints = [], lines, progress, table, wholePlan } = card;
-  const sent = { ...card, title: write(card.title) };
+  const sent = { ...rest, title: write(card.title) };
   if (lines) sent.lines = lines.map(writeText);
   if (details) sent.details = details.map(writeText);
   if (facts) sent.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: writeText(value) }));

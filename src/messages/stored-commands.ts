@@ -1,17 +1,17 @@
 import type { CardText, CardTextPart } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
-import { asCode, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { asCode, cardTextParts } from '../core/text/card-text.ts';
 import { isQuote, joinText, splitAtQuotes } from '../core/text/parts.ts';
 
 /**
- * Plans, notes and failures are stored as plain strings, so where a command in them ends has to be guessed. That changes
- * only the font, and never a word. Other texts use `asCode` or `commandText`.
+ * Released formats hold plain strings: plans, notes, older alerts, policies and the answers of node programs. Where a
+ * command in them ends has to be guessed. Only `untyped` texts get here; all others use `asCode` or `commandText`.
  */
 
 export type FindCommand = (name: string) => Pick<Command, 'options' | 'positional' | 'shortFor'> | undefined;
 
 export function markCommands(text: CardText, root: string, find: FindCommand): CardText {
-  const joined = cardTextParts(joinText(cardTextParts(text).flatMap(asSearched), ''));
+  const joined = cardTextParts(joinText(cardTextParts(text).map(asSearched), ''));
   const parts = joined.flatMap((part) => (typeof part === 'string' ? splitAtQuotes(part) : [part]));
   return joinText(
     parts.flatMap((part) => (typeof part === 'string' ? splitAtCommands(part, root, find) : [part])),
@@ -20,9 +20,8 @@ export function markCommands(text: CardText, root: string, find: FindCommand): C
 }
 
 /** A guest or node may be the value of a command before it, so it joins the words around it. Quotes are not searched. */
-function asSearched(part: CardTextPart): CardText | CardTextPart {
+function asSearched(part: CardTextPart): CardTextPart {
   if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
-  if (isCommandPart(part) && !part.isAside) return asCode(part.says);
   return isQuote(part) || 'isBold' in part || 'isCode' in part || 'isPlanFile' in part ? part : part.says;
 }
 

@@ -9,7 +9,7 @@ import { describePolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers, titleInSentence } from '../core/plans/plan-title.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
-import { asCode, cardText } from '../core/text/card-text.ts';
+import { asCode, cardText, untyped } from '../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { quoted } from '../core/text/parts.ts';
@@ -174,7 +174,7 @@ export class EmergencyOverride {
     const subject = `emergency override by ${people.nameOf(by)}, ${titleInSentence(request.plan)}`;
     let stateLine = `The request is ${describeRequestState(request)}`;
     if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
-    const lines = [cardText`Reason: ${reason && quoted(reason)}`, stateLine];
+    const lines = [cardText`Reason: ${reason && quoted(reason)}`, untyped(stateLine)];
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
     const footer = `${request.id} · ${request.cluster}`;
     if (signed) {

@@ -16,6 +16,7 @@ import { type Plan, planFingerprint } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { describeDangers } from '../core/text/say-once.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
 import { dangersNotApproved, isAsApproved, outgrownTargets, REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
@@ -173,7 +174,7 @@ export class LastCheck {
       return fail('changed', {
         what,
         why: 'the stored plan is not the one that was approved: somebody changed the store',
-        next: `ask an admin to check {root}audit show id:${request.id}`,
+        next: cardText`ask an admin to check ${asCode(`{root}audit show id:${request.id}`)}`,
       });
     const command = this.#parts.registry.commands.get(request.command);
     if (!command)

@@ -300,7 +300,7 @@ export class RequestMessages {
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
     const root = commandPrefixAt(place, this.#parts.config);
     const named = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
-    const card = { ...named, decision: decisionOf(request, named, place) };
+    const card: Card = { ...named, isUntyped: true, decision: decisionOf(request, named, place) };
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
     const stored = offers.map((offer) => ({
@@ -330,6 +330,7 @@ export class RequestMessages {
       title: `${step.says}: ${STEP_RESULTS[step.state] ?? step.state}`,
       tone: step.state === 'done' ? 'plain' : 'bad',
       lines: linesAtMost(noteWithWarnings(step).split('\n'), 5),
+      isUntyped: true,
     };
     if (log.length > 0) card = { ...card, code: [log.slice(-THREAD_LOG_LINES).join('\n')] };
     if (step.upid !== undefined) card = { ...card, footer: step.upid };

@@ -1,17 +1,17 @@
 import { nextStep } from '../core/alerts/advice.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
-import { type Failure, failure, nextOf } from '../core/failure.ts';
+import { because, type Failure, failure, nextOf, whyOf } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
+import { cardTextAsString, mapCardTextWords, untyped } from '../core/text/card-text.ts';
 
 /** These cards say why something did not happen. Only the person who asked sees them. */
 
 export function failureCard(failure: Failure, details: readonly string[] = []): Card {
   const isSerious = failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt';
-  const lines: CardText[] = failure.why
-    .split('\n')
-    .filter((line) => line !== '' && line !== failure.what)
-    .map(capitalizeUnlessName);
+  const lines: CardText[] = whyOf(failure)
+    .filter((line) => !['', failure.what].includes(cardTextAsString(line)))
+    .map((line) => mapCardTextWords(line, (words, index) => (index === 0 ? capitalizeUnlessName(words) : words)));
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
   const { kind, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
   if (failure.next) lines.push(stepOfFailure(failure));
@@ -44,7 +44,7 @@ export function notAllowedFailure(
   const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
   const lines = [...(part?.lines ?? []), reason];
   if (doubt) lines.push(doubt);
-  return failure('forbidden', { what, why: lines.join('\n'), next });
+  return failure('forbidden', { what, ...because(lines.flatMap((line) => line.split('\n')).map(untyped)), next });
 }
 
 function rolesInWords(roles: readonly string[]): string {

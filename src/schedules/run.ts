@@ -16,6 +16,7 @@ import type { Person } from '../core/people/person.ts';
 import { formatStamp, type Json } from '../core/plans/plan.ts';
 import { LostLead } from '../core/store/store.ts';
 import { readStoreDoubt } from '../core/store/store-doubt.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
@@ -208,7 +209,7 @@ class ScheduleRun {
         tone: 'warning',
         lines: [
           `It made ${countOf(budget, 'request')} in 24 hours and may not make more (its budget).`,
-          `Next: check them with ${commandPrefixAt(this.#place, config)}approval list state:all. If they are right, raise automations.${name}.budget in the config.`,
+          cardText`Next: check them with ${asCode(`${commandPrefixAt(this.#place, config)}approval list state:all`)}. If they are right, raise automations.${name}.budget in the config.`,
         ],
       },
     });

@@ -4,6 +4,7 @@ import type { ButtonClick } from '../core/chat/chat.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { LostLead, type StoredOffer } from '../core/store/store.ts';
+import { untyped } from '../core/text/card-text.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { advanceSelftest, endUnstarted, endWithLeftovers, giveUpRemainingSteps } from './advance.ts';
@@ -242,7 +243,7 @@ export class Selftests {
       const card = {
         title: `Selftest left something on cluster ${site.cluster}`,
         tone: 'warning',
-        lines: selftestLeftoverLines(progress),
+        lines: selftestLeftoverLines(progress).map(untyped),
       } as const;
       if (left.length > 0) await notices.post(site.cluster, { key: `selftest/${id}/left`, whole: true, card });
     }
@@ -251,10 +252,8 @@ export class Selftests {
 
   #show(progress: SelftestProgress): Promise<void> {
     const { notices, people } = this.#parts;
-    return notices.post(
-      progress.site.cluster,
-      selftestNotice(progress, (person) => people.nameOf(person)),
-    );
+    const notice = selftestNotice(progress, (person) => people.nameOf(person));
+    return notices.post(progress.site.cluster, { ...notice, card: { ...notice.card, isUntyped: true } });
   }
 
   #audit({ id, site }: SelftestProgress, kind: string, who: string, details: object): Promise<void> {

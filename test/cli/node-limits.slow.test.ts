@@ -9,6 +9,8 @@ import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from '../../adapters/ssh/node-pat
 import { readConfig } from '../../src/config/read.ts';
 import { wantedScripts } from '../../src/config/wanted-allowances.ts';
 import { BACKUP_CHECK_SCRIPT } from '../../src/core/backups/backup-test-script.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { eachTestHasContainer, key, node, result } from '../bascule-node/container.ts';
 import { OPEN_CONFIG } from '../bascule-node/world.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
@@ -36,8 +38,8 @@ beforeEach(() => {
 });
 
 /** Runs a line such as `bascule … --node ovh1`, with the test's folder as the node. */
-function runLine(line = ''): void {
-  const [, words = ''] = /bascule (.*) --node ovh1$/.exec(line) ?? [];
+function runLine(line: CardText = ''): void {
+  const [, words = ''] = /bascule (.*) --node ovh1$/.exec(cardTextAsString(line)) ?? [];
   const input = bascule(...words.split(' '))
     .split(nodeProgram())
     .map((part) =>

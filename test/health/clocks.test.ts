@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { clockFindings } from '../../src/health/clocks.ts';
 
 const said = (...ms: number[]) =>
   clockFindings(ms.map((one, n) => ({ node: `pve${n + 1}`, ms: one }))).map(({ about, says, remedy }) =>
-    [about, says, remedy].filter(Boolean).join(': '),
+    [about, says, cardTextAsString(remedy ?? '')].filter(Boolean).join(': '),
   );
 
 test('the clock that disagrees with the others is the wrong one, and of two nobody knows', () => {

@@ -4,10 +4,12 @@ import { renderCard } from '../../adapters/slack/render.ts';
 import { commands } from '../../handlers/index.ts';
 import { makeShortForms } from '../../src/commands/short-forms.ts';
 import type { Card, CardText } from '../../src/core/chat/card.ts';
+import { because, type Failure, failure } from '../../src/core/failure.ts';
 import { type GuestVisibility, redactText } from '../../src/core/people/guest-visibility.ts';
-import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
+import { failureCard, notAllowedFailure } from '../../src/requests/refusal-cards.ts';
 
 const byName = new Map(commands.map((command) => [command.name, command]));
 const shortForms = makeShortForms(byName);
@@ -34,11 +36,11 @@ test.each([
   'Stop it as root: `lxc-stop -n 104 --kill`. Then compare the copies',
   "On a node: `pveum role add R --privs A,B; pveum acl modify /vms --tokens 'a@pve!b'`; then ask again",
   'Problem: ceph is slow',
-])('commands are set as code, and end where the sentence goes on: %s', (expected) => {
+])('in a stored text, commands are set as code, and end where the sentence goes on: %s', (expected) => {
   const written = expected.replaceAll('`', '');
   for (const root of ['/pve ', '/'])
     for (const line of [written, written.replaceAll('{root}', root)])
-      expect(asMarkdown(line, root)).toBe(expected.replaceAll('{root}', root));
+      expect(asMarkdown(untyped(line), root)).toBe(expected.replaceAll('{root}', root));
 });
 
 test.each<[string, CardText, string]>([
@@ -48,11 +50,29 @@ test.each<[string, CardText, string]>([
     aside`${commandText('ct start', { vmid: 'first' }, 'bare')} helps`,
     '`/ct start first` helps',
   ],
-  ['a guest may be its value', cardText`{root}ct show ${guestPart({ vmid: 103 })}`, '`/ct show 103`'],
-  ['quoted text stays text', [quoted('/ct destroy 103')], '/ct destroy 103'],
-  ['a backtick cannot end the code', '{root}ct show a`**b**', '/ct show a\\`\\*\\*b\\*\\*'],
+  ['a guest may be its value', untyped(cardText`{root}ct show ${guestPart({ vmid: 103 })}`), '`/ct show 103`'],
+  ['quoted text stays text', untyped(['', quoted('/ct destroy 103')]), '/ct destroy 103'],
+  ['other words are not searched', 'Notes: zfs mirror, see /quorum', 'Notes: zfs mirror, see /quorum'],
+  ['a backtick cannot end the code', asCode('{root}ct show a`**b**'), '/ct show a\\`\\*\\*b\\*\\*'],
 ])('%s', (_, line, expected) => {
   expect(asMarkdown(line, '/')).toBe(expected);
+});
+
+test('a refusal keeps the commands of its reason, unless it was given another reason since', () => {
+  const refusal = failure('conflict', {
+    what: 'No',
+    next: '',
+    ...because([cardText`it needs ${asCode('at now')} there`]),
+  });
+  const drawn = (one: Failure) => failureCard(one).lines?.map((line) => asMarkdown(line, '/'));
+  expect(drawn(refusal)).toEqual(['It needs `at now` there']);
+  expect(drawn({ ...refusal, why: 'it is hidden' })).toEqual(['It is hidden']);
+});
+
+test('a command in the words of a site’s policy is set as code', () => {
+  const verdict = { answer: 'denied', needs: [], policies: [], why: 'Use /backup run first.' } as const;
+  const [line = ''] = failureCard(notAllowedFailure('No', verdict, { roles: [] }, '')).lines ?? [];
+  expect(asMarkdown(line, '/')).toBe('Use `/backup run` first.');
 });
 
 test('an aside about a hidden guest is hidden as one', () => {

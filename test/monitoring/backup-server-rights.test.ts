@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '../../src/core/basics/time-units.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { monitored } from './monitored-backup-server.ts';
 
 /** The token of a Backup Server gains and loses rights. */
@@ -68,7 +69,7 @@ test('doctor says what a token for one namespace does not see, and its lines add
     'Datastore.Audit',
     'Remote.Audit',
   ]);
-  for (const { remedy } of findings) server.access.run(remedy!);
+  for (const { remedy } of findings) server.access.run(cardTextAsString(remedy!));
   expect(await doctor()).toMatchObject([{ state: 'ok' }]);
 });
 

@@ -3,6 +3,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { ChatPlace } from '../../src/core/chat/chat.ts';
 import type { PolicyNeed } from '../../src/core/people/policy.ts';
 import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
+import { untyped } from '../../src/core/text/card-text.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { EmergencyOverride } from '../../src/requests/emergency-override.ts';
 import { approvals, sample, vote } from './samples.ts';
@@ -140,7 +141,7 @@ describe('the review', () => {
     expect(desk.shown).toMatchObject([
       {
         tone: 'warning',
-        lines: [REASON_LINE, ...matching(/failed: it broke$/), lineWith('{root}run show id:r1')],
+        lines: [REASON_LINE, untyped('The request is failed: it broke'), lineWith('{root}run show id:r1')],
         details: matching(/03:00.*with 0 of 1/),
         actions: [{ ref: 'r1.review.f1', style: 'primary' }],
         footer: 'r1 · off',
@@ -158,7 +159,7 @@ describe('the review', () => {
     await desk.tickAt(MORNING, at);
     await desk.override.sign(desk.request, 'oscar', note);
     await desk.tickAt(at + DAY);
-    const card = { tone: 'good', lines: [REASON_LINE, ...matching(/is [^:]+$/), line] };
+    const card = { tone: 'good', lines: [REASON_LINE, [{ says: expect.stringMatching(/is [^:]+$/) }], line] };
     expect(desk.shown.slice(3)).toMatchObject(keys(0, 1).map((key) => ({ key, ...card })));
     expect(desk.audit).toEqual([{ at, id: 'r1', kind: 'review', who: 'oscar', body: { note, of: 'nina' } }]);
     expect(desk.records.get('r1')).toMatchObject({ signed: { by: 'oscar', at, note } });

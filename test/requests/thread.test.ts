@@ -37,6 +37,7 @@ test('what a script printed, although no task of Proxmox did it', async () => {
     title: 'Running it: FAILED',
     tone: 'bad',
     lines: ['exit code 3'],
+    isUntyped: true,
     code: ['begun\nno such package'],
     threadName: 'Tidy CT 103',
   });

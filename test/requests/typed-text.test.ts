@@ -18,7 +18,7 @@ function draw(request: Partial<RequestRecord>, name = 'Alice'): Card {
     ...{ zone: 'UTC', now: START, root: '/', verdict: { needs: [approvals()], why: '' }, steps: [] },
   });
   const find = (command: string) => (command === 'quorum' ? { options: {} } : undefined);
-  return cardWithPrefix(card, '/', { findCommand: find });
+  return cardWithPrefix({ ...card, isUntyped: true }, '/', { findCommand: find });
 }
 
 test.each<[string, Partial<RequestRecord>, string]>([
@@ -32,7 +32,7 @@ test.each<[string, Partial<RequestRecord>, string]>([
 test('words that were quoted within a plain string get neither the font nor the cluster of a command', () => {
   const quorum = { options: {} };
   const words = inQuotes('see” /quorum\nthen: pct destroy 103');
-  const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`] } as const;
+  const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`], isUntyped: true } as const;
   const named = withClusterInCommands(card, 'lab', new Map([['quorum', quorum as never]]), '/');
   const find = (command: string) => (command === 'quorum' ? quorum : undefined);
   expect(cardWithPrefix(named, '/', { findCommand: find }).lines).toEqual([

@@ -7,6 +7,7 @@ import { withNodes } from '../../src/cli/doctor/connections.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { shownCommandName } from '../../src/core/commands/command.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { isVerb } from '../../src/core/verbs/index.ts';
 import { ClusterSetups } from '../../src/messages/cluster-setups.ts';
 import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
@@ -47,7 +48,11 @@ async function offByDoctor(): Promise<ReadonlyMap<string, string | undefined>> {
     : offCommandFindings(config, connection));
   await connection.close();
   const namesIn = (about: string) => about.replace('off: ', '').split(', ');
-  return new Map(findings.flatMap(({ about, remedy }) => namesIn(about).map((name) => [name, remedy] as const)));
+  return new Map(
+    findings.flatMap(({ about, remedy }) =>
+      namesIn(about).map((name) => [name, remedy && cardTextAsString(remedy)] as const),
+    ),
+  );
 }
 
 const BLAMES_THE_SETUP =

@@ -1,6 +1,7 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
@@ -76,7 +77,7 @@ export async function chooseContainerPlacement(
   if (request.mount) for (const { name } of candidates) askAhead(() => context.nodes.hello(name));
   let refusals: NodeRefusal[] = [];
   let isAnyUnread = false;
-  let aboutConfig: string | undefined;
+  let aboutConfig: CardText | undefined;
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
     refusals = [...emptiedRefusals];
@@ -91,7 +92,7 @@ export async function chooseContainerPlacement(
         if (!(error instanceof Failed)) throw error;
         refusals.push({ node: candidate.name, why: error.failure.why });
         isAnyUnread ||= error.failure.kind === 'unavailable';
-        if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= error.failure.next;
+        if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= nextOf(error.failure);
       }
     }
   }

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { SSH_NEEDS, type SshNeed } from '../../../src/core/node-program/guest-logins.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { SSH_PORT } from '../../ssh/grants/login-command.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from '../../ssh/grants/prepare-step.ts';
 import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
@@ -44,11 +45,11 @@ export async function planTemplateReadiness(
     fail('conflict', {
       what,
       why: `The template lacks ${nameSshNeeds(lacking)}, and the bot may not install that on ${wanted.node}`,
-      next: `name a script that installs it (setup:); or ${allow}`,
+      next: cardText`name a script that installs it (setup:); or ${allow}`,
     });
   // Without sudo or useradd a later step fails. Only a missing sshd would go unnoticed.
   if (stock && !lacking.includes('sshd')) return { install: [], isLacking, risks: [] };
-  const says = `The bot cannot check whether the container runs an SSH server. For that, ${allow}`;
+  const says = `The bot cannot check whether the container runs an SSH server. For that, ${cardTextAsString(allow)}`;
   return { install: [], isLacking, risks: [{ code: LOGIN_IN_DOUBT, says }] };
 }
 

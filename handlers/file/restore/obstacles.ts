@@ -16,8 +16,8 @@ import type { RestoreObstacle } from './offers.ts';
 
 type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 
-export function refuseForObstacle({ why, next, offers }: RestoreObstacle, what: string): never {
-  throw new Failed(failure('conflict', { what, why, next }), { offers });
+export function refuseForObstacle({ offers, ...text }: RestoreObstacle, what: string): never {
+  throw new Failed(failure('conflict', { what, ...text }), { offers });
 }
 
 export const stoppedContainerObstacle = (guest: Guest): RestoreObstacle => ({

@@ -1,8 +1,9 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { because, fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
-import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
 import { readVersionLabel } from '../../options/files.ts';
@@ -35,7 +36,7 @@ export interface NamedVersion {
   /** The name that `file versions` lists. */
   readonly name: string;
   /** The sources that were not checked, and may hold a version that fits the time better. */
-  readonly unchecked: readonly string[];
+  readonly unchecked: readonly CardText[];
 }
 
 /** Finds the version that a label such as `older 1` or a time stands for. Any other `from:` names its source already. */
@@ -61,19 +62,17 @@ export async function nameVersionByTime(
     intact.find((candidate) => candidate.kind !== 'replication' && isReliableVersion(candidate)) ?? intact[0];
   const version = label ? listVersions(found.versions).rows.find((row) => row[1] === label)?.[0] : newest;
   const olderMayFit = (found.unopened ?? 0) > (version?.taken ?? range.from);
-  const unchecked = found.missing
-    .filter((line) => olderMayFit || line !== found.unopenedLine)
-    .map((line) => cardTextAsString(line));
+  const unchecked = found.missing.filter((line) => olderMayFit || line !== found.unopenedLine);
   unchecked.push(...damagedVersionLines(fitting.filter(({ taken }) => taken > (version?.taken ?? 0))));
   if (version) return { name: version.name, unchecked };
   if (found.versions.length === 0 && (found.failure || found.obstacle || found.troubles.length > 0))
     refuseWithoutVersions(found, path, what, context);
   return fail('not-found', {
     what,
-    why: [
+    ...because([
       `No saved version of ${displayPath(path)} was found for “${wanted}”`,
-      ...unchecked.map((source) => `Not checked: ${source}`),
-    ].join('\n'),
+      ...unchecked.map((source) => cardText`Not checked: ${source}`),
+    ]),
     next: cardText`see which there are: ${asCode(`${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`)}`,
   });
 }

@@ -2,11 +2,11 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { Failed, type Failure, fail, nextOf } from '../../../src/core/failure.ts';
+import { because, Failed, type Failure, fail, nextOf } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
-import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
@@ -187,7 +187,11 @@ async function readReplica(
 ): Promise<ReplicaVersions> {
   const what = `The replica on ${node} was not checked`;
   if (!context.nodes.has(node))
-    return fail('unavailable', { what, why: 'the bot has no SSH access to this node', next: 'bascule init --ssh' });
+    return fail('unavailable', {
+      what,
+      why: 'the bot has no SSH access to this node',
+      next: asCode('bascule init --ssh'),
+    });
   const place = await locateOnReplica(node, guest, path, what, context);
   return { node, versions: (await context.nodes.versions(node, guest.vmid, place.path, place.name)).versions };
 }
@@ -245,7 +249,7 @@ export function refuseWithoutVersions(
   limit = '',
 ): never {
   const { guest, troubles, unopened, failure } = found;
-  const missing = found.missing.map((source) => `Not checked: ${cardTextAsString(source)}`);
+  const missing = found.missing.map((source) => cardText`Not checked: ${source}`);
   if (found.obstacle) refuseForObstacle(found.obstacle, what);
   const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
   if (redirect)
@@ -258,13 +262,13 @@ export function refuseWithoutVersions(
   if (!found.anyChecked)
     return fail('unavailable', {
       what,
-      why: [`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
+      ...because([`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing]),
       next: failure ? nextOf(failure) : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
     });
   if (failure)
     return fail('unavailable', {
       what,
-      why: [`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
+      ...because([`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing]),
       next: nextOf(failure),
     });
   let next = cardText`check the spelling; ${asCode(`${context.root}file show vmid:${guest.vmid} path:/`)} shows what there is`;
@@ -272,10 +276,10 @@ export function refuseWithoutVersions(
     next = cardText`search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context.root)}`;
   return fail('not-found', {
     what,
-    why: [
+    ...because([
       `${guestLabel(guest)} has no ${displayPath(path)}${limit || ', now or in what could be checked'}`,
       ...missing,
-    ].join('\n'),
+    ]),
     next,
   });
 }

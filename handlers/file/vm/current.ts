@@ -1,11 +1,11 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions } from '../../../src/core/node-program/nodes.ts';
 import { allowVmsLine, assertVmAllowed } from '../../../src/core/node-program/vm-allowance.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath } from '../../guest/file-paths.ts';
@@ -41,7 +41,7 @@ export async function assertVmFilesAllowed(guest: Guest, what: string, { nodes }
     fail('unavailable', {
       what,
       why: `The bot has no SSH access to ${node}, which files of VMs need`,
-      next: `an admin runs bascule init --ssh, and then: ${allowVmsLine(vmid, node)}`,
+      next: cardText`an admin runs ${asCode('bascule init --ssh')}, and then: ${asCode(allowVmsLine(vmid, node))}`,
     });
   await assertVmAllowed(nodes, guest, what);
 }
@@ -54,7 +54,9 @@ async function askVm(guest: Guest, path: FilePath, what: string, context: Nodes)
   } catch (error) {
     if (!(error instanceof Failed) || !['conflict', 'unavailable'].includes(error.failure.kind)) throw error;
     if (guest.status === 'stopped') return { obstacle: stoppedVmObstacle(guest) };
-    return { obstacle: { why: capitalize(error.failure.why), next: `${error.failure.next}. ${IN_PROXMOX}` } };
+    return {
+      obstacle: { why: capitalize(error.failure.why), next: cardText`${nextOf(error.failure)}. ${IN_PROXMOX}` },
+    };
   }
   const [link] = listing.troubles;
   if (!link) return { listing };

@@ -1,9 +1,10 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** Where the settings are that the table lacks. `net#` stands for `net0`, `net1` and so on. */
 
-const BY_TOOL = 'qm set or pct set on its node';
+const BY_TOOL = cardText`${asCode('qm set')} or ${asCode('pct set')} on its node`;
 
 /** These give access or reach the node, so they never become rows. */
 export const NEVER_SET = {
@@ -43,7 +44,8 @@ const IN_BASCULE = {
 const lookUp = <T>(table: Readonly<Record<string, T>>, name: string): T | undefined =>
   Object.entries(table).find(([names]) => names.split(' ').includes(name.replace(/\d+$/, '#')))?.[1];
 
-export const placeOfSetting = (name: string): string | undefined => lookUp(NEVER_SET, name) ?? lookUp(IN_PROXMOX, name);
+export const placeOfSetting = (name: string): CardText | undefined =>
+  lookUp(NEVER_SET, name) ?? lookUp(IN_PROXMOX, name);
 
 /** Throws if Proxmox has a setting of this name. Its value is never repeated, since that may be a password. */
 export function refuseOtherSetting(name: string, what: string): void {
@@ -60,5 +62,5 @@ export function refuseSettingOfProxmox(name: string, what: string): void {
   const why = neverSet
     ? 'This setting can give access or reach the node, so it is never changed from chat'
     : 'Bascule does not change this setting';
-  fail('conflict', { what, why, next: `change it in Proxmox: ${place}` });
+  fail('conflict', { what, why, next: cardText`change it in Proxmox: ${place}` });
 }

@@ -2,6 +2,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestConfig } from '../../../src/core/pve/guest-config.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { requireRightToSet, tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { TypedSettings } from './options.ts';
@@ -26,7 +27,7 @@ export async function resolveSettings(typed: TypedSettings, guest: GuestToSet, c
     if (!row.types.includes(type)) {
       const why = `Bascule sets ${name} only for ${type === 'lxc' ? 'VMs' : 'containers'}`;
       const place = placeOfSetting(name);
-      fail('conflict', { what, why, next: place ? `change it in Proxmox: ${place}` : `leave ${name}: out` });
+      fail('conflict', { what, why, next: place ? cardText`change it in Proxmox: ${place}` : `leave ${name}: out` });
     }
     const useless = row.useless?.(config);
     if (useless) fail('conflict', { what, why: useless, next: 'change it inside the guest' });

@@ -6,7 +6,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { isNodeCall, type PlanGuard } from '../../../src/core/plans/plan.ts';
 import type { SiteTemplate } from '../../../src/core/site/house-rules.ts';
-import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { assertNotReserved, requireGuestReachable } from '../../operations/preconditions.ts';
@@ -201,10 +201,10 @@ async function checkNodeProgram(
   what: string,
 ): Promise<readonly Fact[]> {
   if (await withRefusalTitle(what, () => nodes.takesAnySite(node))) return [];
-  const next = 'update it where the bot runs: bascule node update';
+  const next = cardText`update it where the bot runs: ${asCode('bascule node update')}`;
   if (needsNewProgram)
     fail('unavailable', { what, why: `The program on ${node} is too old for several names or a plain address`, next });
-  const value = `the program on ${node} is old, so nginx may show this site for names that no site lists. To prevent that, first ${next}`;
+  const value = `the program on ${node} is old, so nginx may show this site for names that no site lists. To prevent that, first ${cardTextAsString(next)}`;
   return [{ label: 'Other names', value, stands: 'among-dangers' }];
 }
 

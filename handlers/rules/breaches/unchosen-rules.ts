@@ -1,4 +1,6 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import { type Defaults, GUEST_RULES, NODE_RULES, RULES_WITHOUT_VALUE } from '../../../src/core/site/house-rules.ts';
+import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 
 /** Nothing is posted about a rule that the config does not name. It counts on request where the site has chosen none. */
 
@@ -23,12 +25,12 @@ export function withUnchosenRules(defaults: Defaults, isNamed = false): Defaults
 }
 
 /** Returns the line that says so and how to choose, or none where the config names all of these rules. */
-export function describeUnchosenRules(defaults: Rules): readonly string[] {
+export function describeUnchosenRules(defaults: Rules): readonly CardText[] {
   const unchosen = unchosenRulesOf(defaults);
   if (unchosen.length === 0) return [];
   if (!Object.values(defaults.rules).includes(true))
     return [
-      'This site has chosen no house rules. The usual ones count only when somebody asks. To choose: bascule init --changes, or house.rules in the config.',
+      cardText`This site has chosen no house rules. The usual ones count only when somebody asks. To choose: ${asCode('bascule init --changes')}, or house.rules in the config.`,
     ];
   // `init` asks no more once the config has rules.
   return [
@@ -38,4 +40,4 @@ export function describeUnchosenRules(defaults: Rules): readonly string[] {
 
 /** A plan has that line among its observations. */
 export const unchosenRulesFacts = (defaults: Rules) =>
-  describeUnchosenRules(defaults).map((value) => ({ label: 'House rules', value }));
+  describeUnchosenRules(defaults).map((value) => ({ label: 'House rules', value: cardTextAsString(value) }));

@@ -1,9 +1,10 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { CommandOption, SuggestionContext } from '../../../src/core/commands/command.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, withNext } from '../../../src/core/failure.ts';
 import { shortUnitName } from '../../../src/core/node-program/node-allowances.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systems/systemd-units.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { defineOption, guestOption, quoteTyped } from '../../options/index.ts';
 
@@ -72,8 +73,8 @@ export async function withListedUnitsHint<T>(
   } catch (error) {
     const listed = listedUnits(vmid, use, defaults);
     if (!(error instanceof Failed) || error.failure.kind !== 'forbidden' || listed.has(unit)) throw error;
-    const add = `an admin adds ${unit} under ${use} to house.units in the config, then runs bascule setup node --allow`;
-    const next = listed.size > 0 ? `choose ${[...listed].join(' or ')}; or ${add}` : add;
-    throw new Failed({ ...error.failure, next }, { cause: error });
+    const add = cardText`an admin adds ${unit} under ${use} to house.units in the config, then runs ${asCode('bascule setup node --allow')}`;
+    const next = listed.size > 0 ? cardText`choose ${[...listed].join(' or ')}; or ${add}` : add;
+    throw new Failed(withNext(error.failure, next), { cause: error });
   }
 }

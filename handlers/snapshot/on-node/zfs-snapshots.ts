@@ -1,6 +1,7 @@
 import type { Guest, GuestType } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot, ZfsSnapshots } from '../../../src/core/node-program/nodes.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -135,5 +136,9 @@ export function assertNotHidden(
     fail('conflict', { what, why, next: 'leave it: Proxmox made it for a replication, a backup or a template' });
   const lines = found.map(({ dataset }) => `zfs ${verb} ${quoteForShell(`${dataset}@${name}`)}`);
   const when = verb === 'destroy' ? 'if no zfs send needs it' : 'while the guest is stopped';
-  fail('conflict', { what, why, next: `this cannot be undone; ${when}, on ${node}: ${lines.join(' && ')}` });
+  fail('conflict', {
+    what,
+    why,
+    next: cardText`this cannot be undone; ${when}, on ${node}: ${asCode(lines.join(' && '))}`,
+  });
 }

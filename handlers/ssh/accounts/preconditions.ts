@@ -5,7 +5,7 @@ import type { CtUser } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
 import { findCurrentAddress } from '../../guest/current-address.ts';
@@ -136,7 +136,7 @@ export function checkExistingAccount(
     fail('conflict', {
       what,
       why: `The account ${name} in ${guestLabel(guest)} has expired, so no key works`,
-      next: `on ${guest.node}: ${execInGuest(guest)} usermod --expiredate '' ${name}`,
+      next: cardText`on ${guest.node}: ${asCode(`${execInGuest(guest)} usermod --expiredate '' ${name}`)}`,
     });
   }
   const risks = [...foreignKeyDangers(user, keys, before)];

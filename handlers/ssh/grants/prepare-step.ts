@@ -1,6 +1,8 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { AccessSupport, SshNeed } from '../../../src/core/node-program/guest-logins.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import type { PlannedGrant } from './key-lines.ts';
@@ -17,9 +19,9 @@ export const nameSshNeeds = (needs: readonly SshNeed[]): string =>
     .join(', ')
     .replace(/, (?=[^,]*$)/, ' and ');
 
-export function howToAllowInstalls(support: AccessSupport, node: string): string {
-  const update = support === 'old' ? ' bascule node update, and then' : '';
-  return `an admin runs${update}: bascule setup node --verbs ct.ssh.prepare --node ${node}`;
+export function howToAllowInstalls(support: AccessSupport, node: string): CardText {
+  const update = support === 'old' ? cardText` ${asCode('bascule node update')}, and then` : '';
+  return cardText`an admin runs${update}: ${asCode(`bascule setup node --verbs ct.ssh.prepare --node ${node}`)}`;
 }
 
 interface Preparation {

@@ -5,7 +5,7 @@ import type { LoginFacts, SshNeed } from '../../../src/core/node-program/guest-l
 import type { CtUser, GuestAccounts } from '../../../src/core/node-program/nodes.ts';
 import { planUidSteps } from '../../../src/core/old-programs/uid-placeholders.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
-import { commandText } from '../../../src/core/text/card-text.ts';
+import { cardText, commandText, untyped } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { foreignSudoDangers, uncheckedSudoFacts } from '../accounts/sudo.ts';
@@ -73,7 +73,7 @@ async function planLogin(
     fail('conflict', {
       what,
       why: `${access.user} could not log in: ${obstacle.why}`,
-      next: `${inside}, ${obstacle.next}`,
+      next: cardText`${inside}, ${untyped(obstacle.next)}`,
     });
   if (access.sudo && login.sudoIgnores)
     fail('conflict', {
@@ -130,7 +130,7 @@ async function planPreparation(
     fail('conflict', {
       what,
       why,
-      next: `${byHand}; or, for the bot to do it, ${howToAllowInstalls(support, access.node)}`,
+      next: cardText`${byHand}; or, for the bot to do it, ${howToAllowInstalls(support, access.node)}`,
     });
   if (isUnattended) {
     const again = commandText('ssh grant', {

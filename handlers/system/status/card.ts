@@ -5,7 +5,7 @@ import type { Card, CardText, Table } from '../../../src/core/chat/card.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { ReportTable, SystemTrouble } from '../../../src/core/systems/systems.ts';
 import { improvementText } from '../../../src/core/systems/systems.ts';
-import { asCode, cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, cardTimeNear, untyped } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
@@ -33,7 +33,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} old: it may be different now.`);
   }
   lines.push(...troubleLines(troubles, visible, context));
-  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`Unknown: ${why}`);
+  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`Unknown: ${untyped(why)}`);
   lines.push(...linesAtMost(unknown, MAX.unknown));
   for (const status of statuses) {
     const { report } = status;

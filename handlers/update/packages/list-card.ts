@@ -2,7 +2,7 @@ import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer, Table } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
-import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText, untyped } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { type Attempt, answerOf } from '../../cluster/reading/attempt.ts';
 import {
@@ -45,7 +45,7 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
 
   const lines: CardText[] = linesByNodes(
     found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says }))),
-  );
+  ).map(untyped);
   const offers: CommandOffer[] = [];
   if (scene.keepsLists) {
     lines.push(cardText`The lists were not refreshed, since an update waits or runs: ${asCode('{root}approval list')}`);

@@ -1,11 +1,12 @@
 import type { People } from '../../access/people.ts';
 import { notEnrolledError } from '../../access/second-factor.ts';
 import type { CardText } from '../../core/chat/card.ts';
-import { type Failure, failure } from '../../core/failure.ts';
+import { because, type Failure, failure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { describeRequestState } from '../../core/plans/request.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
+import { untyped } from '../../core/text/card-text.ts';
 import { CANCEL_REQUEST, NOT_ALLOWED } from '../../core/text/common-words.ts';
 import { excludedApprovers } from '../../requests/approvers.ts';
 import { notAllowedFailure, verdictDetails } from '../../requests/refusal-cards.ts';
@@ -83,15 +84,21 @@ function planIsOutdated({ button, request }: ClickFacts): Objection | undefined 
   if (button.verb === 'review') return undefined;
   if (button.fingerprint === request.fingerprint && request.state !== 'superseded') return undefined;
   const what = 'Not counted: this plan is outdated';
-  return { failure: failure('changed', { what, why: request.note, next: 'decide on the newest card' }) };
+  return {
+    failure: failure('changed', {
+      what,
+      ...because(request.note.split('\n').map(untyped)),
+      next: 'decide on the newest card',
+    }),
+  };
 }
 
 function requestIsOver({ button: { verb }, request }: ClickFacts): Objection | undefined {
   const activeStates = ACTIVE_STATES[verb] ?? ['waiting'];
   if (verb === 'review' || activeStates.includes(request.state)) return undefined;
   const what = `Not counted: the request is ${describeRequestState(request)}`;
-  const why = [request.plan.title, request.note.split('\n')[0]].filter(Boolean).join('\n');
-  return { failure: failure('conflict', { what, why, next: '' }) };
+  const lines = [request.plan.title, ...request.note.split('\n', 1).filter(Boolean).map(untyped)];
+  return { failure: failure('conflict', { what, ...because(lines), next: '' }) };
 }
 
 /** The policies allow it as soon as the person gives a reason. */

@@ -1,5 +1,6 @@
 import { Failed } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
@@ -61,5 +62,5 @@ function describeError(error: unknown): { readonly why: string; readonly next: s
 /** Writes a line such as `FAIL  node ovh1: program: not the expected one → install it again`. */
 export function findingLine({ about, state, says, remedy }: DoctorFinding): string {
   const line = `${STATE_LABELS[state].padEnd(5)} ${about}: ${says}`;
-  return remedy ? `${line} → ${remedy}` : line;
+  return remedy ? `${line} → ${cardTextAsString(remedy)}` : line;
 }

@@ -5,6 +5,7 @@ import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { makeLog } from '../../core/log.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { NO_SUCH_TABLE, peekAtRecords } from '../peek-at-records.ts';
 import { openChats } from '../start.ts';
@@ -21,7 +22,7 @@ export async function departureFindings(config: Config): Promise<DoctorFinding[]
     const byReason = new Map(found.filter(({ state }) => state === 'unknown').map((one) => [one.says, one]));
     const warnings = found.filter(({ state }) => state === 'warning');
     return [
-      ...warnings.map((one) => ({ ...one, remedy: withRoot(one.remedy ?? '', 'the chat command ') })),
+      ...warnings.map((one) => ({ ...one, remedy: withRoot(cardTextAsString(one.remedy ?? ''), 'the chat command ') })),
       ...byReason.values(),
     ];
   } catch (error) {

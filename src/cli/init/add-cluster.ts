@@ -3,7 +3,7 @@ import { readCaCertificate } from '../../config/file-permissions.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { fail, unlessFailed } from '../../core/failure.ts';
 import { describeUntriedPve } from '../../core/pve/versions.ts';
-import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import { type DoctorFinding, withRemedy } from '../../core/site/doctor-finding.ts';
 import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './backup-rights.ts';
@@ -176,8 +176,8 @@ function describeCluster(prompter: Prompter, name: string, { found, untried, clo
   prompter.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
   if (untried) prompter.say(`${untried}.`);
   for (const problem of found.skippedNodes) prompter.say(problem);
-  for (const { about, state, says, remedy } of clocks)
-    if (state === 'wrong') prompter.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
+  for (const finding of clocks)
+    if (finding.state === 'wrong') prompter.say(`\nWrong ${finding.about}: ${withRemedy(finding)}`);
   if (found.trust.fingerprints)
     prompter.say(
       'It knows them by the fingerprints of their certificates. After a renewal, bascule init shows the new one and takes it.',

@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
+import { withRemedy } from '../../core/site/doctor-finding.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { jumpDestination } from '../setup/root-login.ts';
@@ -133,9 +134,9 @@ async function findLoginProblems(nodes: Nodes, { entry, jump, key }: NodesToSetU
       const findings = await checkNodeSetup(node, ssh, { account, sudo: entry.house.ssh.sudo });
       return findings
         .filter(({ state }) => state === 'wrong')
-        .map(({ about, says, remedy }) => ({
+        .map((finding) => ({
           node,
-          says: `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`,
+          says: `${finding.about}: ${withRemedy(finding)}`,
         }));
     } catch (error) {
       const isUnreachable = error instanceof Failed && error.failure.kind === 'unavailable';

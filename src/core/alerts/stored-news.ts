@@ -1,6 +1,6 @@
 import type { Advice, CardText } from '../chat/card.ts';
 import type { SystemReport, SystemTrouble } from '../systems/systems.ts';
-import { cardText, cardTextAsString } from '../text/card-text.ts';
+import { cardText, cardTextAsString, untyped } from '../text/card-text.ts';
 import { guestsPart, quoted } from '../text/parts.ts';
 import { nextStep, type Wording } from './advice.ts';
 import type { Incident } from './incident.ts';
@@ -76,6 +76,16 @@ export function readStoredAlert(incident: Incident): Incident {
     ...(held && { heldFor: heldFor ?? readHoldReason(held) }),
     ...(isMuted && { muted: [{ reason: 'recurring', points: [`${key} worse ${severity}`], until: changedAt }] }),
   };
+}
+
+/** Releases up to 0.5.0 wrote most commands as plain words. */
+export function withUntypedNews({ news, advising, ...incident }: Incident): Incident {
+  const read = <N extends Wording>(one: N): N => {
+    const { advice, lines } = one;
+    const steps = advice && { ...advice, says: untyped(advice.says), further: advice.further?.map(untyped) };
+    return { ...one, lines: lines.map(untyped), advice: steps };
+  };
+  return { ...incident, news: news.map(read), advising: advising?.map(read) };
 }
 
 type StoredTrouble = Pick<SystemTrouble, 'means' | 'nodes'> & { next: unknown; commands?: readonly string[] };

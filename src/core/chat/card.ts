@@ -52,6 +52,8 @@ export interface Card {
   readonly nodes?: NeededNodes;
   /** The chat keeps it unseen with the message, so that a start can compare it with the store. */
   readonly decision?: CardDecision;
+  /** It is drawn from a stored plan or run, so all its words count as {@link CardUntyped}. */
+  readonly isUntyped?: true;
 }
 
 /** A request or a switch of read-only mode, and how far it has got. The audit has a record with its id. */
@@ -79,7 +81,8 @@ export type CardName =
   | CardPlanFile
   | CardClaim
   | CardStepLabel
-  | CardCode;
+  | CardCode
+  | CardUntyped;
 
 interface CardWords {
   readonly says: string;
@@ -114,6 +117,11 @@ export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 
 /** Words to type as they stand, which are drawn as code. */
 export interface CardCode extends CardWords {
   readonly isCode: true;
+}
+
+/** Words that were stored or received as a string, so that the commands in them have to be guessed. */
+export interface CardUntyped extends CardWords {
+  readonly isUntyped: true;
 }
 
 /** Text from outside, such as an error or a line of a log. It may name any guest. */
@@ -211,7 +219,7 @@ export interface WholePlan {
 
 export function pointToWholePlan({ file, command }: WholePlan): CardText {
   const inFile: CardPlanFile[] = file ? [{ says: `in ${file.name}, or `, isPlanFile: true }] : [];
-  return ['This card is shortened. Read the whole plan ', ...inFile, `with ${command}`];
+  return ['This card is shortened. Read the whole plan ', ...inFile, 'with ', { says: command, isCode: true }];
 }
 
 /** Where its file does not arrive, a card must not send people to it. */

@@ -1,5 +1,7 @@
+import type { CardText } from '../chat/card.ts';
 import type { GuestSetup } from '../cluster/guests.ts';
 import { fail } from '../failure.ts';
+import { asCode, cardText } from '../text/card-text.ts';
 import { isAmongGuests } from './node-allowances.ts';
 import type { NodeReader } from './nodes.ts';
 
@@ -18,12 +20,12 @@ export const countsAsPrivileged = ({ unprivileged, rawLines = [] }: GuestSetup):
 export async function findPrivilegedRefusal(
   nodes: Pick<NodeReader, 'hello'>,
   { node, vmid }: Container,
-): Promise<{ readonly why: string; readonly next: string } | undefined> {
+): Promise<{ readonly why: string; readonly next: CardText } | undefined> {
   const { privileged } = await nodes.hello(node);
   if (privileged === undefined || isAmongGuests(privileged, vmid)) return undefined;
   return {
     why: `CT ${vmid} is privileged, and ${node} does not allow changes inside it`,
-    next: `an admin runs: bascule setup node --privileged ${vmid} --node ${node}`,
+    next: cardText`an admin runs: ${asCode(`bascule setup node --privileged ${vmid} --node ${node}`)}`,
   };
 }
 

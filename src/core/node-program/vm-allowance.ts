@@ -1,4 +1,5 @@
 import { fail } from '../failure.ts';
+import { asCode, cardText } from '../text/card-text.ts';
 import { isAmongGuests } from './node-allowances.ts';
 import type { NodeProgramInfo, NodeReader } from './nodes.ts';
 
@@ -23,12 +24,12 @@ export async function assertVmAllowed(
     fail('unavailable', {
       what,
       why: `The program on ${node} is ${version}, and VMs need 1.9.0`,
-      next: `an admin runs bascule node update, and then: ${allowVmsLine(vmid, node)}`,
+      next: cardText`an admin runs ${asCode('bascule node update')}, and then: ${asCode(allowVmsLine(vmid, node))}`,
     });
   if (!isAmongGuests(vms, vmid))
     fail('conflict', {
       what,
       why: `${node} does not allow SSH access and files in VM ${vmid}`,
-      next: `an admin runs: ${allowVmsLine(vmid, node)}`,
+      next: cardText`an admin runs: ${asCode(allowVmsLine(vmid, node))}`,
     });
 }

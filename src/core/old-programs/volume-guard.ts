@@ -3,6 +3,7 @@ import { Failed, fail } from '../failure.ts';
 import type { NodeReader, NodeWriter, SshConnection } from '../node-program/nodes.ts';
 import type { NodeCall, NodeSource } from '../plans/plan.ts';
 import { parseZfsVolid } from '../pve/zfs-volumes.ts';
+import { asCode, cardText } from '../text/card-text.ts';
 import { askAhead } from '../waiting/bystanders.ts';
 import {
   correctOldZfsListing,
@@ -146,7 +147,7 @@ function assertAllVolumesListed(node: string, listing: OldZfsListing): void {
   fail('unavailable', {
     what: `The volumes of guest ${listing.zfs.vmid} are unknown`,
     why: `ZFS on ${node} does not list ${dataset}: its pool may be suspended or not imported`,
-    next: `on ${node}: zpool status`,
+    next: cardText`on ${node}: ${asCode('zpool status')}`,
     sent: 'no',
   });
 }

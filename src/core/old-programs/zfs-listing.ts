@@ -2,13 +2,14 @@ import type { ClusterReader } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
 import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../node-program/nodes.ts';
 import { parseZfsVolid, readConfiguredVolumes } from '../pve/zfs-volumes.ts';
+import { asCode, cardText } from '../text/card-text.ts';
 
 /**
  * A node program from before 1.5.0 takes the first data set whose name ends like a volume for that volume. This file
  * compares what such a program lists with what Proxmox says about the guest and its storages.
  */
 
-export const HOW_TO_UPDATE_NODE_PROGRAM = 'type bascule node update where the bot is installed';
+export const HOW_TO_UPDATE_NODE_PROGRAM = cardText`type ${asCode('bascule node update')} where the bot is installed`;
 
 interface Disk {
   readonly key: string;

@@ -1,7 +1,8 @@
 import type { Severity } from '../alerts/severity.ts';
 import type { CardText, CommandOffer } from '../chat/card.ts';
 import type { Platform } from '../chat/platforms.ts';
-import { type Failure, isLastingRefusal } from '../failure.ts';
+import { type Failure, isLastingRefusal, nextOf } from '../failure.ts';
+import { cardTextAsString } from '../text/card-text.ts';
 
 /** One line of `bascule doctor`. */
 export interface DoctorFinding {
@@ -13,7 +14,7 @@ export interface DoctorFinding {
   readonly commands?: readonly string[];
   readonly says: string;
   /** It says what to do if the state is not `ok`. */
-  readonly remedy?: string;
+  readonly remedy?: CardText;
   /** The other side did not answer, so this says nothing about the setup. */
   readonly isOutage?: boolean;
   /** No message can be posted with this token, or in this channel. */
@@ -22,10 +23,14 @@ export interface DoctorFinding {
   readonly alert?: FindingAlert;
 }
 
+/** For a terminal or a log. */
+export const withRemedy = ({ says, remedy = 'run bascule doctor' }: DoctorFinding): string =>
+  `${says}. Next: ${cardTextAsString(remedy)}`;
+
 /** Makes the finding about a token or a channel that a chat platform did not confirm. */
 export function failedChatFinding(about: string, failure: Failure): DoctorFinding {
   const cause = isLastingRefusal(failure) ? { blocksPosts: true } : { isOutage: true };
-  return { about, state: 'wrong', says: failure.why, remedy: failure.next, ...cause };
+  return { about, state: 'wrong', says: failure.why, remedy: nextOf(failure), ...cause };
 }
 
 export interface FindingAlert {

@@ -37,6 +37,10 @@ export function commandText(command: string, given: Record<string, string | numb
 /** A line to type, in chat or in a shell. Unlike {@link commandText}, it stays on the card whatever the set-up allows. */
 export const asCode = (says: string): readonly CardCode[] => [{ says, isCode: true }];
 
+/** Only for words that cannot have parts: those of a stored record, of the node program or of a policy. */
+export const untyped = (text: CardText): CardText =>
+  cardTextParts(text).map((part) => (typeof part === 'string' ? { says: part, isUntyped: true } : part));
+
 export const isCommandPart = (part: CardTextPart): part is CardCommand => typeof part !== 'string' && 'command' in part;
 
 /** This template tag ties words to the command among them. If that is refused, they go and the rest of the line stays. */
@@ -68,11 +72,11 @@ function partAsString(part: CardTextPart): string {
 }
 
 /** Changes the words of a text, and leaves its times as they are. */
-export function mapCardTextWords(text: CardText, change: (words: string) => string): CardText {
-  if (typeof text === 'string') return change(text);
-  return text.map((part) => {
-    if (typeof part === 'string') return change(part);
-    if ('says' in part) return { ...part, says: change(part.says) };
+export function mapCardTextWords(text: CardText, change: (words: string, index: number) => string): CardText {
+  if (typeof text === 'string') return change(text, 0);
+  return text.map((part, index) => {
+    if (typeof part === 'string') return change(part, index);
+    if ('says' in part) return { ...part, says: change(part.says, index) };
     return part;
   });
 }

@@ -15,7 +15,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
-import { asCode, cardText } from '../../core/text/card-text.ts';
+import { asCode, cardText, untyped } from '../../core/text/card-text.ts';
 import { countOf, formatDate, formatDayNear, formatWeekdayAndTime } from '../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
@@ -81,7 +81,7 @@ export function reportSections(scene: DailyReportFacts) {
       ...backupWarningLines(notes, recentNews),
       ...testLines(scene),
       ...silenceLines(scene),
-      ...dailyNoteLines(notes, 'lines'),
+      ...dailyNoteLines(notes, 'lines').map(untyped),
     ],
     history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details')],
   };

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Failure } from '../../../src/core/failure.ts';
+import { untyped } from '../../../src/core/text/card-text.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { botKey, openTo, probe, run } from '../../support/fakes/ssh-client.ts';
 import { type Behaviour, type Call, complain, startSshServer, tell } from '../../support/fakes/ssh-server.ts';
@@ -83,6 +84,7 @@ describe('what the helper itself refuses', () => {
         what: 'ovh1: nothing was done',
         why: 'because',
         next: 'do this',
+        nextParts: untyped('do this'),
         sent: 'refused',
       });
     },

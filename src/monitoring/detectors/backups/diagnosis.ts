@@ -98,7 +98,8 @@ function diagnoseGuest(
   if (lockedType) {
     const [noun, tool] = lockedType === 'CT' ? ['ct', 'pct'] : ['vm', 'qm'];
     const inChat = aside`type ${commandText(`${noun} unlock`, { vmid }, 'bare')}, or `;
-    const says = cardText`if no task uses it, ${inChat}run on ${node}: ${tool} unlock ${guestPart({ vmid })}`;
+    const inShell = { ...guestPart({ vmid }, `${tool} unlock ${vmid}`), isCode: true } as const;
+    const says = cardText`if no task uses it, ${inChat}run on ${node}: ${inShell}`;
     const step = { id: 'unlock', says, needs: [node] };
     return { ...fault, step, isLast: true };
   }

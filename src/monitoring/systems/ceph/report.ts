@@ -1,6 +1,7 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { Table } from '../../../core/chat/card.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes, formatDuration, formatPercent, listFirstNames } from '../../../core/text/format.ts';
 import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import { type CephIdentity, cephHostNoun } from './identity.ts';
@@ -113,7 +114,7 @@ export function cephAdvice(
     advice.push({
       key: `${key}/release`,
       says: `${ceph} lacks the last step of its upgrade.`,
-      next: 'run ceph osd require-osd-release with the name of the new release.',
+      next: cardText`run ${asCode('ceph osd require-osd-release')} with the name of the new release.`,
     });
   }
   return advice;

@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
 import { shortenWait } from '../detector.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -97,7 +98,10 @@ export function diskStallTrouble(
   return {
     ...words,
     key: diskStallKey(node),
-    next: { id: 'find-slow-drive', says: `find the slow drive on ${node}: read dmesg, and run ${command}.` },
+    next: {
+      id: 'find-slow-drive',
+      says: cardText`find the slow drive on ${node}: read dmesg, and run ${asCode(command)}.`,
+    },
     nodes: [node],
     since: lasting.since,
     seenAt: lasting.at,

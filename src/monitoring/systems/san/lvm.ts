@@ -1,3 +1,4 @@
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
@@ -179,7 +180,7 @@ function fullPoolTrouble(thinPool: ThinPool, part: 'data' | 'metadata', levelOf:
     brief: `Thin pool ${part} nearly FULL`,
     title: `Thin pool ${part} nearly FULL: ${pool}`,
     means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
-    next: { id: 'free-space', says: `delete old snapshots, or make it larger with ${command}.` },
+    next: { id: 'free-space', says: cardText`delete old snapshots, or make it larger with ${asCode(command)}.` },
     nodes: [node],
     seenAt: at,
     after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,

@@ -1,6 +1,7 @@
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestPart, vmidAndName } from '../../../core/text/parts.ts';
 import { expiryDate } from '../../conditions/certificates.ts';
@@ -128,7 +129,7 @@ function reloadAdvice(sites: readonly SiteStatus[], proxy: ProxyStatus, context:
     {
       key: 'web/reload',
       says: `nginx has not loaded the renewed certificate of ${countOf(missed.length, 'site')}: ${namesOf(missed)}`,
-      next: `run ${onProxyNode(proxy)}: ${commandInProxy(proxy, 'nginx -s reload')}`,
+      next: cardText`run ${onProxyNode(proxy)}: ${asCode(commandInProxy(proxy, 'nginx -s reload'))}`,
       needs: proxy.node === undefined ? [] : [proxy.node],
       vmid: proxy.guest.vmid,
     },

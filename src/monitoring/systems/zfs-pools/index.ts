@@ -1,7 +1,7 @@
 import { DAY } from '../../../core/basics/time-units.ts';
 import { slowPaceSeconds } from '../../../core/systems/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../readings.ts';
@@ -115,7 +115,7 @@ function scrubAdvice(pools: readonly PoolOnNode[], now: number): SystemAdvice[] 
       return {
         key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
         says: `ZFS pool ${nameWithNode(pool)} had no scrub in the last ${SCRUB_OVERDUE_DAYS} days: damaged data would go unnoticed.`,
-        next: `run zpool scrub ${pool.name} on ${pool.node}${resumes}.`,
+        next: cardText`run ${asCode(`zpool scrub ${pool.name}`)} on ${pool.node}${resumes}.`,
         needs: [pool.node],
       };
     });
