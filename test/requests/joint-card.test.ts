@@ -4,7 +4,7 @@ import { renderCard } from '../../adapters/slack/render.ts';
 import { redactedRecords } from '../../src/access/visible-requests.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { sayOnce } from '../../src/core/text/say-once.ts';
 import { waitingRequestCard } from '../../src/requests/cards/waiting-card.ts';
 import { describePlanChanges } from '../../src/requests/changed-plans/plan-changes.ts';
@@ -85,6 +85,7 @@ test.each<[string, Record<string, string>, string[]]>([
   ],
   ['a guest without a name', { '': '101 stops.', 'a.b': 'a.b stops.' }, ['Each guest stops.']],
   ['words that name no guest', { a: 'This guest stops.', b: 'This guest stops.' }, ['Each guest stops.']],
+  ['a negation', { a: 'a is not stopped.', b: 'The guest is not stopped.' }, ['The guest is not stopped.']],
   ['different sentences', { a: 'a stops.', b: 'CT 102 b runs.' }, ['101 a stops.', 'CT 102 b runs.']],
   [
     'a number that ends like their own',
@@ -108,6 +109,20 @@ test.each<[string, Record<string, string>, string[]]>([
 ])('sentences are joined without loss, with %s', (_, byName, expected) => {
   const texts = Object.entries(byName).map(([name, says], n) => ({ guest: { vmid: 101 + n, name }, says }));
   expect(sayOnce(texts, texts.length)).toEqual(expected);
+});
+
+test('a command stays code in a sentence whose figures are joined', () => {
+  const texts = [...'abcdefg'].map((name, n) => ({
+    guest: { vmid: 101 + n, name },
+    says: cardText`For ${n + 2} cores, run ${asCode(`{root}vm reboot vmid:${101 + n}`)} later.`,
+  }));
+  expect(sayOnce(texts, texts.length)).toEqual([
+    [
+      'For … cores, run ',
+      ...asCode('{root}vm reboot vmid:…'),
+      expect.stringContaining(' later. (2 for 101; 3 for 102'),
+    ],
+  ]);
 });
 
 test('a typed confirmation is the count of the guests, never one of them or the cluster', async () => {
