@@ -1,5 +1,7 @@
+import { writeFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { site } from '../support/fakes/policy-questions.ts';
 
 /** Two commands in a row, or a command and a night, with the whole bot and the simulator's own jobs. */
 
@@ -52,6 +54,21 @@ test('an operator is told for which guests a job deletes backups, and how to add
   expect(card.match(/operator/g)).toHaveLength(1);
   await world.oscar.clicks('Ask for the other guest');
   expect(await world.oscar.reads('to backup job backup-nightly')).toContain('CT 115');
+});
+
+test('a rule that refuses some guests only at Confirm leaves a button for the others', async () => {
+  const directory = site({ 'site.cedar': '' });
+  world = await openWorld({ ssh: true, automations: [], config: { policy: { directory } } });
+  addBackups(110, [400, 90, 30]);
+  await world.alice.says('backup cover vmid:110,115');
+  await world.alice.reads('2 guests to backup job');
+  const card = world.alice.screen('2 guests to backup job');
+  const rule = '@id("site.keep") forbid (principal, action == Action::"backup.retention", resource);';
+  await world.restart(() => writeFileSync(`${directory}/site.cedar`, rule));
+  await world.alice.clicks('Confirm…', card);
+  await world.alice.clicks('Ask for the other guest', 'it counts as backup retention');
+  await world.alice.runsIt('CT 115 matomo to backup job backup-nightly');
+  expect((await world.becomes('done')).options).toEqual({ vmid: '115' });
 });
 
 test('an operator backs a guest up, and then adds it to the job alone', async () => {

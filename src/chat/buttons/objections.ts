@@ -1,10 +1,11 @@
 import type { People } from '../../access/people.ts';
 import { notEnrolledError } from '../../access/second-factor.ts';
-import type { CardText } from '../../core/chat/card.ts';
+import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { because, type Failure, failure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { describeRequestState } from '../../core/plans/request.ts';
+import { offerForOthers } from '../../core/plans/some-guests.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { untyped } from '../../core/text/card-text.ts';
 import { CANCEL_REQUEST, NOT_ALLOWED } from '../../core/text/common-words.ts';
@@ -21,6 +22,7 @@ export interface Objection {
   readonly auditReason?: string;
   readonly policies?: readonly string[];
   readonly details?: readonly string[];
+  readonly offers?: readonly CommandOffer[];
 }
 
 type Check = (facts: ClickFacts, people: People) => Objection | undefined;
@@ -139,6 +141,7 @@ function policyRefuses(facts: ClickFacts, people: People): Objection | undefined
     auditReason: verdict.why,
     policies: verdict.policies,
     details: verdictDetails(verdict),
+    offers: offerForOthers(verdict.part?.others ?? [], request.options),
   };
 }
 

@@ -13,8 +13,8 @@ import type { CommandInvocation } from '../dispatch/invocation.ts';
 /** Stores what an answer or a failure offers, and makes its buttons. If one offer is for no known cluster, there are none. */
 export async function storeOfferButtons(
   offers: readonly CommandOffer[],
-  { ask, cluster }: Pick<CommandInvocation, 'ask' | 'cluster'>,
-  { clock, clusters, store }: ChatParts,
+  { ask, cluster }: { readonly ask: { readonly delivery: string }; readonly cluster?: string | undefined },
+  { clock, clusters, store }: Pick<ChatParts, 'clock' | 'clusters' | 'store'>,
 ): Promise<readonly CardButton[]> {
   const at = clock.now();
   const stored = offers.flatMap((offer) => {

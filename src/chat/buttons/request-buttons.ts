@@ -13,6 +13,7 @@ import type { ButtonParts } from '../dependencies.ts';
 import { refuseClick } from '../refusals/refusals.ts';
 import { type Clicker, type ClickFacts, gatherClickFacts } from './click-facts.ts';
 import { type Objection, objectionsToClick, UNKNOWN_BUTTON } from './objections.ts';
+import { storeOfferButtons, withActions } from './offer-buttons.ts';
 
 type Answers = NonNullable<ButtonClick['answers']>;
 
@@ -29,7 +30,10 @@ export async function handleRequestClick(
   let objection: Objection | undefined = UNKNOWN_BUTTON;
   if (facts) objection = objectionsToClick(facts, parts.people)[0] ?? (await carryOut(click, facts, parts));
   if (!objection) return undefined;
-  return { card: await refuseClick(click, clicker.person, facts, objection, parts), failure: objection.failure };
+  const card = await refuseClick(click, clicker.person, facts, objection, parts);
+  const { failure, offers = [] } = objection;
+  const buttons = await storeOfferButtons(offers, { ask: click, cluster: facts?.request.cluster }, parts);
+  return { card: withActions(card, buttons), failure };
 }
 
 /** What is wrong in the filled form of a button. The code of a second factor is not checked here, since each try counts. */
