@@ -3,7 +3,7 @@ import type { Incident } from '../core/alerts/incident.ts';
 import type { News, NewsKind, Severity } from '../core/alerts/news.ts';
 import { hasTrait, KINDS } from '../core/alerts/news-kinds.ts';
 import { severityRank } from '../core/alerts/severity.ts';
-import { toMs, toSeconds } from '../core/basics/time-units.ts';
+import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 
 /** This file sorts the kinds of news: which belong together, which deserve a card, and which never end by themselves. */
 
@@ -38,6 +38,8 @@ export const isFailedBackup = (kind: NewsKind): boolean => hasTrait(kind, 'faile
 
 /** The first check does not wait for answers over SSH, so they may come this much later. */
 const FIRST_CHECK_MARGIN_MS = toMs(5);
+/** The start is recorded when the first news arrive, so what the bot has only just found is stamped up to this much earlier. */
+const FIRST_NEWS_TAKE = 2 * MINUTE;
 
 /** Both times are epoch milliseconds. */
 export interface MonitoringStart {
@@ -51,13 +53,12 @@ export interface MonitoringStart {
 export function predatesMonitoring(news: News, start: MonitoringStart): boolean {
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.nature === 'data' && news.severity === 'critical') return false;
-  // All changes wait for the button on its own card.
-  if (news.kind === 'store-outdated') return false;
   if (news.facts?.isFromBefore) return true;
   if (hasTrait(news.kind, 'lasting')) return !beganAfterFirstCheck(news, start);
-  const happenedAt = news.endedAt ?? news.at ?? news.startedAt;
   // Proxmox counts whole seconds, so what ended in the same second may have ended after the start.
-  return happenedAt !== undefined && happenedAt < Math.floor(toSeconds(start.since));
+  const since = Math.floor(toSeconds(start.since));
+  if (news.endedAt !== undefined) return news.endedAt < since;
+  return (news.at ?? news.startedAt ?? since) < since - FIRST_NEWS_TAKE;
 }
 
 function beganAfterFirstCheck(news: News, { looked }: MonitoringStart): boolean {
