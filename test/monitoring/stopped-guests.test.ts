@@ -422,3 +422,9 @@ test('after a pause of monitoring, a guest that was off on purpose and has just 
   expect(site.passes(240, () => site.task('vzstart', 'OK', { ago: 6 }), 240)).toEqual([]);
   expect(site.passes(5)).toEqual([2]);
 });
+
+test('after a pause of monitoring, HA gets its usual time for a guest that it has just been told to start', () => {
+  const site = running({ hastate: 'stopped', status: 'stopped' });
+  expect(site.passes(240, () => (site.guest['hastate'] = 'started'), 240)).toEqual([]);
+  expect(site.passes(10)).toEqual([5]);
+});

@@ -135,11 +135,10 @@ function followDowntime(memory: StoppedGuestsMemory, guest: ListedGuest, down: D
   down.isManagedByHa = haRequestOf(guest, world) !== undefined || undefined;
   if (hasInterrupted(holder ?? culprit, down, world)) down.isInterrupted ??= true;
   const { order } = memory.last?.[vmid] ?? {};
-  // It stayed off on purpose until that start, however long ago the last poll was.
-  if (down.shouldRun === false && order && STARTING_TASK.test(order.type))
-    down.offAt = Math.max(down.offAt ?? 0, Math.min(at, botTimeOf(order, order.start, world)));
+  // It may have been meant to be off until just now, however long ago the last poll was.
+  const wasMeantOff = down.shouldRun === false;
   down.shouldRun = shouldRun(memory, downtime, world);
-  if (down.shouldRun === false) down.offAt = at;
+  if (wasMeantOff || down.shouldRun === false) down.offAt = at;
   delete down.heldUntil;
   if (Math.max(order?.start ?? 0, memory.bootedAt?.[guest.node] ?? 0) > down.since) delete down.isFromBefore;
   if (guest.status === 'stopped' && isStoppedOnPurpose(memory, downtime, world)) delete memory.ran[vmid];

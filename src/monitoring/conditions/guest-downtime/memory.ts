@@ -41,7 +41,7 @@ export interface DownGuest {
   isFromBefore?: true;
   /** When it was created on this node, or came there. */
   arrivedAt?: number;
-  /** When it was last judged to be off on purpose. */
+  /** Until when it may have been off on purpose. */
   offAt?: number;
   /** When its node was last seen away. */
   awayAt?: number;
