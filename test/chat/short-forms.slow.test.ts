@@ -139,6 +139,14 @@ test.each([
   expect(said).not.toContain('Did you mean');
 });
 
+test.each(['reboot matomoo', 'ct stop matomoo', 'ct stop vmid:matomoo', 'reboot ovh22'])(
+  '%s is asked only once what was meant',
+  async (typed) => {
+    const said = await answer('oscar', typed);
+    expect(said.match(/did you mean/gi)).toHaveLength(1);
+  },
+);
+
 test('a guessed change calls nobody until its button is pressed, and a viewer gets no button', async () => {
   const before = await world.asItStands();
   await world.oscar.says('please bounce mongodb');

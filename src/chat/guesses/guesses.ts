@@ -113,12 +113,13 @@ export class Guesses {
       const label = labelOf(reading);
       return { ref: this.#forms.saveLine(reading, actor), label };
     });
-    let question = readings.length === 1 ? 'Did you mean this?' : 'Did you mean one of these?';
-    if (readings.every(({ isOneOfSeveral }) => isOneOfSeveral)) question = 'Each of these needs its own command.';
-    if (!refusal) return { title: `Nothing was run. ${question}`, tone: 'plain', lines, actions, private: true };
+    let heading = readings.length === 1 ? 'Did you mean this?' : 'Did you mean one of these?';
+    if (refusal) heading = readings.length === 1 ? 'The closest command:' : 'The closest commands:';
+    if (readings.every(({ isOneOfSeveral }) => isOneOfSeveral)) heading = 'Each of these needs its own command.';
+    if (!refusal) return { title: `Nothing was run. ${heading}`, tone: 'plain', lines, actions, private: true };
     const card = failureCard(refusal);
     const corrections = this.#forms.retryButtons(refusal, actor, input);
-    return { ...card, lines: [...(card.lines ?? []), question, ...lines], actions: [...actions, ...corrections] };
+    return { ...card, lines: [...(card.lines ?? []), heading, ...lines], actions: [...actions, ...corrections] };
   }
 
   #mayRun(command: Command, { ask: { place }, person }: FailedLine): boolean {
