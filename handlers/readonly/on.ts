@@ -2,7 +2,7 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../options/index.ts';
@@ -35,7 +35,7 @@ export const readonlyOn = defineCommand({
         next: 'correct it',
       });
     const reason = parsedReason.text;
-    const withReason = cardText`type ${asCode('{root}readonly on reason:…')} ${typed}`;
+    const withReason = cardText`type ${commandText('readonly on', { reason: `… ${typed}` })}`;
     if (reason === '') fail('bad-input', { what, why: 'No reason was given', next: withReason });
     if (seconds !== undefined && until !== undefined)
       fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });

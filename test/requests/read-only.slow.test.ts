@@ -196,3 +196,11 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await alice.reads(`readonly on ${WAS_NOT_RUN}`, 'group roles are unknown');
   });
 });
+
+test('a time limit without a reason stays in the suggested line, which works', async () => {
+  const { alice } = await open();
+  await alice.says('readonly on reason:"for 2h"');
+  expect(await alice.reads('No reason was given')).toContain('readonly on reason:"… for 2h"');
+  await alice.says('readonly on reason:"repairs for 2h"');
+  await alice.reads('Read-only mode ON', 'repairs', 'until');
+});
