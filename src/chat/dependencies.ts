@@ -41,5 +41,6 @@ export type ButtonParts = Pick<
   | 'planning'
   | 'requests'
   | 'secondFactor'
+  | 'setups'
   | 'store'
 >;

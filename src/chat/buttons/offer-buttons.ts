@@ -7,14 +7,16 @@ import { quoteWord } from '../../core/text/quote-word.ts';
 import { withOptionInCommands } from '../../messages/cluster-on-card.ts';
 import { ANSWER_NOTICE_PREFIX, buttonsOfOffers, storedOffer } from '../../messages/notices.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
-import type { ChatParts } from '../dependencies.ts';
-import type { CommandInvocation } from '../dispatch/invocation.ts';
+import type { ButtonParts, ChatParts } from '../dependencies.ts';
+
+/** A command or a click. */
+type Asked = { readonly ask: { readonly delivery: string }; readonly cluster?: string | undefined };
 
 /** Stores what an answer or a failure offers, and makes its buttons. If one offer is for no known cluster, there are none. */
 export async function storeOfferButtons(
   offers: readonly CommandOffer[],
-  { ask, cluster }: { readonly ask: { readonly delivery: string }; readonly cluster?: string | undefined },
-  { clock, clusters, store }: Pick<ChatParts, 'clock' | 'clusters' | 'store'>,
+  { ask, cluster }: Asked,
+  { clock, clusters, store }: ButtonParts,
 ): Promise<readonly CardButton[]> {
   const at = clock.now();
   const stored = offers.flatMap((offer) => {
@@ -28,7 +30,7 @@ export async function storeOfferButtons(
 }
 
 /** A refusal offers only what the bot is set up to do at that cluster. */
-export async function storeRefusalButtons(card: CardWithOffers, asked: CommandInvocation, parts: ChatParts) {
+export async function storeRefusalButtons(card: CardWithOffers, asked: Asked, parts: ButtonParts) {
   const { offers = [] } = asked.cluster === undefined ? card : await parts.setups.fit(asked.cluster, card);
   return storeOfferButtons(offers, asked, parts);
 }

@@ -13,7 +13,7 @@ import type { ButtonParts } from '../dependencies.ts';
 import { refuseClick } from '../refusals/refusals.ts';
 import { type Clicker, type ClickFacts, gatherClickFacts } from './click-facts.ts';
 import { type Objection, objectionsToClick, UNKNOWN_BUTTON } from './objections.ts';
-import { storeOfferButtons, withActions } from './offer-buttons.ts';
+import { storeRefusalButtons, withActions } from './offer-buttons.ts';
 
 type Answers = NonNullable<ButtonClick['answers']>;
 
@@ -32,7 +32,12 @@ export async function handleRequestClick(
   if (!objection) return undefined;
   const card = await refuseClick(click, clicker.person, facts, objection, parts);
   const { failure, offers = [] } = objection;
-  const buttons = await storeOfferButtons(offers, { ask: click, cluster: facts?.request.cluster }, parts);
+  if (offers.length === 0) return { card, failure };
+  const buttons = await storeRefusalButtons(
+    { ...card, offers },
+    { ask: click, cluster: facts?.request.cluster },
+    parts,
+  );
   return { card: withActions(card, buttons), failure };
 }
 
