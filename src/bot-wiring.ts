@@ -38,7 +38,7 @@ import { Reminders } from './requests/reminders.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
 import { closeIfCardIsAhead } from './restart/close-request.ts';
 import { StartCheck } from './restart/start-check.ts';
-import { DowntimeTracker, readAbsence } from './runs/downtime.ts';
+import { DowntimeTracker, readAbsence } from './runs/bot-downtime.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { Selftests } from './selftest/selftests.ts';

@@ -13,7 +13,7 @@ import type { StoreFault } from './core/store/store.ts';
 import { metricsText } from './health/metrics.ts';
 import type { SelfMonitor } from './health/self-monitor.ts';
 import type { Incidents } from './incidents/incidents.ts';
-import { postMonitoringGap } from './incidents/monitoring-gap.ts';
+import { postMonitoringGap } from './incidents/monitoring-gap-notice.ts';
 import type { Pagers } from './incidents/pagers.ts';
 import type { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';

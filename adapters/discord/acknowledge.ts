@@ -1,6 +1,6 @@
 import { MessageFlags, type RepliableInteraction } from 'discord.js';
+import { ALREADY_ACKNOWLEDGED } from './error-codes.ts';
 import { discordErrorCode } from './errors.ts';
-import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
 import type { Deferral } from './replies.ts';
 import { canReadEarlierMessages } from './thinking-message.ts';
 

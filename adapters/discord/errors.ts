@@ -9,7 +9,7 @@ import {
   MISSING_ACCESS,
   MISSING_PERMISSIONS,
   UNKNOWN_WEBHOOK,
-} from './refusals.ts';
+} from './error-codes.ts';
 
 /** Discord's own number of what went wrong, if it answered with one. */
 export function discordErrorCode(error: unknown): number | undefined {

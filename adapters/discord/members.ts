@@ -1,8 +1,8 @@
 import { type Chat, GROUP_MEMORY_MS } from '../../src/core/chat/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { checkSnowflake, type DiscordApi } from './api.ts';
+import { UNKNOWN_MEMBER, UNKNOWN_USER } from './error-codes.ts';
 import { discordErrorCode, failedFromDiscordError } from './errors.ts';
-import { UNKNOWN_MEMBER, UNKNOWN_USER } from './refusals.ts';
 
 /** An approval never counts by a membership older than this. */
 const FRESH_MS = 10_000;

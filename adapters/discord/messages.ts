@@ -2,9 +2,9 @@ import type { APIMessage } from 'discord.js';
 import { type Card, withoutPlanFile, withPictureAsText } from '../../src/core/chat/card.ts';
 import type { ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts';
 import type { DiscordApi } from './api.ts';
+import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './error-codes.ts';
 import { discordErrorCode, isTransient, isUnexplainedRefusal } from './errors.ts';
 import { footerMarkOf, nonceOf } from './message-ids.ts';
-import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './refusals.ts';
 import {
   type DiscordMessageBody,
   leadingMentions,

@@ -7,10 +7,6 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import type { DiscordApi } from './api.ts';
 import { whyChannelTakesNoMessages } from './channels.ts';
-import { discordErrorCode, failedFromDiscordError, isMissingPermission } from './errors.ts';
-import { THREAD_NAME_MAX } from './limits.ts';
-import { footerMarkOf } from './message-ids.ts';
-import { createCard, discordChannelId, editAsBot, toPosted } from './messages.ts';
 import {
   discordRefusal,
   isNoTextChannelCode,
@@ -19,7 +15,11 @@ import {
   THREAD_LOCKED,
   UNKNOWN_CHANNEL,
   UNKNOWN_MESSAGE,
-} from './refusals.ts';
+} from './error-codes.ts';
+import { discordErrorCode, failedFromDiscordError, isMissingPermission } from './errors.ts';
+import { THREAD_NAME_MAX } from './limits.ts';
+import { footerMarkOf } from './message-ids.ts';
+import { createCard, discordChannelId, editAsBot, toPosted } from './messages.ts';
 import { carriesMark } from './render.ts';
 
 const PAGE_SIZE = 100;

@@ -3,11 +3,11 @@ import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat/chat.t
 import { Failed } from '../../src/core/failure.ts';
 import type { DiscordApi, InteractionHandle } from './api.ts';
 import { type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
+import { UNKNOWN_MESSAGE } from './error-codes.ts';
 import { discordErrorCode, failedFromDiscordError, isInteractionExpired } from './errors.ts';
 import { footerMarkOf } from './message-ids.ts';
 import { discordChannelId, editAsBot, retryWithoutFiles, toPosted } from './messages.ts';
 import type { CardPoster } from './posts.ts';
-import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { renderEmbedMessage } from './render.ts';
 import { findThinkingMessage } from './thinking-message.ts';
 

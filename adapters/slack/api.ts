@@ -3,10 +3,10 @@ import { webApi } from '@slack/bolt';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { explainConnectionError } from '../../src/core/network/explain.ts';
+import { slackRefusal } from './error-codes.ts';
 import { httpPost } from './http-post.ts';
 import { boltLogger, redactedReason, type SlackLog } from './log.ts';
 import type { MovedChannels } from './moved-channels.ts';
-import { slackRefusal } from './refusals.ts';
 
 /**
  * Calls to Slack's Web API that are never repeated blindly: the client of the SDK retries posts after lost answers

@@ -5,10 +5,10 @@ import type { PostedMessage } from '../../src/core/chat/chat.ts';
 import { type DrawPicture, type Picture, pictureFileName } from '../../src/core/chat/picture.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
+import { slackRefusal } from './error-codes.ts';
 import { uploadSlackFile } from './files.ts';
 import { ALT_MAX } from './limits.ts';
 import { redactedReason, type SlackLog } from './log.ts';
-import { slackRefusal } from './refusals.ts';
 import { renderCard, type SlackMessageBody } from './render.ts';
 
 /** A file can be shown only some seconds after its upload: until then Slack refuses the message (`invalid slack file`). */

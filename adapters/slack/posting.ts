@@ -4,10 +4,10 @@ import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat/chat.ts
 import { Failed, fail, isLastingRefusal } from '../../src/core/failure.ts';
 import { KeyedQueue } from '../../src/core/waiting/keyed-queue.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
+import { takesNoReplies } from './error-codes.ts';
 import { slackPlace } from './inputs.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
-import { takesNoReplies } from './refusals.ts';
 import { sendCard } from './sending.ts';
 
 /** Every message of ours carries its key as metadata, so that it can be found after its answer was lost. */

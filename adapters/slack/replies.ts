@@ -5,12 +5,12 @@ import { type Card, offersAction, withoutPlanFile } from '../../src/core/chat/ca
 import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
+import { slackRefusal } from './error-codes.ts';
 import { httpPost } from './http-post.ts';
 import { slackPlace } from './inputs.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
-import { slackRefusal } from './refusals.ts';
 import type { SlackMessageBody } from './render.ts';
 import { sendCard } from './sending.ts';
 

@@ -4,10 +4,10 @@ import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { linesAtMost } from '../../src/core/text/format.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { slackErrorCode } from './api.ts';
+import { slackRefusal } from './error-codes.ts';
 import { FOOTER_MAX } from './limits.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
-import { slackRefusal } from './refusals.ts';
 import { renderCard, type SlackMessageBody } from './render.ts';
 import { fitCode, fitPlainText } from './text.ts';
 

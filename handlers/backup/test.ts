@@ -31,7 +31,7 @@ import {
   restoredCopyIntent,
 } from '../guest/restore/plan-copy.ts';
 import { backupOption as from, guestOption, optional } from '../options/index.ts';
-import { type PortComparison, planPortComparison } from './restore-test/ports.ts';
+import { type PortComparison, planPortComparison } from './restore-test/ports-step.ts';
 
 type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */

@@ -1,6 +1,7 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { isGuestSelection, readGuestGroup, termsOfSelection } from '../../src/core/commands/guest-selection.ts';
 import { type BackupRetention, readTypedRetention } from '../../src/core/pve/retention.ts';
+import { setTimeOption } from './at-option.ts';
 import {
   defineOption,
   durationReader,
@@ -13,7 +14,6 @@ import {
 } from './define.ts';
 import { reasonOption } from './people.ts';
 import { readTypedSchedule } from './read-schedule.ts';
-import { setTimeOption } from './set-time.ts';
 
 /** These options name what exists: clusters, nodes, guests, their storages and their jobs. */
 

@@ -17,7 +17,7 @@ import {
   yesNoOption,
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
-import { readTaskError } from './reading/causes.ts';
+import { readTaskError } from './reading/causes-and-log.ts';
 import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
 import { describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
 

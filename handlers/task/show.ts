@@ -6,7 +6,7 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatDuration } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { findTaskById, taskIdOption } from './reading/by-id.ts';
-import { explainTask, logTail } from './reading/causes.ts';
+import { explainTask, logTail } from './reading/causes-and-log.ts';
 import { findTaskStarters, findTaskSubjects } from './reading/find-tasks.ts';
 import { describeTaskType, outcomeOfTask, type TaskOutcome } from './reading/words.ts';
 

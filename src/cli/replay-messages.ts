@@ -15,7 +15,7 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { formatIsoDateTime } from '../core/text/format.ts';
 import { Incidents } from '../incidents/incidents.ts';
 import { isForDailyReport, neverOpensIncident } from '../incidents/kinds.ts';
-import { nodeBackKeyPrefix } from '../incidents/node-fully-back.ts';
+import { nodeBackKeyPrefix } from '../incidents/post-all-back.ts';
 import { clusterAlertRoutes, routeQuietUntil, whyRouteRejects } from '../incidents/routes.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import { alertCardKey } from '../messages/keys.ts';

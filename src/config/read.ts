@@ -15,8 +15,8 @@ import { withAbsolutePaths } from './paths.ts';
 import { describeConfigIssue, offsetOfSetting, refusedConfigError } from './problems.ts';
 import { configRemarks } from './remarks.ts';
 import { type Config, configSchema } from './schema.ts';
+import { issuesOfClosestForm, zodIssueMessage } from './value-problems.ts';
 import { yamlProblems } from './yaml-problems.ts';
-import { issuesOfClosestForm, zodIssueMessage } from './zod-messages.ts';
 
 /**
  * Which secrets must be readable. At a terminal those of a service are not: systemd reads them from files that only root

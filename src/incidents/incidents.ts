@@ -33,7 +33,6 @@ import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
 import { QuietSummary } from './muting/quiet-hours-summary.ts';
 import { endSilencesOfRemovedGuests } from './muting/silences.ts';
-import { postNodeFullyBack } from './node-fully-back.ts';
 import { CatchUp } from './notifying/catch-up.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
@@ -43,6 +42,7 @@ import { currentOutcomes } from './outcomes/current-outcomes.ts';
 import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
+import { postNodeFullyBack } from './post-all-back.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 
 type IncidentsParts = IncidentParts & { readonly testPagers?: Pagers['test'] };

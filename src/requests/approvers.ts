@@ -1,8 +1,8 @@
 import { joinWithOr, type People } from '../access/people.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import { personLosingAccess } from './own-removal.ts';
 import type { Planning } from './planning.ts';
+import { personLosingAccess } from './removal-rules.ts';
 
 /** Lists the people whose approval would not count, whatever their role. */
 export function excludedApprovers({ plan, requester, votes }: RequestRecord): readonly string[] {

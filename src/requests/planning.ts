@@ -33,7 +33,6 @@ import type { Awaited } from '../core/waiting/deadline.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { HIDDEN_RIVAL, outdates } from '../runs/queue.ts';
 import { mayLackAnAnswer } from './changed-plans/as-approved.ts';
-import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess } from './own-removal.ts';
 import { withLabelChanges } from './plan-facts/label-changes.ts';
 import { whyNodeMayBeOn } from './plan-facts/node-still-off.ts';
 import { type Asking, makePlanContext, type PlanningParts } from './plan-facts/plan-context.ts';
@@ -41,6 +40,7 @@ import { withUnseenPools } from './plan-facts/unseen-pools.ts';
 import { windowEndFacts } from './plan-facts/window-end.ts';
 import { planForGuests } from './plan-for-guests.ts';
 import { type JudgedRequest, judgeDecision, judgePlan, whyScheduleIsStuck } from './plan-verdict.ts';
+import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess } from './removal-rules.ts';
 
 export { commandPrefixAt, type PlanningParts } from './plan-facts/plan-context.ts';
 

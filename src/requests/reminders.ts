@@ -7,7 +7,7 @@ import type { RequestRecord } from '../core/plans/request.ts';
 import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, lacksOtherAdmin, peopleNotToMention } from './approvers.ts';
 import { statusLine } from './missing-votes.ts';
-import { personLosingAccess } from './own-removal.ts';
+import { personLosingAccess } from './removal-rules.ts';
 import type { RequestsParts } from './requests.ts';
 
 export type RemindersParts = Pick<

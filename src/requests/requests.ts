@@ -17,9 +17,9 @@ import { expiredWhileWaitingNote } from '../runs/queue.ts';
 import { draftRequest, refusalAuditEntries, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
 import type { RequestMessages } from './messages.ts';
-import { isAdminAloneWithRemoval, personLosingAccess } from './own-removal.ts';
 import { acceptsOwnProof } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
+import { isAdminAloneWithRemoval, personLosingAccess } from './removal-rules.ts';
 import { ReservationLost } from './reservation-lost.ts';
 
 export interface RequestsParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {

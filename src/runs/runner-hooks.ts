@@ -6,7 +6,7 @@ import type { SshConnection } from '../core/node-program/nodes.ts';
 import type { OffNode } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { Store, StoredStep } from '../core/store/store.ts';
-import type { BotAbsence } from './downtime.ts';
+import type { BotAbsence } from './bot-downtime.ts';
 
 export type LastCheckResult =
   | { readonly go: true }

@@ -6,7 +6,7 @@ import { planFingerprint } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { LostLead, type NewAuditEntry } from '../core/store/store.ts';
 import { formatDuration } from '../core/text/format.ts';
-import { Interrupted } from './interrupted.ts';
+import { Interrupted } from './abort-signal.ts';
 import { RunLocks } from './locks.ts';
 import {
   type AdmittedRun,

@@ -7,10 +7,10 @@ import { LostLead, type StoredOffer } from '../core/store/store.ts';
 import { untyped } from '../core/text/card-text.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { noticePlaces } from '../messages/places.ts';
-import { advanceSelftest, endUnstarted, endWithLeftovers, giveUpRemainingSteps } from './advance.ts';
 import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
 import type { SelftestParts } from './parts.ts';
 import { findPolicyObstacle } from './permissions.ts';
+import { advanceSelftest, endUnstarted, endWithLeftovers, giveUpRemainingSteps } from './phases.ts';
 import {
   readSelftestProgress,
   readSelftestWish,

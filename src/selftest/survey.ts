@@ -10,7 +10,6 @@ import { bestTemplates } from '../core/pve/templates.ts';
 import { DRAIN_RECORDS } from '../core/store/kept-records.ts';
 import type { VerbName } from '../core/verbs/index.ts';
 import { noticePlaces } from '../messages/places.ts';
-import { findPlanObstacle, obstacleFromFailure, planOrder } from './orders.ts';
 import { openClusterReader, type SelftestParts } from './parts.ts';
 import { findMissingRight, findPolicyObstacle } from './permissions.ts';
 import {
@@ -22,6 +21,7 @@ import {
   type SelftestWish,
   selftestStepsAt,
 } from './progress.ts';
+import { findPlanObstacle, obstacleFromFailure, planOrder } from './step-requests.ts';
 import { prerequisitesOf } from './steps.ts';
 
 /** Finds out what the site has and lacks, before any request is made. The survey changes nothing. */

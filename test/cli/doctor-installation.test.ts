@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
-import { findingLine } from '../../src/cli/doctor/check.ts';
 import { installationChecks } from '../../src/cli/doctor/installation.ts';
+import { findingLine } from '../../src/cli/doctor/run-and-print.ts';
 import { installCommand } from '../../src/cli/systemd/program.ts';
 import { restartService } from '../../src/cli/systemd/restart.ts';
-import { MOVED_NOTICE } from '../../src/cli/systemd/retire.ts';
+import { MOVED_NOTICE } from '../../src/cli/systemd/retire-originals.ts';
 import { versionWithBuild } from '../../src/cli/systemd/version.ts';
 import { readConfig } from '../../src/config/read.ts';
 

@@ -5,8 +5,8 @@ import { setExternalCeph } from '../../adapters/simulator/systems/external-ceph.
 import { addSites } from '../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
-import { runDoctorChecks } from '../../src/cli/doctor/check.ts';
 import { externalCephChecks } from '../../src/cli/doctor/external-ceph.ts';
+import { runDoctorChecks } from '../../src/cli/doctor/run-and-print.ts';
 import { siteChecks } from '../../src/cli/doctor/sites.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { sshOf } from '../support/fakes/bot-world.ts';

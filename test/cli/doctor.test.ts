@@ -5,7 +5,7 @@ import { checkNodeSetup } from '../../adapters/ssh/doctor.ts';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { describeNodeSetup, publicKeyOf } from '../../adapters/ssh/setup-text.ts';
-import { findingLine, runDoctorChecks } from '../../src/cli/doctor/check.ts';
+import { findingLine, runDoctorChecks } from '../../src/cli/doctor/run-and-print.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/node-program/nodes.ts';
 

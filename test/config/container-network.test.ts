@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { deriveAddress } from '../../handlers/guest/address.ts';
 import { clusterSchema } from '../../src/config/schema-cluster.ts';
-import { issuesOfClosestForm } from '../../src/config/zod-messages.ts';
+import { issuesOfClosestForm } from '../../src/config/value-problems.ts';
 
 const read = (ct: object) =>
   clusterSchema.safeParse({ urls: ['https://pve1.example:8006'], token: 'a@pve!b=c', house: { ct } });

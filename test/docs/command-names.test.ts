@@ -22,7 +22,7 @@ const NO_CHAT = new Set([
   // `help` puts the root before the commands of these two tables.
   'handlers/help/topics/goals.ts',
   'handlers/help/topics/words.ts',
-  'src/cli/init/habits/propose-disks.ts',
+  'src/cli/init/habits/propose-disks-and-template.ts',
   'src/cli/doctor/index.ts',
   'src/cli/doctor/sites.ts',
   'src/cli/policy/cases.ts',

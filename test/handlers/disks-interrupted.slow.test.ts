@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import { openWorld, TWO_OTHERS, type World } from '../support/fakes/bot-world.ts';
 
 /** CT 117 is protected and runs. Each test interrupts a change of its disks at one write of the journal. */

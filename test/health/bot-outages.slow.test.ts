@@ -6,8 +6,8 @@ import { createDiscord } from '../../adapters/discord/index.ts';
 import type { ChatListener } from '../../src/core/chat/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
-import { monitoringGapCard } from '../../src/incidents/monitoring-gap.ts';
-import { DowntimeTracker } from '../../src/runs/downtime.ts';
+import { monitoringGapCard } from '../../src/incidents/monitoring-gap-notice.ts';
+import { DowntimeTracker } from '../../src/runs/bot-downtime.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 

@@ -2,7 +2,7 @@ import { loadCommands } from '../../src/app.ts';
 import type { Command } from '../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { requestCardKey } from '../../src/messages/keys.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import type { Appointment } from './appointment.ts';
 import { changeInProxmox } from './colleague.ts';

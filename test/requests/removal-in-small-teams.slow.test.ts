@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
 import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
-import { ownRemovalRefusal } from '../../src/requests/own-removal.ts';
+import { ownRemovalRefusal } from '../../src/requests/removal-rules.ts';
 import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 

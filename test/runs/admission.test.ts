@@ -3,7 +3,7 @@ import { startStep } from '../../src/core/operations/guest/power.ts';
 import { type PlannedStep, planFingerprint } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { LostLead, type NewAuditEntry, type StoredStep } from '../../src/core/store/store.ts';
-import type { BotAbsence } from '../../src/runs/downtime.ts';
+import type { BotAbsence } from '../../src/runs/bot-downtime.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import { CT, failed, goldenRequest, JumpingClock, requestOf, row, START } from './scripted.ts';
 

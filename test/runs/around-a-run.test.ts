@@ -7,7 +7,7 @@ import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plans/plan.ts';
 import { MAX_UNITS_PER_CONTAINER } from '../../src/core/systems/systemd-units.ts';
-import { DowntimeTracker, readAbsence } from '../../src/runs/downtime.ts';
+import { DowntimeTracker, readAbsence } from '../../src/runs/bot-downtime.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from '../../src/runs/sequence/pauses.ts';
 import { compareUnitsWithOriginal } from '../../src/runs/steps/copy-units.ts';
 import { waitUntilListed } from '../../src/runs/steps/listed-guests.ts';

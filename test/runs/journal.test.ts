@@ -3,7 +3,7 @@ import { startStep } from '../../src/core/operations/guest/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import { LEFT_ALONE } from '../../src/core/plans/own-work.ts';
 import type { NewAuditEntry, StoredStep } from '../../src/core/store/store.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import type { RunJournal } from '../../src/runs/steps/journal.ts';
 import { CT, failed, inTurn, journalOf, note, requestOf, row, START, sees, VM } from './scripted.ts';
 

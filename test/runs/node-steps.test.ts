@@ -11,7 +11,7 @@ import { recordStep } from '../../src/core/operations/record.ts';
 import type { Json, PlannedStep } from '../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import { performStep } from '../../src/runs/steps/step.ts';
 import { hurried } from '../support/fakes/bot-world.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import { groupParallelSteps, runStepsInParallel } from '../../src/runs/sequence/parallel-steps.ts';
 
 const step = (name: string, beside?: PlannedStep['beside']) =>

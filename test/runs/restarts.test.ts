@@ -5,7 +5,7 @@ import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { RequestMessages } from '../../src/requests/messages.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import { performStep } from '../../src/runs/steps/step.ts';
 import { hurried, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 

@@ -8,7 +8,7 @@ import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { CallResult, ProbeAnswer } from '../../src/core/plans/call-result.ts';
 import { noteWithWarnings } from '../../src/core/plans/request.ts';
 import type { StoredStep } from '../../src/core/store/store.ts';
-import { Interrupted } from '../../src/runs/interrupted.ts';
+import { Interrupted } from '../../src/runs/abort-signal.ts';
 import type { StepTools, StepWork } from '../../src/runs/steps/journaled-step.ts';
 import { performStep } from '../../src/runs/steps/step.ts';
 import { CT, failed, inTurn, JumpingClock, move, NODE_CALL, row, START, sees, VM } from './scripted.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { followOrder } from '../../src/selftest/orders.ts';
+import { followOrder } from '../../src/selftest/step-requests.ts';
 import { PLAN, sample } from '../requests/samples.ts';
 
 test('a failed run names what to type through the login of the admins', async () => {

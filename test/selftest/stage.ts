@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest';
 import { openSelftestChannel } from '../../adapters/store/selftest-channel.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { followSelftest } from '../../src/cli/selftest/follow.ts';
-import { selftestReport } from '../../src/cli/selftest/report.ts';
+import { selftestReport } from '../../src/cli/selftest/report-text.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';

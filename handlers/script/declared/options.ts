@@ -1,8 +1,8 @@
 import type { CommandOption } from '../../../src/core/commands/command.ts';
 import { type SiteScript, type SiteScriptOption, whyNotScriptValue } from '../../../src/core/site/site-scripts.ts';
 import { truncate } from '../../../src/core/text/untrusted.ts';
+import { setTimeOption } from '../../options/at-option.ts';
 import { defineOption, guestOption, nodeOption, optional, quoteTyped } from '../../options/index.ts';
-import { setTimeOption } from '../../options/set-time.ts';
 
 /** Turns a script's declaration into the options of its command. Every value is text, as the script gets it. */
 

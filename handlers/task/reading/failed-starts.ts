@@ -4,7 +4,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { haGaveUp } from '../../../src/core/ha/ha.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../../src/core/text/parts.ts';
-import { readTaskError } from './causes.ts';
+import { readTaskError } from './causes-and-log.ts';
 import { findTasks } from './find-tasks.ts';
 import { outcomeOfTask } from './words.ts';
 

@@ -6,8 +6,8 @@ import type { Person } from '../../core/people/person.ts';
 import type { PolicyNeed, PolicyVerdict } from '../../core/people/policy.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import type { ButtonVerb, RequestButton } from '../../core/store/store.ts';
-import { personLosingAccess } from '../../requests/own-removal.ts';
 import { needsSecondFactorFor } from '../../requests/plan-verdict.ts';
+import { personLosingAccess } from '../../requests/removal-rules.ts';
 import type { ButtonParts } from '../dependencies.ts';
 import { viewerOf } from '../dispatch/viewer.ts';
 

@@ -8,8 +8,8 @@ import type { Person } from '../../core/people/person.ts';
 import type { NewAuditEntry } from '../../core/store/store.ts';
 import { decisionFooter } from '../../messages/decision-footer.ts';
 import { newRequestId } from '../../requests/draft.ts';
-import { ownRemovalRefusal } from '../../requests/own-removal.ts';
 import { judgeDecision } from '../../requests/plan-verdict.ts';
+import { ownRemovalRefusal } from '../../requests/removal-rules.ts';
 import type { ChatParts } from '../dependencies.ts';
 import {
   assertIsJudgedRequest,

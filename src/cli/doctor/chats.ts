@@ -13,7 +13,7 @@ import {
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages/places.ts';
 import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
-import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './run-and-print.ts';
 
 function configuredChannels(config: Config): readonly string[] {
   const clusters = Object.values(config.clusters);

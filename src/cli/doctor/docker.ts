@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { isInImage } from '../how-to-call.ts';
-import { warningFinding } from './check.ts';
+import { warningFinding } from './run-and-print.ts';
 
 /** By default, Docker takes the first twelve digits of a container's id as its host name. */
 export function hostNameFindings(host = hostname(), env = process.env): DoctorFinding[] {

@@ -11,7 +11,7 @@ import { launcherBehind, quoteIfNeeded, sudoLine } from '../systemd/program.ts';
 import { howToRunThisProgram, readLogOf, readUnitState, versionReportedIn } from '../systemd/running.ts';
 import { readLoosely } from '../systemd/secret-files.ts';
 import { versionWithBuild } from '../systemd/version.ts';
-import { type DoctorCheck, failedFinding, okFinding, warningFinding } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding, warningFinding } from './run-and-print.ts';
 
 /** These checks show whether an installation or an upgrade is complete, so `init` runs them after its own work. */
 export function installationChecks(file: string, config: Config): DoctorCheck[] {

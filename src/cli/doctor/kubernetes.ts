@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { KUBERNETES_TOPICS, type KubernetesConnection, kubernetesFactSchemas } from '../../core/systems/kubernetes.ts';
 import { countOf } from '../../core/text/format.ts';
-import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './run-and-print.ts';
 
 const REMEDIES: Readonly<Record<number, string>> = {
   401: 'make a new token, as docs/reference/alerts.md shows, and enter it: bascule init --replace kubernetes.token',

@@ -1,7 +1,7 @@
 import type { ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { warningFinding } from './check.ts';
+import { warningFinding } from './run-and-print.ts';
 
 /**
  * The API hides the rights of a deleted token, and the bot may not read the journal. The warnings reach it only in the

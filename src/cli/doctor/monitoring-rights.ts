@@ -6,7 +6,7 @@ import {
   type MonitoringGap,
   readRightsTable,
 } from '../../core/site/monitoring-rights.ts';
-import { failedFinding, okFinding } from './check.ts';
+import { failedFinding, okFinding } from './run-and-print.ts';
 
 /** A right may be missing on purpose, as on a shared server, so each gap is a warning. */
 export const monitoringGapFindings = (about: string, gaps: readonly MonitoringGap[]): DoctorFinding[] =>

@@ -4,10 +4,10 @@ import { isSameTokenSeries } from '../../core/pve/token-series.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { idOfToken, type ProxmoxProduct } from '../../core/site/monitoring-rights.ts';
 import { UsersWithTokens } from '../../health/api-expiry.ts';
-import { openConfigDraft } from '../init/config-draft.ts';
 import { oldSecretFindings } from '../init/replace/old-secrets.ts';
 import { REPLACED_VARIABLE } from '../init/replace/storage.ts';
-import { type DoctorCheck, warningFinding } from './check.ts';
+import { openConfigDraft } from '../init/write-config.ts';
+import { type DoctorCheck, warningFinding } from './run-and-print.ts';
 
 /** These checks find secrets that the bot no longer uses, and that are still valid. */
 

@@ -15,7 +15,7 @@ import { Failed } from '../../core/failure.ts';
 import type { PolicyNeed, PolicyResource } from '../../core/people/policy.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { asOwnerOfStore } from '../without-root.ts';
-import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './run-and-print.ts';
 
 /** These checks cover all that the bot keeps: its store, its keys, second factors and the audit's anchor. */
 export function storeAndKeyChecks(config: Config): DoctorCheck[] {

@@ -5,7 +5,7 @@ import { serviceWithConfig } from '../systemd/installed.ts';
 import { SERVICE_NAME, servicePlaces } from '../systemd/places.ts';
 import { trySystemCommand } from '../systemd/system-commands.ts';
 import { anchorLines } from '../systemd/unit-text.ts';
-import { type DoctorCheck, okFinding, warningFinding } from './check.ts';
+import { type DoctorCheck, okFinding, warningFinding } from './run-and-print.ts';
 
 const ABOUT = 'service';
 

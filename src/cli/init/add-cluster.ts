@@ -6,7 +6,6 @@ import { describeUntriedPve } from '../../core/pve/versions.ts';
 import { type DoctorFinding, withRemedy } from '../../core/site/doctor-finding.ts';
 import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../../health/clocks.ts';
-import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './backup-rights.ts';
 import { endReadonly } from './changes.ts';
 import {
   type ClusterIdentity,
@@ -29,6 +28,7 @@ import {
 import { askHowMuchBotMayDo } from './scope.ts';
 import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
 import { keepScriptsOnTheirCluster, takeUsualSettings } from './usual-settings.ts';
+import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './widen-reading-token.ts';
 
 /**
  * This step asks for one address, its certificate and a token, and learns the rest from the cluster. It adds the first

@@ -1,9 +1,9 @@
 import { CHAT_SERVICES, type ChatService, PLATFORMS } from '../../core/chat/platforms.ts';
+import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
 import { isSecretMissing } from './missing-secrets.ts';
 import { askForPager } from './pager.ts';
 import { addPerson, hasPeople } from './people.ts';
 import { clustersInDraft } from './proxmox.ts';
-import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
 import type { ConfigDraft, InitStep } from './types.ts';
 import { usualAlertRoutes } from './usual-settings.ts';
 

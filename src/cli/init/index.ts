@@ -11,7 +11,6 @@ import { AnswerTrail } from './answer-trail.ts';
 import { changedCertificatesStep } from './changed-certificates.ts';
 import { allowChangesStep, missingTokensStep } from './changes.ts';
 import { chatStep } from './chat.ts';
-import { openConfigDraft } from './config-draft.ts';
 import { checkAndStart, type InitOutcome, serviceQuestionStep } from './finish.ts';
 import { firstHabitsStep } from './habits/index.ts';
 import { otherSecretsStep } from './missing-secrets.ts';
@@ -34,6 +33,7 @@ import { separateTokenInEnvironment } from './token-in-environment.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
 import { wrapForTerminal } from './wrap-text.ts';
+import { openConfigDraft } from './write-config.ts';
 import { settingAt } from './yaml-text.ts';
 
 /** `bascule init` leads with questions from nothing to a bot that runs. */

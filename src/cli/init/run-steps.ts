@@ -1,9 +1,9 @@
 import { type AnswerTrail, WentBack } from './answer-trail.ts';
-import type { RevertibleDraft } from './config-draft.ts';
 import { initFlags } from './flags.ts';
 import type { SavedAnswers } from './saved-answers.ts';
 import { askYesOrNo, type Conversation } from './terminal-questions.ts';
 import type { InitStep, Prompter } from './types.ts';
+import type { RevertibleDraft } from './write-config.ts';
 
 interface StepParts {
   readonly prompter: Prompter;

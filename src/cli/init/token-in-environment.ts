@@ -1,8 +1,8 @@
-import type { RevertibleDraft } from './config-draft.ts';
 import type { InitValues } from './flags.ts';
 import { envVariableAt } from './missing-secrets.ts';
 import { clustersInDraft } from './proxmox.ts';
 import { parseProxmoxAddress } from './proxmox-server.ts';
+import type { RevertibleDraft } from './write-config.ts';
 
 /**
  * PVE_TOKEN is both how a script answers the question for a token, and the variable of the first cluster. In a run about

@@ -4,7 +4,7 @@ import { fail } from '../../core/failure.ts';
 import { addressRuleOf } from '../../core/site/address-rule.ts';
 import { exactMatches } from './ask-by-name.ts';
 import { fingerprintsOfServers } from './changed-certificates.ts';
-import type { RevertibleDraft } from './config-draft.ts';
+import { askDiscord, firstSetUpService, isServiceSetUp, SERVICE_SETUPS } from './chat-services.ts';
 import { initFlags } from './flags.ts';
 import { splitTypedList } from './habits/evidence.ts';
 import { HABIT_QUESTIONS } from './habits/questions.ts';
@@ -15,8 +15,8 @@ import { rolesOf } from './people.ts';
 import { readSecretFile } from './prompter.ts';
 import { clustersInDraft } from './proxmox.ts';
 import { namesFingerprint } from './proxmox-server.ts';
-import { askDiscord, firstSetUpService, isServiceSetUp, SERVICE_SETUPS } from './services.ts';
 import type { ConfigDraft, InitRun } from './types.ts';
+import type { RevertibleDraft } from './write-config.ts';
 
 /**
  * A script must not succeed with an option that did nothing. So each option has either answered a question, or names

@@ -33,7 +33,7 @@ import { namedOrOnlyCluster } from '../setup/cluster.ts';
 import { exitOnBrokenStore } from '../start.ts';
 import { asOwnerOfStore } from '../without-root.ts';
 import { failWithoutBot, followSelftest, NOT_BEGUN } from './follow.ts';
-import { selftestReport } from './report.ts';
+import { selftestReport } from './report-text.ts';
 
 /** `bascule selftest` asks nothing at the terminal: the person who presses Start in chat is the one who agrees. */
 

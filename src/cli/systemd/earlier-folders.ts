@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { writeDurably } from './move.ts';
+import { writeDurably } from './copy-installation.ts';
 import { servicePlaces } from './places.ts';
 
 /** The service remembers where its config and its program were before, so that `doctor` can look there. */

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { envFileOf, readEnvFileOf } from '../../config/env-file.ts';
 import { networkVariablesOf } from '../../config/network-variables.ts';
-import { writeSecret } from '../init/config-draft.ts';
+import { writeSecret } from '../init/write-config.ts';
 import { servicePlaces } from './places.ts';
 
 /** A service has none of the variables of a shell, so those for a proxy and for CAs go into its `bascule.env`. */

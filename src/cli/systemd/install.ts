@@ -5,14 +5,14 @@ import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
 import { ensureServiceAccount, giveAnchorToService, giveStateToService, shareConfigFolder } from './account.ts';
+import { assertPlacesAreFree, copyInstallation, flushCopies, lockOldStore, writeDurably } from './copy-installation.ts';
 import { rememberEarlierFolders } from './earlier-folders.ts';
 import { carrySiteVariables, siteVariablesSet } from './environment.ts';
 import { type InstalledService, serviceWithConfig } from './installed.ts';
-import { assertPlacesAreFree, copyInstallation, flushCopies, lockOldStore, writeDurably } from './move.ts';
 import { createFileCarrier, secretReferencesIn } from './named-files.ts';
 import { isInside, isSystemdRunning, SERVICE_NAME, servicePlaces } from './places.ts';
 import { assertServiceCanRun, findProgramFiles, installCommand, sudoLine } from './program.ts';
-import { retireOldInstallation } from './retire.ts';
+import { retireOldInstallation } from './retire-originals.ts';
 import { runSystemCommand } from './system-commands.ts';
 import { unitText } from './unit-text.ts';
 

@@ -7,7 +7,7 @@ import type { Config } from '../../config/schema.ts';
 import { readEarlierFolders } from './earlier-folders.ts';
 import { serviceWithConfig } from './installed.ts';
 import { isInside, systemPath } from './places.ts';
-import { MOVED_NOTICE } from './retire.ts';
+import { MOVED_NOTICE } from './retire-originals.ts';
 import {
   configsIn,
   entriesOf,

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { HOUR } from '../../core/basics/time-units.ts';
 import { readConfigDuration } from '../../core/text/read-duration.ts';
 import { readSize } from '../../core/text/read-size.ts';
-import { zodIssueMessage } from '../zod-messages.ts';
+import { zodIssueMessage } from '../value-problems.ts';
 
 /** Numbers that people also write with their unit: `memory: 16G`, `storageFull: 90%`. */
 

@@ -9,7 +9,7 @@ import { hasMissedSetTime, lastTurnOf } from '../../core/plans/due.ts';
 import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
-import { throwIfInterrupted } from '../interrupted.ts';
+import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 
 /** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */

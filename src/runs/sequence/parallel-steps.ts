@@ -1,5 +1,5 @@
 import type { PlannedStep } from '../../core/plans/plan.ts';
-import { Interrupted } from '../interrupted.ts';
+import { Interrupted } from '../abort-signal.ts';
 
 /** A step with its index `n` in the plan. */
 export interface NumberedStep {

@@ -3,10 +3,10 @@ import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { isNodeMaintenance } from '../../core/plans/locks.ts';
 import type { PlannedStep } from '../../core/plans/plan.ts';
 import { formatDuration } from '../../core/text/format.ts';
+import { throwIfInterrupted } from '../abort-signal.ts';
 import { LostNodes } from '../guards/lost-nodes.ts';
 import { whyLeftAlone } from '../guards/own-guests.ts';
 import type { PartVerdict } from '../guards/part-checks.ts';
-import { throwIfInterrupted } from '../interrupted.ts';
 import { RunLocks } from '../locks.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 

@@ -2,7 +2,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { PlannedStep } from '../../core/plans/plan.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { throwIfInterrupted } from '../interrupted.ts';
+import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunJournal } from './journal.ts';
 
 const PAUSE_MS = 2000;

@@ -6,7 +6,7 @@ import { operationOf } from '../../core/operations/index.ts';
 import type { PlannedStep, Probe } from '../../core/plans/plan.ts';
 import { shortenQuotedCommand } from '../../core/pve/error-lines.ts';
 import type { StoredStep } from '../../core/store/store.ts';
-import { throwIfInterrupted, unlessInterrupted } from '../interrupted.ts';
+import { throwIfInterrupted, unlessInterrupted } from '../abort-signal.ts';
 
 /** Together these outlast a connection that gets no answer, which Linux gives up after about two minutes. */
 const MAX_OBSERVATIONS = 50;

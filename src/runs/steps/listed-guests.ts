@@ -3,7 +3,7 @@ import { changesOfPlan } from '../../core/changes/step-changes.ts';
 import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { Failed } from '../../core/failure.ts';
 import type { PlannedStep } from '../../core/plans/plan.ts';
-import { throwIfInterrupted } from '../interrupted.ts';
+import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunnerParts } from '../runner-hooks.ts';
 
 /** The pauses double up to the longest. Together they last 25 s, which is more than two rounds of pvestatd. */

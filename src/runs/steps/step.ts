@@ -4,7 +4,7 @@ import { Failed, FailedWithResult, type Failure, unlessFailed } from '../../core
 import { operationOf } from '../../core/operations/index.ts';
 import { isNodeCall, type Probe } from '../../core/plans/plan.ts';
 import type { StoredStep } from '../../core/store/store.ts';
-import { throwIfInterrupted, unlessInterrupted } from '../interrupted.ts';
+import { throwIfInterrupted, unlessInterrupted } from '../abort-signal.ts';
 import { describeTaskFailure, JournaledStep, type StepTools, type StepWork } from './journaled-step.ts';
 import { LostAnswer, type NormalCourse } from './lost-answer.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { findUnlistedStorages } from '../../../src/cli/init/backup-rights.ts';
+import { findUnlistedStorages } from '../../../src/cli/init/widen-reading-token.ts';
 import { configuredContent, contentFilter } from '../../../src/core/pve/content-types.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';

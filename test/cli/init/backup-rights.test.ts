@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
-import { findUnlistedStorages, offerBackupRights } from '../../../src/cli/init/backup-rights.ts';
 import type { Prompter } from '../../../src/cli/init/types.ts';
+import { findUnlistedStorages, offerBackupRights } from '../../../src/cli/init/widen-reading-token.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 
 test('where a Backup Server is, init offers the wider rights, says what they allow, and prints them after a yes', async () => {

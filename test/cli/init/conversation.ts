@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openConfigDraft } from '../../../src/cli/init/config-draft.ts';
 import type { ConfigDraft, InitQuestion, InitStep, Prompter } from '../../../src/cli/init/types.ts';
+import { openConfigDraft } from '../../../src/cli/init/write-config.ts';
 
 /** Answers by the name of the question, in the order in which they are typed: a wrong one is followed by the next. */
 export type Typed = Readonly<Record<string, string | boolean | readonly (string | (() => string))[]>>;

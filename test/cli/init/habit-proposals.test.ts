@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { proposeHabits } from '../../../src/cli/init/habits/propose.ts';
-import { describeMissingTemplate } from '../../../src/cli/init/habits/propose-disks.ts';
+import { describeMissingTemplate } from '../../../src/cli/init/habits/propose-disks-and-template.ts';
 import { readHabitAnswer } from '../../../src/cli/init/habits/questions.ts';
 import { parseContainerHabits } from '../../../src/cli/init/habits/settings.ts';
 import type { Habit, SettledHabits, SiteSurvey, SurveyedNode } from '../../../src/cli/init/habits/types.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { explainTask, logTail } from '../../../handlers/task/reading/causes.ts';
+import { explainTask, logTail } from '../../../handlers/task/reading/causes-and-log.ts';
 import { findPastedUpid } from '../../../src/core/pve/task-handle.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import { maskLogLines } from '../../../src/core/text/outside-text.ts';

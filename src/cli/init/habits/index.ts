@@ -10,7 +10,7 @@ import { clustersInDraft, explainInitError } from '../proxmox.ts';
 import type { ConfigDraft, InitStep, Prompter } from '../types.ts';
 import { askForHabits, type HabitAnswerSources } from './ask.ts';
 import { splitTypedList } from './evidence.ts';
-import { describeMissingTemplate } from './propose-disks.ts';
+import { describeMissingTemplate } from './propose-disks-and-template.ts';
 import { proposeRules } from './propose-rules.ts';
 import { ALL_HOUSE_RULES } from './questions.ts';
 import { askForMissingRights, type RightsForHabits } from './rights.ts';

@@ -1,4 +1,9 @@
-import { proposeReplication, proposeReplicationSchedule, proposeStorage, proposeTemplate } from './propose-disks.ts';
+import {
+  proposeReplication,
+  proposeReplicationSchedule,
+  proposeStorage,
+  proposeTemplate,
+} from './propose-disks-and-template.ts';
 import {
   proposeAddress,
   proposeAddress6,

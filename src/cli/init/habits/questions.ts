@@ -1,10 +1,10 @@
-import { issuesOfClosestForm } from '../../../config/zod-messages.ts';
+import { issuesOfClosestForm } from '../../../config/value-problems.ts';
 import { parseIpAddress } from '../../../core/network/ip-addresses.ts';
 import { checkCalendarEvent } from '../../../core/pve/calendar-event.ts';
 import { addressRuleOf, meansNone } from '../../../core/site/address-rule.ts';
 import { GUEST_RULES, NODE_RULES } from '../../../core/site/house-rules.ts';
 import { splitTypedList } from './evidence.ts';
-import { containerStoragesOf, nodesThatCanReplicate } from './propose-disks.ts';
+import { containerStoragesOf, nodesThatCanReplicate } from './propose-disks-and-template.ts';
 import { bridgeNamesOf } from './propose-network.ts';
 import { containerSettingsOf, parseContainerHabits } from './settings.ts';
 import type { Habit, SettledHabits, SiteSurvey } from './types.ts';

@@ -1,5 +1,5 @@
 import type { DoctorFinding } from '../../../core/site/doctor-finding.ts';
-import { findingLine, okFinding } from '../../doctor/check.ts';
+import { findingLine, okFinding } from '../../doctor/run-and-print.ts';
 import { explainInitError } from '../proxmox.ts';
 import type { ConfigDraft, InitRun, InitStep } from '../types.ts';
 import { kindOfSecret } from './kinds.ts';

@@ -10,7 +10,7 @@ import { capitalize } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { stated } from '../../../core/text/stated.ts';
 import { toBotClock } from '../nodes/evidence.ts';
-import { findStopOfGuests, HA_ROUND, wasSeenRunningCutOff } from '../nodes/times.ts';
+import { findStopOfGuests, HA_ROUND, wasSeenRunningCutOff } from '../nodes/outage-bounds.ts';
 import { followEndangeredJobs } from './aftermath.ts';
 import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
 import { downtimeClaim, downtimeOf } from './downtime.ts';

@@ -8,7 +8,7 @@ import { closeOutageOfCopies, followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
 import { reportNodeOutage } from './news.ts';
-import { findReturnOfNode } from './times.ts';
+import { findReturnOfNode } from './outage-bounds.ts';
 
 /** Says whether a guest of that node is still down because its failover failed. */
 export function hasFailedFailover({ memory }: HaContext, name: string): boolean {

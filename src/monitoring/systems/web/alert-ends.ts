@@ -4,9 +4,9 @@ import { guestPart } from '../../../core/text/parts.ts';
 import { type AlertEnd, assessEnds, type SystemAssessment, type SystemContext } from '../system.ts';
 import { isCertificateNearEnd } from './certificates.ts';
 import { PROXY_NETWORK_KEY } from './down.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import type { MonitoredSite, WebMemory } from './memory.ts';
 import { PROXY_CONFIG_KEY, PROXY_DOWN_KEY } from './proxy.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Says how each posted trouble would end now: resolved where its very sites are healthy, else as no longer seen. */
 

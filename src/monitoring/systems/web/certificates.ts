@@ -3,9 +3,9 @@ import { listFirstNames } from '../../../core/text/format.ts';
 import { certificateSeverity, expiryDate } from '../../conditions/certificates.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import type { WebFinding } from './down.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite, type MonitoredSite, type ServedCertificate, type WebMemory } from './memory.ts';
 import { commandInProxy, onProxyNode } from './proxy.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Finds certificates near their end, as they are served. One that many sites share is one trouble. */
 

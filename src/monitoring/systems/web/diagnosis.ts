@@ -1,8 +1,8 @@
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { SiteStatus } from './due-or-excused.ts';
 import { isDownBehindPassword, type MonitoredSite } from './memory.ts';
-import type { SiteStatus } from './status.ts';
 
 /** Says whether the proxy, the network or the guest fails, as far as the answers show it. */
 

@@ -2,8 +2,8 @@ import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { describeSiteSymptom, diagnoseSite, hasLocalUpstream } from './diagnosis.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Finds the sites that are down. All those of one machine are one trouble. */
 

@@ -5,11 +5,11 @@ import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { webAlertEnds } from './alert-ends.ts';
 import { certificateFindings } from './certificates.ts';
 import { downSiteFindings } from './down.ts';
+import { trackProxyStatus, trackSiteStatuses } from './due-or-excused.ts';
 import { forgetUnconfiguredSites, isProxySite, recordWebAnswer, type WebMemory } from './memory.ts';
 import { siteNotesForNodeCards } from './node-cards.ts';
 import { proxyTroubles } from './proxy.ts';
 import { webReport } from './report.ts';
-import { trackProxyStatus, trackSiteStatuses } from './status.ts';
 
 /**
  * Checks whether the sites of the reverse proxy and the addresses of the config answer, and when their certificates

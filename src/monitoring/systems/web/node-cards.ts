@@ -4,8 +4,8 @@ import type { DetectedNews, GuestName } from '../../../core/alerts/news.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import type { SystemContext } from '../system.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Sites on a node that is away open no alert. They are notes of that node's alert, whose card names them. */
 

@@ -3,8 +3,8 @@ import { listFirstNames } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 import { hadTimeToStart, hasFailedLongEnough, hasGuestCrashed } from './when-to-post.ts';
 
 /** Finds the troubles of the proxy itself. A proxy that is down is one trouble, however many sites it has. */

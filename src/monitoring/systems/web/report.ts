@@ -7,9 +7,9 @@ import { guestPart, vmidAndName } from '../../../core/text/parts.ts';
 import { expiryDate } from '../../conditions/certificates.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
 import { hasUnloadedRenewal, isCertificateNearEnd } from './certificates.ts';
+import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite } from './memory.ts';
 import { commandInProxy, onProxyNode, PROXY_DOWN_KEY } from './proxy.ts';
-import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Words what `system show web` says. */
 

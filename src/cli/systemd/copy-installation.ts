@@ -22,13 +22,13 @@ import { envFileOf } from '../../config/env-file.ts';
 import { SECRET_REFERENCE } from '../../config/file-permissions.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
-import { writeSecret } from '../init/config-draft.ts';
+import { writeSecret } from '../init/write-config.ts';
 import { settingAt, withSetting } from '../init/yaml-text.ts';
 import { treeOf } from './account.ts';
 import { readMoveNote } from './installed.ts';
 import { pathSettingsOf, secretReferencesIn } from './named-files.ts';
 import { isInside, servicePlaces } from './places.ts';
-import { planRetirement } from './retire.ts';
+import { planRetirement } from './retire-originals.ts';
 
 /**
  * This file moves an installation to the places of the service. Everything is copied first, and the old one is

@@ -5,7 +5,7 @@ import { openTunnel } from '../../core/network/proxy-client.ts';
 import { findProxy, hasProxyVariable, isSecureTarget } from '../../core/network/proxy-settings.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { describeFileError } from '../../core/text/file-problem.ts';
-import { type DoctorCheck, failedFinding, okFinding, warningFinding } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding, warningFinding } from './run-and-print.ts';
 
 /** Says which proxy leads where, and asks it for a tunnel to each service. It sends nothing through them. */
 export function networkChecks(config: Config): DoctorCheck[] {

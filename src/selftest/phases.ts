@@ -3,7 +3,6 @@ import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import { Failed } from '../core/failure.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
-import { followOrder, identifySponsor, obstacleFromFailure } from './orders.ts';
 import type { SelftestParts } from './parts.ts';
 import { chooseStopCommand, findPolicyObstacle, STEP_COMMANDS } from './permissions.ts';
 import {
@@ -22,6 +21,7 @@ import {
   selftestStepsAt,
 } from './progress.ts';
 import { SelftestResources } from './resources.ts';
+import { followOrder, identifySponsor, obstacleFromFailure } from './step-requests.ts';
 import { prerequisitesOf, SELFTEST_STEPS, type SelftestStepContext } from './steps.ts';
 
 /**

@@ -5,7 +5,7 @@ import { formatClockTime, formatDuration, listAtMost } from '../core/text/format
 import { noticeMessageKey } from '../messages/keys.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
-import type { MonitoringGap } from '../runs/downtime.ts';
+import type { MonitoringGap } from '../runs/bot-downtime.ts';
 
 /** Says that the bot was away. Each channel gets one card, which names the monitored clusters that post there. */
 export async function postMonitoringGap(
