@@ -5,7 +5,7 @@ import { ACCEPTED_KEY_TYPES, MalformedSshData, parseKeyBlob } from './ssh-key-bl
 
 export interface SshKey extends GithubKey {
   readonly base64: string;
-  /** It marks RSA of 2048 to 3071 bits, which is accepted only where the config allows it. */
+  /** It marks RSA of 2048 to 3071 bits, which is refused unless `weakRsa` allows it. */
   readonly weak?: true;
 }
 
