@@ -1,7 +1,7 @@
 import { defineCommand } from '../src/core/commands/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { describePolicyNeed } from '../src/core/people/policy.ts';
-import { asCode, cardText } from '../src/core/text/card-text.ts';
+import { asCode, cardText, untyped } from '../src/core/text/card-text.ts';
 import { defineOption, guestOption, optional, personOption } from './options/index.ts';
 import { whyPersonIsUnknown } from './options/unknown-person.ts';
 
@@ -56,7 +56,7 @@ export const can = defineCommand({
     return {
       title,
       tone: TONES[verdict.answer],
-      lines,
+      lines: lines.map(untyped),
       facts: [{ label: 'Policies', value: verdict.policies.join(', ') || 'none allows it' }],
       details,
       footer: 'This applies here and now. The plan itself may need more',

@@ -6,7 +6,7 @@ import { print } from './cli/print.ts';
 import { asSystemFailure } from './cli/system-errors.ts';
 import { servicePlaces } from './cli/systemd/places.ts';
 import { Failed } from './core/failure.ts';
-import { withRoot } from './messages/command-prefix.ts';
+import { withRoot } from './core/text/card-text.ts';
 
 async function main(argv: readonly string[]): Promise<void> {
   const commandLine = readArguments(argv);

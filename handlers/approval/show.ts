@@ -4,7 +4,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { membersOfPlan } from '../../src/core/plans/members.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
 import type { RequestState } from '../../src/core/plans/request.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, withRoot } from '../../src/core/text/card-text.ts';
 import { describeDangers } from '../../src/core/text/say-once.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
 import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
@@ -36,7 +36,7 @@ export const approvalShow = defineCommand({
     const found = await records.request(id);
     const { plan } = found;
     const asParagraph = (lines: readonly string[]) =>
-      lines.flatMap((line) => wrapWords(line.replaceAll('{root}', root))).join('\n');
+      lines.flatMap((line) => wrapWords(withRoot(line, root))).join('\n');
     // This is what people approve, so it is split into parts that no card has to cut.
     const risks = describeDangers(plan, plan.risks).map((says) => `Risk: ${says}`);
     const findings = [...risks, ...plan.observations.map(factLine)];

@@ -105,6 +105,7 @@ async function showRecords(id: string, { records, zone, root }: ReadContext): Pr
     // People paste these into the task viewer, and a table cell would cut them.
     code: upids.length > 0 ? [upids.join('\n')] : undefined,
     footer: `Record ${last.seq} has the hash ${last.hash.slice(0, 16)}…`,
+    isUntyped: true,
     private: true,
   };
 }
@@ -161,6 +162,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
       ),
     },
     hints: [hint],
+    isUntyped: true,
     private: true,
   };
 }

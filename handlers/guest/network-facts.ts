@@ -1,7 +1,8 @@
-import type { Fact } from '../../src/core/chat/card.ts';
+import type { CardFact, Fact } from '../../src/core/chat/card.ts';
 import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../src/core/commands/command.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
+import { untyped } from '../../src/core/text/card-text.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress } from './guest-networks.ts';
@@ -30,7 +31,7 @@ export const readNetworkFacts = (
 export async function readAgentAddressFacts(
   guest: GuestDetail,
   sources: Pick<ReadContext, 'reader' | 'nodes'>,
-): Promise<readonly Fact[]> {
+): Promise<readonly CardFact[]> {
   if (guest.type !== 'qemu' || guest.status !== 'running' || guest.networks.length === 0) return [];
   const reported = await askGuestAgent(guest, sources);
   if ('value' in reported) {
@@ -39,7 +40,7 @@ export async function readAgentAddressFacts(
     ];
   }
   const isFixed = guest.networks.every(({ ip }) => canonicalIp(ip) !== undefined);
-  return [{ label: 'Address', value: `${isFixed ? 'not checked' : 'unknown'}: ${reported.failed}` }];
+  return [{ label: 'Address', value: untyped(`${isFixed ? 'not checked' : 'unknown'}: ${reported.failed}`) }];
 }
 
 function networkFact(

@@ -1,6 +1,6 @@
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
-import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { because, fail, unlessFailed } from '../../src/core/failure.ts';
 import { countsAsPrivileged, findPrivilegedRefusal } from '../../src/core/node-program/privileged-containers.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
@@ -15,7 +15,7 @@ import {
 } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
-import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, commandText, untyped } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagDangers } from '../guest/ha-and-tags.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
@@ -96,7 +96,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   if (steps.length === 0)
     fail('conflict', {
       what,
-      why: left.join('; '),
+      ...because([untyped(left.join('; '))]),
       next: all.length > 0 ? 'start the guests, or wait until they run; then ask again' : 'fix that, then ask again',
     });
   const applied = syncs.map(({ change, reachable }) => (reachable ? change : { ...change, added: [] }));

@@ -5,8 +5,8 @@ import { z } from 'zod';
 import type { News, Observation } from '../core/alerts/news.ts';
 import { isKind, KINDS } from '../core/alerts/news-kinds.ts';
 import { Failed, fail } from '../core/failure.ts';
+import { withRoot } from '../core/text/card-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
-import { withRoot } from '../messages/command-prefix.ts';
 import {
   blankDetectorMemory,
   type DetectionResult,

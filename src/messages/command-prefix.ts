@@ -2,18 +2,12 @@ import type { Card, CardLink, CardText, CardTextPart } from '../core/chat/card.t
 import type { Chat, ChatPlace, IncomingCommand } from '../core/chat/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/chat/platforms.ts';
 import type { CardReaders } from '../core/store/store.ts';
-import { asCode, cardTextAsString, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { asCode, cardTextAsString, cardTextParts, isCommandPart, withRoot } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
 import { withTableDetails } from '../core/text/table.ts';
 import type { FoldDetails } from './details.ts';
 import type { FindLink } from './links.ts';
 import { type FindCommand, markCommands } from './stored-commands.ts';
-
-/**
- * Texts name commands as `{root}ct list`. What people type before it differs by platform, and most texts are written
- * where nobody knows yet who will read them, so it is put in where a card leaves the bot.
- */
-export const withRoot = (text: string, root: string): string => text.replaceAll('{root}', root);
 
 /** Knows what people are called in a text and in a command. Both are the id while the name is unknown. */
 export interface PersonNames {
@@ -66,6 +60,7 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   };
   const fill = (words: string) => withNames(withRoot(words, root));
   const write = (words: string) => spell(fill(words));
+  const writeCell = isUntyped ? write : (cell: string) => spell(withNames(cell));
   const writePart = (part: CardTextPart): CardTextPart => {
     if (typeof part === 'string') return write(part);
     if ('at' in part) return part;
@@ -84,7 +79,7 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   if (lines) sent.lines = lines.map(writeText);
   if (details) sent.details = details.map(writeText);
   if (facts) sent.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: writeText(value) }));
-  if (table) sent.table = { ...table, rows: table.rows.map((row) => row.map((cell) => spell(withNames(cell)))) };
+  if (table) sent.table = { ...table, rows: table.rows.map((row) => row.map(writeCell)) };
   // A block may quote a file, so it is changed only if it is one line that begins with a command.
   if (code) sent.code = code.map((block) => (block.startsWith(root) && !block.includes('\n') ? spell(block) : block));
   if (actions) sent.actions = actions.map((button) => ({ ...button, label: withNames(button.label) }));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { worded } from '../../src/core/alerts/advice.ts';
 import type { News } from '../../src/core/alerts/news.ts';
-import { cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, untyped } from '../../src/core/text/card-text.ts';
 import { agePart } from '../../src/core/text/parts.ts';
 import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report/card.ts';
 import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report/notes.ts';
@@ -112,5 +112,5 @@ test('a missing backup of etcd stands in the report itself, however busy the day
   const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
   expect(
     dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
-  ).toContain(missing.text);
+  ).toContainEqual(untyped(missing.text));
 });

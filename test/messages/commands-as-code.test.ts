@@ -75,6 +75,12 @@ test('a command in the words of a site’s policy is set as code', () => {
   expect(asMarkdown(line, '/')).toBe('Use `/backup run` first.');
 });
 
+test('a stored note in a table gets the prefix of its command, and other cells stay as they are', () => {
+  const table = { columns: ['Message'], rows: [['Next: {root}ha list']] };
+  expect(marked({ table, isUntyped: true }, '/pve ').table?.rows).toEqual([['Next: /pve ha list']]);
+  expect(marked({ table }, '/pve ').table).toEqual(table);
+});
+
 test('an aside about a hidden guest is hidden as one', () => {
   const sight: GuestVisibility = { isLimited: true, hidden: new Map(), hides: (vmid) => vmid === 103 };
   const line = cardText`Wait ${aside`or type ${commandText('ct unlock', { vmid: 103 })} now`}.`;

@@ -7,9 +7,8 @@ import { shownCommandName } from '../../core/commands/command.ts';
 import { makeLog } from '../../core/log.ts';
 import type { NodeReader } from '../../core/node-program/nodes.ts';
 import { groupByObstacle } from '../../core/site/init-steps.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
+import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { ClusterSetups } from '../../messages/cluster-setups.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
 
 /** Names the commands that the bot would refuse, by asking what it asks. It never claims that all others work. */
 export async function offCommandFindings(config: Config, connection: ClusterConnection, reader?: NodeReader) {

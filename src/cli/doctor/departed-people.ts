@@ -5,8 +5,7 @@ import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { makeLog } from '../../core/log.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
+import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { NO_SUCH_TABLE, peekAtRecords } from '../peek-at-records.ts';
 import { openChats } from '../start.ts';
 

@@ -1,7 +1,6 @@
 import { Failed } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
+import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
 export interface DoctorCheck {

@@ -10,7 +10,7 @@ import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/o
 import { UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import { explainMonitoringGap, findMonitoringGaps, rightsTableFrom } from '../../core/site/monitoring-rights.ts';
 import type { VmRules } from '../../core/site/vm-rules.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
+import { withRoot } from '../../core/text/card-text.ts';
 import { readPastedToken } from './pasted-token.ts';
 import { fetchServerCertificate, namesFingerprint, parseProxmoxAddress, whyNotProxmox } from './proxmox-server.ts';
 import { hostOfUrl } from './root-scripts.ts';

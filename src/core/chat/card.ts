@@ -52,7 +52,7 @@ export interface Card {
   readonly nodes?: NeededNodes;
   /** The chat keeps it unseen with the message, so that a start can compare it with the store. */
   readonly decision?: CardDecision;
-  /** It is drawn from a stored plan or run, so all its words count as {@link CardUntyped}. */
+  /** It is drawn from a stored plan, run or audit record, so all its words count as {@link CardUntyped}. */
   readonly isUntyped?: true;
 }
 

@@ -122,7 +122,7 @@ export type PolicyNeed =
   | { readonly kind: 'second-factor'; readonly of: 'approvers' | 'requester' }
   | { readonly kind: 'reason' };
 
-/** Describes a need for `can` and `policy explain`: `1 of 2 approvals from sre`. `word` is what has to be typed to confirm. */
+/** Describes a need: `1 of 2 approvals from sre`. `word` is what has to be typed to confirm. */
 export function describePolicyNeed(
   need: PolicyNeed,
   requester = 'the requester',

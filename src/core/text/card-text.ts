@@ -34,6 +34,12 @@ export function commandText(command: string, given: Record<string, string | numb
   return [{ says: [`{root}${command}`, ...words].join(' '), command, options, vmids: vmid ? [Number(vmid)] : [] }];
 }
 
+/**
+ * Texts name commands as `{root}ct list`. What people type before it differs by platform, and most texts are written
+ * where nobody knows yet who will read them, so it is put in where a card leaves the bot.
+ */
+export const withRoot = (text: string, root: string): string => text.replaceAll('{root}', root);
+
 /** A line to type, in chat or in a shell. Unlike {@link commandText}, it stays on the card whatever the set-up allows. */
 export const asCode = (says: string): readonly CardCode[] => [{ says, isCode: true }];
 

@@ -3,7 +3,7 @@ import { keepOffText } from '../../core/alerts/keep-off.ts';
 import { checkedLines } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardFile, CardText } from '../../core/chat/card.ts';
-import { asCode, cardText, cardTextAsString, cardTextParts } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, cardTextParts, withRoot } from '../../core/text/card-text.ts';
 import { countOf, formatDayNear } from '../../core/text/format.ts';
 import { visibleLine } from '../../core/text/untrusted.ts';
 import {
@@ -175,6 +175,6 @@ function fitIntoRoom(
 
 /** A file reaches people as it is, so commands stand there without their prefix. */
 function reportFile(lines: readonly CardText[]): CardFile {
-  const text = lines.map((line) => `${visibleLine(cardTextAsString(line).replaceAll('{root}', ''))}\n`).join('');
+  const text = lines.map((line) => `${visibleLine(withRoot(cardTextAsString(line), ''))}\n`).join('');
   return { name: FILE_NAME, type: 'text/plain', text };
 }

@@ -2,10 +2,9 @@ import { createHash } from 'node:crypto';
 import { adviceOf } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { Card } from '../../core/chat/card.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
+import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
 import type { PagerCall } from './calls-due.ts';
 import type { PagerMessage } from './services/format.ts';
 

@@ -6,10 +6,9 @@ import {
   lengthOfLines,
 } from '../../core/chat/card-limits.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
-import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
-import { withRoot } from '../../messages/command-prefix.ts';
 
 /** People must be able to read all that they approve. A plan that a chat would cut comes as a file beside its card. */
 
