@@ -283,9 +283,10 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   test('a task whose node stays away is in doubt after two minutes', async () => {
     const { upid } = await done(create.call);
     await world.sim.unplug('ovh1');
+    const before = world.clock.waited;
     expect(await failureOf(cluster.writer.followTask(upid))).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
-    expect(world.clock.waited).toBeGreaterThanOrEqual(115_000);
-    expect(world.clock.waited).toBeLessThan(130_000);
+    expect(world.clock.waited - before).toBeGreaterThanOrEqual(115_000);
+    expect(world.clock.waited - before).toBeLessThan(130_000);
   });
 
   test('a task of another token is not ours to follow', async () => {
