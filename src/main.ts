@@ -16,7 +16,7 @@ async function main(argv: readonly string[]): Promise<void> {
   // The service itself is told its config, and loads nothing to find it.
   const mayMeanService = verb.options.config && !options.demo && process.env['BASCULE_SERVICE'] === undefined;
   if (mayMeanService && existsSync(servicePlaces().unit)) {
-    const { chooseConfig } = await import('./cli/systemd/prefer-service-config.ts');
+    const { chooseConfig } = await import('./cli/systemd/prefer-installed-config.ts');
     config = chooseConfig({ verb: name, config, isNamed: isConfigNamed });
   }
   if (verb.options.config) {

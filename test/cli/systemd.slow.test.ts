@@ -32,7 +32,7 @@ import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { shareNewFiles } from '../../src/cli/systemd/account.ts';
 import { assertRootFor, installService } from '../../src/cli/systemd/install.ts';
 import { serviceWithConfig } from '../../src/cli/systemd/installed.ts';
-import { chooseConfig } from '../../src/cli/systemd/prefer-service-config.ts';
+import { chooseConfig } from '../../src/cli/systemd/prefer-installed-config.ts';
 import { restartService } from '../../src/cli/systemd/restart.ts';
 import { planRetirement } from '../../src/cli/systemd/retire-originals.ts';
 import { unitText } from '../../src/cli/systemd/unit-text.ts';
