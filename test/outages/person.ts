@@ -3,6 +3,7 @@ import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { Dice } from '../luck/dice.ts';
 import { claimsOn, type Message, partsOn, textOf } from './channel.ts';
+import { outagesOf } from './claim-checks.ts';
 import { type Button, Keyboard, type Outcome } from './keyboard.ts';
 import { GUESTS } from './scenario.ts';
 import { timeOfDay } from './story-world.ts';
@@ -186,6 +187,9 @@ export class Person {
     const copy = truth.copies.findLast(
       ({ vmid, node }) => options['vmid'] === `${vmid}` && options['from'] === `${node}:live`,
     );
+    // A node that returns before its fencing may replicate once more, unseen. The cards say only that it may have more.
+    const outage = outagesOf(Number(options['vmid']), truth).findLast(({ from }) => options['from'] === `${from}:live`);
+    if (!copy && outage?.resumed?.lostSeconds === 0 && outage.resumed.on !== outage.from) return;
     if (copy && truth.hasGotBack(copy)) this.filesGotBack++;
     else this.#complains(`the file from "${label}" has no lost changes`);
   }

@@ -7,6 +7,8 @@ import { playOutage } from './story.ts';
 const SAMPLE = [1, 2, 3, 77, 82, 95, 174];
 /** In this one a job is disabled while its run waits for the absent node. */
 const RUN_UNDER_WAY = 225_402_115;
+/** In this one the node returns and replicates just before it is fenced, so the failover loses nothing. */
+const NOTHING_LOST = 282_740_570;
 
 // biome-ignore format: this is a table
 const SORTS_OF_CLAIM = [
@@ -21,7 +23,7 @@ const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
 if (askedFor === undefined) {
   test('the cards are true in a sample of outages that tests every sort of claim', async () => {
     const met = new Set<string>();
-    for (const scenario of [...SAMPLE, RUN_UNDER_WAY].map(scenarioOf)) {
+    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST].map(scenarioOf)) {
       const { violations, confirmed } = await playOutage(scenario);
       expect.soft(violations, describeScenario(scenario)).toEqual([]);
       for (const sort of confirmed) met.add(sort);
