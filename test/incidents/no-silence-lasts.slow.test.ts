@@ -109,3 +109,8 @@ test.each(Object.keys(FAMILIES) as Family[])(
     );
   },
 );
+
+test('a storm that is first posted as a group names its problems in the table', async () => {
+  const flap: Step = { fail: ['c'], downFor: 12, act: 'wait', stay: [], upFor: 4 };
+  await play('storm', [flap, flap, flap, { ...flap, stay: ['c'], upFor: 2 }, { ...flap, fail: ['a'], stay: ['c'] }]);
+});

@@ -26,6 +26,10 @@ interface Settings {
   readonly storage?: (cluster: string) => RemoteStorage['settings'];
 }
 
+/** The card of a group says only in its table what is wrong with each member. */
+const textWithTable = (card: Card): string =>
+  [textOf(card), ...(card.table?.rows ?? []).map((row) => row.join('  '))].join('\n');
+
 export async function openClusters(settings: Settings = {}) {
   const { alerts = () => [{ slack: ALL }], pagers: wanted = { phone: {} } } = settings;
   const { storage = () => ({ server: 'pbs.example', datastore: 'main' }) } = settings;
@@ -60,7 +64,7 @@ export async function openClusters(settings: Settings = {}) {
   const outbox = {
     async show(key: string, place: ChatPlace, card: Card) {
       if (key.startsWith('incident/') && !messages.has(key) && !place.thread)
-        notified.push({ by: 'chat', text: textOf(card) });
+        notified.push({ by: 'chat', text: textWithTable(card) });
       if (key.startsWith('incident/')) messages.set(key, { place, card });
       await store.queueMessage({ key, place, card, at: now });
       const { posted = { ...place, message: key }, version } = (await store.message(key))!;
