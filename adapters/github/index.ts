@@ -12,15 +12,7 @@ import {
   failNoUsableKey,
 } from './failures.ts';
 import { GithubHttp, isGithubUnavailable } from './http.ts';
-import {
-  applyKeyRules,
-  type CheckedKeys,
-  type KeyRules,
-  type ParsedKeyList,
-  parseKeyList,
-  type RefusedSshKey,
-  type SshKey,
-} from './keys.ts';
+import { applyKeyRules, type ParsedKeyList, parseKeyList, type RefusedSshKey, type SshKey } from './keys.ts';
 import { verifySshSignature } from './signature.ts';
 import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
 import { GithubWebPages } from './web-pages.ts';
@@ -35,7 +27,7 @@ export interface GithubLogEntry {
   readonly [fact: string]: unknown;
 }
 
-export interface GithubOptions extends KeyRules {
+export interface GithubOptions {
   /** The default is https://api.github.com. GitHub Enterprise has https://host/api/v3. */
   readonly apiUrl?: string;
   /** Where the page LOGIN.keys is read; by default the web address that belongs to `apiUrl`. */
@@ -186,7 +178,7 @@ class KeyLookup {
     const { lines, broken } = offer;
     const entry = { from: this.#apiUrl, login, id, at, lines, broken, accountEtag, keysEtag };
     await remember.write(login.toLowerCase(), entry);
-    return { login, id, ...this.#applyRules(offer), at, fresh: true, via };
+    return { login, id, ...applyKeyRules(offer), at, fresh: true, via };
   }
 
   #useStored(login: string, cached: CachedLogin | undefined, why: string): GithubUserSshKeys {
@@ -197,7 +189,7 @@ class KeyLookup {
     return {
       login: cached.login,
       id: cached.id,
-      ...this.#applyRules(cached),
+      ...applyKeyRules(cached),
       at: cached.at,
       fresh: false,
       stale,
@@ -219,10 +211,6 @@ class KeyLookup {
       is: id,
     });
     failLoginChangedHands(login, cached.id, id, await this.#api.loginOf(cached.id));
-  }
-
-  #applyRules(offer: ParsedKeyList): CheckedKeys {
-    return applyKeyRules(offer, { weakRsa: this.#options.weakRsa });
   }
 }
 

@@ -5,8 +5,6 @@ import { ACCEPTED_KEY_TYPES, MalformedSshData, parseKeyBlob } from './ssh-key-bl
 
 export interface SshKey extends GithubKey {
   readonly base64: string;
-  /** It marks RSA of 2048 to 3071 bits, which is refused unless `weakRsa` allows it. */
-  readonly weak?: true;
 }
 
 /** A listed key that is never used. It is safe to print: of a malformed key it holds only the first word, escaped. */
@@ -14,11 +12,6 @@ export interface RefusedSshKey {
   readonly why: string;
   readonly type: string;
   readonly fingerprint?: string;
-}
-
-export interface KeyRules {
-  /** What becomes of RSA keys of 2048 to 3071 bits; shorter ones are always refused. */
-  readonly weakRsa?: 'refuse' | 'allow';
 }
 
 /** A parsed list of keys: the valid ones as `type base64` lines, weak ones included, and the malformed ones. */
@@ -76,7 +69,7 @@ export function parseKeyList(texts: readonly string[]): ParsedKeyList {
 }
 
 /** Sorts the keys into those that may be used and those that are refused. */
-export function applyKeyRules(offer: ParsedKeyList, rules: KeyRules = {}): CheckedKeys {
+export function applyKeyRules(offer: ParsedKeyList): CheckedKeys {
   const keys: SshKey[] = [];
   const refused: RefusedSshKey[] = [];
   for (const line of offer.lines) {
@@ -85,9 +78,8 @@ export function applyKeyRules(offer: ParsedKeyList, rules: KeyRules = {}): Check
       refused.push(key);
       continue;
     }
-    const why = whyWeak(key, rules);
+    const why = whyWeak(key);
     if (why !== undefined) refused.push({ why, type: key.type, fingerprint: key.fingerprint });
-    else if (isShortRsa(key)) keys.push({ ...key, weak: true });
     else keys.push(key);
   }
   return { keys, refused: [...refused, ...offer.broken] };
@@ -110,11 +102,10 @@ function whyTypeIsRefused(type: string): string {
 
 const isShortRsa = (key: SshKey): boolean => key.type === 'ssh-rsa' && (key.bits ?? 0) < RSA_STRONG_BITS;
 
-function whyWeak(key: SshKey, rules: KeyRules): string | undefined {
+function whyWeak(key: SshKey): string | undefined {
   if (!isShortRsa(key)) return undefined;
   if ((key.bits ?? 0) < RSA_MIN_BITS)
     return `RSA of ${key.bits ?? 'too few'} bits can be broken; ${RSA_STRONG_BITS} or ssh-ed25519 is needed`;
-  if (rules.weakRsa === 'allow') return undefined;
   return `RSA of ${key.bits ?? 'too few'} bits is weak; ${RSA_STRONG_BITS} or ssh-ed25519 is needed`;
 }
 

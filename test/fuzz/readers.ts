@@ -321,7 +321,7 @@ export const readers: Readonly<Record<string, Reader>> = {
       text,
     ),
     ([keys, more]) => {
-      applyKeyRules(parseKeyList(keys), { weakRsa: 'allow' });
+      applyKeyRules(parseKeyList(keys));
       verifySshSignature(more, `-----BEGIN SSH SIGNATURE-----\n${keys.join('\n')}\n-----END SSH SIGNATURE-----`);
       cachedLoginSchema.safeParse({ login: more, lines: keys, broken: [] });
     },

@@ -164,21 +164,17 @@ describe('reading one key', () => {
 });
 
 describe('judging an offer', () => {
-  test('RSA below 2048 bits is always refused, below 3072 unless the site allows it', () => {
+  test('RSA below 2048 bits is refused as breakable, and below 3072 as weak', () => {
     const offer = parseKeyList([rsa(1024), rsa(2047), rsa(2048), rsa(3071), rsa(3072)]);
     expect(applyKeyRules(offer).keys.map((key) => key.bits)).toEqual([3072]);
     expect(applyKeyRules(offer).refused.map((key) => key.fingerprint)).toEqual(
       [1024, 2047, 2048, 3071].map((bits) => fingerprint(rsa(bits))),
     );
-    const allowing = applyKeyRules(offer, { weakRsa: 'allow' });
-    expect(allowing.keys.map((key) => [key.bits, key.weak])).toEqual([
-      [2048, true],
-      [3071, true],
-      [3072, undefined],
-    ]);
-    expect(allowing.refused.map((key) => key.why)).toEqual([
+    expect(applyKeyRules(offer).refused.map((key) => key.why)).toEqual([
       expect.stringContaining('1024 bits can be broken'),
       expect.stringContaining('2047 bits can be broken'),
+      expect.stringContaining('2048 bits is weak'),
+      expect.stringContaining('3071 bits is weak'),
     ]);
   });
 

@@ -87,12 +87,11 @@ describe('while GitHub works', () => {
     ]);
   });
 
-  test('a site that allows weak RSA gets such keys marked, from what is stored as well', async () => {
+  test('weak RSA is refused, from what is stored as well', async () => {
     there.person('alice', rsa(2048));
     expect((await failureOf(open().keys('alice'))).why).toMatch(/one key was refused.*2048 bits is weak/);
     there.down.add('api').add('web');
-    const found = await open({ weakRsa: 'allow' }).keys('alice');
-    expect(found).toMatchObject({ fresh: false, keys: [{ bits: 2048, weak: true }] });
+    expect((await failureOf(open().keys('alice'))).why).toMatch(/2048 bits is weak/);
   });
 });
 
