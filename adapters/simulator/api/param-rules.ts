@@ -11,8 +11,6 @@ export interface ParamRule {
   /** A property string such as `net0`: its keys, and which key a bare value stands for. */
   keys?: Record<string, ParamRule>;
   defaultKey?: string;
-  /** Keys that are another key's value: `virtio=AA:BB:…` is `model=virtio,macaddr=AA:BB:…`. */
-  keyAliases?: { key: string; value: string; names: readonly string[] };
   pattern?: RegExp;
   min?: number;
   max?: number;
@@ -79,11 +77,6 @@ export function parseProperties(rule: ParamRule, value: string): Record<string, 
     const key = equalsAt < 0 ? rule.defaultKey : part.slice(0, equalsAt);
     const content = part.slice(equalsAt + 1);
     if (key === undefined) return 'value without key, but schema does not define a default key\n';
-    if (rule.keyAliases?.names.includes(key)) {
-      parsed[rule.keyAliases.key] = key;
-      parsed[rule.keyAliases.value] = content;
-      continue;
-    }
     if (key in parsed) return `duplicate key in comma-separated list property: ${key}\n`;
     parsed[key] = content;
   }
