@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { Actor, ChatListener, ChatPlace, MenuEntry, PostedMessage, Reply } from '../../src/core/chat/chat.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -121,10 +122,7 @@ function createRepeatFilter(limit = 10_000): (id: string) => boolean {
   return (id) => {
     if (seen.has(id)) return false;
     seen.add(id);
-    for (const oldest of seen) {
-      if (seen.size <= limit) break;
-      seen.delete(oldest);
-    }
+    forgetOldest(seen, limit);
     return true;
   };
 }

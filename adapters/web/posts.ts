@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
 import type { Actor, ChatListener } from '../../src/core/chat/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { PageContext } from './context.ts';
@@ -106,10 +107,7 @@ function createFlipHandler(
   return ({ id, switch: name, on }) => {
     const answer = flips.get(id) ?? flipOnce(panel, name, on, log);
     flips.set(id, answer);
-    for (const oldest of flips.keys()) {
-      if (flips.size <= 1_000) break;
-      flips.delete(oldest);
-    }
+    forgetOldest(flips, 1_000);
     return answer;
   };
 }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { forgetOldest } from '../core/basics/forget-oldest.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store/store.ts';
 import { capitalize } from '../core/text/format.ts';
@@ -36,10 +37,7 @@ export class SeenNames {
     if (shown === '' || this.#names.get(id) === shown) return;
     this.#names.delete(id);
     this.#names.set(id, shown);
-    for (const oldest of this.#names.keys()) {
-      if (this.#names.size <= MAX_NAMES) break;
-      this.#names.delete(oldest);
-    }
+    forgetOldest(this.#names, MAX_NAMES);
     this.#save();
   }
 
