@@ -1,3 +1,4 @@
+import { isRecord } from '../core/basics/json.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Platform } from '../core/chat/chat.ts';
 import type { FindPerson } from '../core/commands/command.ts';
@@ -47,9 +48,6 @@ export function recordsWithCurrentIds(
     },
   };
 }
-
-const isRecord = (value: Json | undefined): value is { readonly [key: string]: Json } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const personIn = (value: Json): Json | undefined => (isRecord(value) ? value['person'] : undefined);
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isRecord } from '../core/basics/json.ts';
 import { RULES_WITHOUT_VALUE } from '../core/site/house-rules.ts';
 
 /** The settings of `house.rules`, and which rules a config has chosen without naming them there. */
@@ -26,14 +27,11 @@ export const houseRulesSchema = z
 /** A config that gives one of these settings of `house.ct` has said how its guests should be. */
 const RULES_WITH_VALUE = ['swap', 'address'] as const;
 
-const isBlock = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Switches on the rules that `house:`, as it is written, implies. What is no block is left to the schema to refuse. */
 export function withImpliedHouseRules(house: unknown): unknown {
-  if (!isBlock(house)) return house;
+  if (!isRecord(house)) return house;
   const { ct = {}, rules = {} } = house;
-  if (!isBlock(ct) || !isBlock(rules)) return house;
+  if (!isRecord(ct) || !isRecord(rules)) return house;
   // Up to 0.2.0 all rules were on, and people listed those that they did not want. Such a list has chosen the others.
   const { snapshots: _addedLater, ...earlierRules } = rules;
   const named = Object.values(earlierRules);

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isRecord } from '../../../src/core/basics/json.ts';
 import { writesOldNotes } from '../../../src/core/operations/guest/config.ts';
 import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core/plans/plan.ts';
 import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
@@ -42,10 +43,6 @@ function argumentLines(values: { readonly [name: string]: Json }, indent: string
 function itemLines(item: Json, indent: string): readonly string[] {
   if (!isRecord(item)) return [`${indent}- ${inline(item)}`];
   return [`${indent}-`, ...argumentLines(item, `${indent}  `)];
-}
-
-function isRecord(value: Json): value is { readonly [name: string]: Json } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function inline(value: Json): string {

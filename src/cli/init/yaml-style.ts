@@ -1,12 +1,10 @@
 import { stringify } from 'yaml';
+import { isRecord } from '../../core/basics/json.ts';
 
 /** This file writes new settings as a person would: what is small on one line, and else a line for each entry. */
 
 const STYLE = { lineWidth: 0, singleQuote: true, blockQuote: false } as const;
 const MAX_FLOW_LENGTH = 80;
-
-export const isYamlMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const entriesOf = (map: Record<string, unknown>) => Object.entries(map).filter(([, inner]) => inner !== undefined);
 
@@ -19,7 +17,7 @@ export const scalarText = (value: unknown): string =>
 /** Writes a value as it stands between braces, where `${env:NAME}` needs quotes. */
 export function flowText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flowText).join(', ')}]`;
-  if (isYamlMap(value)) {
+  if (isRecord(value)) {
     const entries = entriesOf(value).map(([key, inner]) => `${flowText(key)}: ${flowText(inner)}`);
     return entries.length === 0 ? '{}' : `{ ${entries.join(', ')} }`;
   }
@@ -32,7 +30,7 @@ export function flowText(value: unknown): string {
 /** Returns undefined for what needs lines of its own. A map of maps, such as `people:`, always does. */
 function oneLineText(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return scalarText(value);
-  if (isYamlMap(value) && Object.values(value).some(isYamlMap)) return undefined;
+  if (isRecord(value) && Object.values(value).some(isRecord)) return undefined;
   const text = flowText(value);
   return text.length > MAX_FLOW_LENGTH ? undefined : text;
 }

@@ -12,8 +12,9 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { asPlainYaml } from '../../config/pasted-yaml.ts';
+import { isRecord } from '../../core/basics/json.ts';
 import { fail } from '../../core/failure.ts';
-import { blockLines, flowText, isYamlMap, scalarText } from './yaml-style.ts';
+import { blockLines, flowText, scalarText } from './yaml-style.ts';
 
 /** Changes one setting in the text of a config. All else stays byte for byte: comments, order, quotes and line ends. */
 
@@ -25,13 +26,13 @@ const parse = (text: string): Document.Parsed => parseDocument(asPlainYaml(text)
 export const settingAt = (text: string, path: readonly string[]): unknown => valueAt(parse(text).toJS(), path);
 
 const valueAt = (value: unknown, path: readonly string[]): unknown =>
-  path.reduce((inner, key) => (isYamlMap(inner) ? inner[key] : undefined), value);
+  path.reduce((inner, key) => (isRecord(inner) ? inner[key] : undefined), value);
 
 /** A map is joined with the one that is there, and a list that begins with the present one only grows. */
 export function withSetting(text: string, path: readonly string[], value: unknown): string {
   const before = settingAt(text, path);
   if (isDeepStrictEqual(before, value)) return text;
-  if (isYamlMap(before) && isYamlMap(value))
+  if (isRecord(before) && isRecord(value))
     return Object.entries(value).reduce((all, [key, inner]) => withSetting(all, [...path, key], inner), text);
   const changed = value === undefined ? removeSetting(text, path) : editText(text, path, value);
   // The edit counts only if the rest of the YAML means the same as before, and the setting is what was wanted.
@@ -52,7 +53,7 @@ export function withSetting(text: string, path: readonly string[], value: unknow
 
 function withValue(inner: unknown, [key, ...more]: readonly string[], value: unknown): unknown {
   if (key === undefined) return value;
-  const siblings = isYamlMap(inner) ? inner : {};
+  const siblings = isRecord(inner) ? inner : {};
   if (value === undefined && more.length === 0)
     return Object.fromEntries(Object.entries(siblings).filter(([name]) => name !== key));
   return { ...siblings, [key]: withValue(valueAt(inner, [key]), more, value) };
