@@ -15,8 +15,8 @@ import {
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { formatCommandLine } from '../../src/core/text/format-command-line.ts';
 import { quoted } from '../../src/core/text/parts.ts';
-import { quoteWord } from '../../src/core/text/quote-word.ts';
 
 const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   ...REQUEST_STATE_LABELS,
@@ -59,7 +59,7 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
   if (reason !== '') facts.push({ label: 'Reason', value: [quoted(asOneLine(reason))] });
   facts.push(
     { label: 'Risk', value: [request.risk, ...request.plan.risks.map((danger) => danger.code)].join(', ') },
-    { label: 'Typed', value: [quoted(commandLineOf(request))] },
+    { label: 'Typed', value: [quoted(formatCommandLine(request.command, request.options))] },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);
   if (request.state === 'waiting' && secondsLeft > 0)
@@ -70,10 +70,6 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
 
 /** A card's cells and facts are of one line each. */
 export const asOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
-
-function commandLineOf({ command, options }: RequestRecord): string {
-  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoteWord(value)}`)].join(' ');
-}
 
 const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
   pending: 'not started',

@@ -1,9 +1,9 @@
-import { formatCommandLine } from '../commands/format-command-line.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { GuestDetail } from '../core/cluster/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { throughLogin } from '../core/plans/leftover-lines.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
+import { formatCommandLine } from '../core/text/format-command-line.ts';
 import type { SelftestParts } from './parts.ts';
 import type { CommandOrder, SelftestLeftover, SelftestProgress } from './progress.ts';
 import { SelftestResources } from './resources.ts';

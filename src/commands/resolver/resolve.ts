@@ -2,7 +2,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import { countTypos } from '../../core/text/closest-match.ts';
-import { formatCommandLine } from '../format-command-line.ts';
+import { formatCommandLine } from '../../core/text/format-command-line.ts';
 import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
 import { isTimeWord, NO_SET_TIME } from '../time-words.ts';

@@ -1,4 +1,4 @@
-import { quoteWord } from '../core/text/quote-word.ts';
+import { quoteWord } from './quote-word.ts';
 
 export function formatCommandLine(name: string, options: Readonly<Record<string, string>>): string {
   return [name, ...Object.entries(options).map(([key, value]) => `${key}:${quoteWord(value)}`)].join(' ');
