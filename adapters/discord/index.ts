@@ -29,7 +29,6 @@ import { createMessageUpdater } from './updates.ts';
 
 export { discordCommands } from './commands.ts';
 export { inviteUrl } from './invitation.ts';
-export type { DiscordEvent } from './log.ts';
 export { describeCommandChanges, type RegisterOptions, registerCommands } from './register.ts';
 
 export interface DiscordOptions extends MenuLength {

@@ -1,8 +1,4 @@
-/** A line for the log. It never holds tokens, URLs or what people wrote. */
-export interface DiscordEvent {
-  readonly level: 'info' | 'warn' | 'error';
-  readonly says: string;
-  readonly [fact: string]: unknown;
-}
+import type { AdapterEvent } from '../../src/core/log.ts';
 
-export type DiscordLog = (event: DiscordEvent) => void;
+/** A line of this log never holds tokens, URLs or what people wrote. */
+export type DiscordLog = (event: AdapterEvent) => void;

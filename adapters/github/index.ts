@@ -1,5 +1,6 @@
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { AdapterEvent } from '../../src/core/log.ts';
 import { type GithubAccount, GithubApi, isGithubNotFound } from './api.ts';
 import { type CachedLogin, type LoginCache, readCachedLogin } from './cache.ts';
 import {
@@ -20,13 +21,6 @@ import { GithubWebPages } from './web-pages.ts';
 export type { CachedLogin } from './cache.ts';
 export { parseSshKey, type RefusedSshKey, type SshKey } from './keys.ts';
 
-/** An event for the log. It never holds the token. */
-export interface GithubLogEntry {
-  readonly level: 'info' | 'warn' | 'error';
-  readonly says: string;
-  readonly [fact: string]: unknown;
-}
-
 export interface GithubOptions {
   /** The default is https://api.github.com. GitHub Enterprise has https://host/api/v3. */
   readonly apiUrl?: string;
@@ -38,7 +32,8 @@ export interface GithubOptions {
   readonly ca?: string;
   readonly clock: Clock;
   readonly remember: LoginCache;
-  readonly log: (event: GithubLogEntry) => void;
+  /** An event never holds the token. */
+  readonly log: (event: AdapterEvent) => void;
 }
 
 /** A login's keys, with where and when they were confirmed. */

@@ -6,6 +6,7 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { isPmxcfsDown } from './error-kinds.ts';
+import type { ApiResponse } from './http.ts';
 import {
   type FailedPermissionCheck,
   grantPrivilegeLine,
@@ -29,13 +30,6 @@ export interface ApiAttempt {
   readonly params?: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** Proxmox answered, but not with a success. */
-export interface ProxmoxRefusal {
-  readonly status: number;
-  readonly reason: string;
-  readonly body: unknown;
-}
-
 const isWrite = (attempt: ApiAttempt) => attempt.method !== 'GET';
 
 /** This words the title of the card. `sent` is `unknown` where a write may have taken effect. */
@@ -53,7 +47,7 @@ const kindWithoutAnswer = (attempt: ApiAttempt, sent: SentState): FailureKind =>
   isWrite(attempt) && sent === 'unknown' ? 'in-doubt' : 'unavailable';
 
 /** The message is the first line of the body's message, or the reason phrase (before PVE 8.4 there is no body). */
-export function refusalMessage({ reason, body }: ProxmoxRefusal): string {
+export function refusalMessage({ reason, body }: ApiResponse): string {
   const inBody = (body as { message?: unknown } | null | undefined)?.message;
   const text = typeof inBody === 'string' && inBody.trim() !== '' ? inBody : reason;
   const [firstLine = ''] = text.trim().split('\n', 1);
@@ -139,13 +133,13 @@ function classifyMessage(message: string): { readonly kind: FailureKind; readonl
 }
 
 /** This turns an answer that is not a success into one of our failures. */
-export function failureFromRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
+export function failureFromRefusal(attempt: ApiAttempt, answer: ApiResponse): Failure {
   const refusal = classifyRefusal(attempt, answer);
   const isNeedless = isWrite(attempt) && (refusal.kind === 'not-found' || ALREADY_SO.test(refusal.why));
   return isNeedless ? { ...refusal, needless: true } : refusal;
 }
 
-function classifyRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
+function classifyRefusal(attempt: ApiAttempt, answer: ApiResponse): Failure {
   const message = maskAnswer(refusalMessage(answer), attempt) || `HTTP ${answer.status}`;
   const given = readParameterErrors(answer.body);
   const parameters =

@@ -20,7 +20,6 @@ import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
 import { createUserNameLookup, isDeactivated } from './user-names.ts';
 
-export type { SlackEvent } from './log.ts';
 export { slackManifest } from './manifest.ts';
 
 export interface SlackOptions {

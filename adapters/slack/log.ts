@@ -1,13 +1,8 @@
 import type { Logger } from '@slack/bolt';
+import type { AdapterEvent } from '../../src/core/log.ts';
 
-/** A line for the log. It never holds tokens, signatures or response addresses. */
-export interface SlackEvent {
-  readonly level: 'info' | 'warn' | 'error';
-  readonly says: string;
-  readonly [fact: string]: unknown;
-}
-
-export type SlackLog = (event: SlackEvent) => void;
+/** A line of this log never holds tokens, signatures or response addresses. */
+export type SlackLog = (event: AdapterEvent) => void;
 
 /** This matches tokens, and the addresses that let anyone who has them write or listen in our name. */
 const SECRETS = /\bx(?:ox[a-z]|app)-[\w-]+|\b(?:https|wss?):\/\/\S+/g;

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { examineDiscord } from '../../adapters/discord/doctor.ts';
-import { createDiscord, type DiscordEvent } from '../../adapters/discord/index.ts';
+import { createDiscord } from '../../adapters/discord/index.ts';
+import type { AdapterEvent } from '../../src/core/log.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { menu, scriptedDesk } from './scripted-receiver.ts';
 
@@ -82,7 +83,7 @@ test('a role of the bot gives back what everybody lacks, and an administrator la
 });
 
 test('the log says at the start which channels of the config take no messages', async () => {
-  const events: DiscordEvent[] = [];
+  const events: AdapterEvent[] = [];
   const { apiUrl, guildId, token: botToken } = discord;
   const forum = channel('cases', 15);
   const channels = [discord.channel('ops'), forum];

@@ -2,7 +2,8 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { createDiscord, type DiscordEvent } from '../../adapters/discord/index.ts';
+import { createDiscord } from '../../adapters/discord/index.ts';
+import type { AdapterEvent } from '../../src/core/log.ts';
 import { closedPort } from '../support/fakes/closed-port.ts';
 import { failureOf } from '../support/fakes/failures.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
@@ -21,7 +22,7 @@ async function server() {
 }
 
 function bot(options: { botToken: string; guildId: string; apiUrl: string }) {
-  const events: DiscordEvent[] = [];
+  const events: AdapterEvent[] = [];
   const chat = createDiscord({ ...options, log: (event) => events.push(event) });
   cleanups.push(() => chat.stop());
   return { chat, events };

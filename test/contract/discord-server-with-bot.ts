@@ -1,5 +1,6 @@
-import { createDiscord, type DiscordEvent, discordCommands } from '../../adapters/discord/index.ts';
+import { createDiscord, discordCommands } from '../../adapters/discord/index.ts';
 import type { Chat, ChatPlace, MenuEntry } from '../../src/core/chat/chat.ts';
+import type { AdapterEvent } from '../../src/core/log.ts';
 import { tinyPng } from '../support/fakes/sample-cards.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { type ScriptedDesk, menu as samples, scriptedDesk } from './scripted-receiver.ts';
@@ -9,7 +10,7 @@ export interface Room {
   readonly chat: Chat;
   readonly desk: ScriptedDesk;
   readonly place: ChatPlace;
-  readonly events: DiscordEvent[];
+  readonly events: AdapterEvent[];
   /** A second bot with the same token, as after a restart; not started. */
   again(): Chat;
   close(): Promise<void>;
@@ -20,7 +21,7 @@ export async function openRoom(): Promise<Room> {
   const discord = await startDiscord();
   registered(discord, samples);
   const desk = scriptedDesk();
-  const events: DiscordEvent[] = [];
+  const events: AdapterEvent[] = [];
   const made: Chat[] = [];
   const again = () => {
     const { token: botToken, guildId, apiUrl } = discord;

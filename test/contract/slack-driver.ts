@@ -1,5 +1,6 @@
-import { createSlack, type SlackChat, type SlackEvent } from '../../adapters/slack/index.ts';
+import { createSlack, type SlackChat } from '../../adapters/slack/index.ts';
 import type { ChatPlace } from '../../src/core/chat/chat.ts';
+import type { AdapterEvent } from '../../src/core/log.ts';
 import { tinyPng } from '../support/fakes/sample-cards.ts';
 import { type Exchange, type FakeSlack, type SlackMessage, startSlack } from '../support/platforms/slack.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
@@ -9,7 +10,7 @@ export interface SlackDriver extends ChatDriver {
   readonly slack: FakeSlack;
   readonly ids: typeof IDS;
   /** What the adapter logged. */
-  readonly log: SlackEvent[];
+  readonly log: AdapterEvent[];
   /** Lets time pass for the adapter. */
   later(ms: number): void;
 }
@@ -28,7 +29,7 @@ export async function slackDriver(mode: 'socket' | 'http', editEveryMs = 50): Pr
   const people = { alice: slack.user(IDS.alice, { name: 'alice' }), bob: slack.user(IDS.bob, { name: 'bob' }) };
   const place: ChatPlace = { platform: 'slack', channel: 'C000OPS' };
   const elsewhere: ChatPlace = { platform: 'slack', channel: 'C000DEV' };
-  const log: SlackEvent[] = [];
+  const log: AdapterEvent[] = [];
   const way =
     mode === 'socket'
       ? { appToken: slack.appToken }

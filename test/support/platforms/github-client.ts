@@ -1,12 +1,7 @@
-import {
-  type CachedLogin,
-  type GithubClient,
-  type GithubLogEntry,
-  type GithubOptions,
-  openGithub,
-} from '../../../adapters/github/index.ts';
+import { type CachedLogin, type GithubClient, type GithubOptions, openGithub } from '../../../adapters/github/index.ts';
 import type { Clock } from '../../../src/core/clock.ts';
 import { Failed, type Failure } from '../../../src/core/failure.ts';
+import type { AdapterEvent } from '../../../src/core/log.ts';
 import { type GithubPlatform, githubPlatform } from './github.ts';
 
 export const START = Date.UTC(2026, 2, 14, 9, 26);
@@ -51,7 +46,7 @@ export interface GithubDesk {
   readonly there: GithubPlatform;
   readonly clock: HandClock;
   readonly stored: Map<string, CachedLogin>;
-  readonly logged: GithubLogEntry[];
+  readonly logged: AdapterEvent[];
   /** A new adapter over the same store, as after a restart. */
   open(more?: Partial<GithubOptions>): GithubClient;
   /** Paths asked so far, as on api.github.com. */
@@ -63,7 +58,7 @@ export async function githubDesk(): Promise<GithubDesk> {
   const clock = handClock();
   const there = await githubPlatform(clock.now);
   const stored = new Map<string, CachedLogin>();
-  const logged: GithubLogEntry[] = [];
+  const logged: AdapterEvent[] = [];
   const opened: GithubClient[] = [];
   return {
     there,
