@@ -33,6 +33,8 @@ export function capitalizeUnlessName(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+export const linesOfNote = (note: string): string[] => note.split('\n').map(capitalizeUnlessName);
+
 /** Turns the refusal of a policy into a failure. `next` says whom to ask, and `doubt` that some roles are unknown. */
 export function notAllowedFailure(
   what: string,

@@ -14,7 +14,7 @@ import {
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { capitalizeUnlessName } from '../refusal-cards.ts';
+import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
 import { quotedReasonLines } from './denial-notice.ts';
@@ -82,7 +82,7 @@ function approvedCard(request: RequestRecord, scene: RequestCardContext): Card {
   return {
     ...card,
     title: `Approved, not started yet: ${titleInSentence(request.plan)}`,
-    lines: [...request.note.split('\n').map(capitalizeUnlessName), ...(card.lines ?? [])],
+    lines: [...linesOfNote(request.note), ...(card.lines ?? [])],
     actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: CANCEL_REQUEST }],
     footer: requestFooter(request, scene),
   };
@@ -95,7 +95,7 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
   const isUndoing = request.state === 'undoing';
 
   const lines: string[] = [];
-  if (isUndoing) lines.push(...request.note.split('\n').map(capitalizeUnlessName));
+  if (isUndoing) lines.push(...linesOfNote(request.note));
   const runsScript = isScriptUnderWay(request, scene.steps);
   if (scene.stopNeedsSecondPerson) lines.push(STOP_NEEDS_SECOND_PERSON);
   // A script's output comes only at its end, so a line before that says why the node has not stopped it.
@@ -220,8 +220,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   if (state === 'superseded') result = 'Outdated, see the newer card';
 
   const lines = [...quotedReasonLines(denial?.reason)];
-  if (note && !denial && endedBy === undefined && state !== 'superseded')
-    lines.push(...note.split('\n').map(capitalizeUnlessName));
+  if (note && !denial && endedBy === undefined && state !== 'superseded') lines.push(...linesOfNote(note));
   lines.push(...(isUnknown ? request.left : ['Nothing was changed.']));
   const guests = memberGuests(plan);
   const line = guests

@@ -10,7 +10,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { listAtMost } from '../../core/text/format.ts';
-import { capitalizeUnlessName } from '../refusal-cards.ts';
+import { capitalizeUnlessName, linesOfNote } from '../refusal-cards.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 
@@ -149,7 +149,7 @@ export function unknownResultCard(request: RequestRecord, scene: RequestCardCont
   const { locks, target } = request.plan;
   const label = target.vmid === undefined ? target.name : `${target.vmid} ${target.name}`;
   const lines = [
-    ...request.note.split('\n').map(capitalizeUnlessName),
+    ...linesOfNote(request.note),
     ...stillThere.flatMap((line) => line.split('\n')),
     ...stepWarningLines(request, scene.steps),
     cardText`Next: check ${label} in Proxmox, then close this: ${asCode(`${scene.root}run cancel id:${request.id}`)}`,

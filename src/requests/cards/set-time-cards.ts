@@ -6,7 +6,7 @@ import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { capitalizeUnlessName } from '../refusal-cards.ts';
+import { linesOfNote } from '../refusal-cards.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
 export function awaitingSetTimeCard(request: RequestRecord, at: SetTime, scene: RequestCardContext): Card {
@@ -28,7 +28,7 @@ export function missedSetTimeCard(request: RequestRecord, at: SetTime, scene: Re
     title: `${isUnknown ? 'Closed, result unknown' : 'NOT run'}: ${titleInSentence(request.plan)}`,
     tone: 'warning',
     lines: [
-      ...request.note.split('\n').map(capitalizeUnlessName),
+      ...linesOfNote(request.note),
       `It was set for ${formatSetTime(at)}, and will not start by itself.`,
       ...(isUnknown ? request.left : ['Nothing was changed.']),
     ],
