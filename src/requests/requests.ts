@@ -1,13 +1,13 @@
 import type { People } from '../access/people.ts';
 import type { VerifiedCode } from '../access/second-factor.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
-import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
+import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { Actor, ChatPlace, Reply } from '../core/chat/chat.ts';
 import type { ChangeCommand, ControlContext } from '../core/commands/command.ts';
 import { Failed, type Failure, fail, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
-import { hasMissedSetTime } from '../core/plans/due.ts';
+import { APPROVAL_LASTS_MS, hasMissedSetTime } from '../core/plans/due.ts';
 import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
@@ -49,8 +49,6 @@ export interface IncomingVote {
   readonly code?: VerifiedCode;
 }
 
-/** An approved run starts within five minutes of the last vote or asks again: what people saw must still hold. */
-const APPROVAL_LASTS_MS = toMs(5 * MINUTE);
 const TOO_LATE = 'the request was approved too long ago and needs its approvals again';
 
 /** Takes a change from its plan to its approval: stores the request, counts its votes, cancels it or lets it expire. */

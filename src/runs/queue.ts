@@ -1,13 +1,16 @@
+import { toSeconds } from '../core/basics/time-units.ts';
 import { type ChangeKind, isGuestChange, type PlanChange } from '../core/changes/change.ts';
 import type { EffectName } from '../core/changes/change-effects.ts';
 import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import { setsNoHaState } from '../core/changes/common-changes.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
+import { APPROVAL_LASTS_MS, MAX_DELAY_MS } from '../core/plans/due.ts';
 import { isGuestLock } from '../core/plans/lock-names.ts';
 import { isNodeMaintenance } from '../core/plans/locks.ts';
 import type { RequestRecord, RequestState } from '../core/plans/request.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
+import { formatDuration } from '../core/text/format.ts';
 
 /** These functions decide which approved request may begin, and word the note of one that has to wait. */
 
@@ -15,6 +18,9 @@ import { formatSetTime } from '../core/plans/set-time.ts';
 const MAX_RUNS_PER_LANE = 8;
 /** A short run that takes longer than this, like a shutdown that hangs, leaves its place to the next. */
 const SHORT_RUN_MS = 30_000;
+
+const APPROVAL_LASTS_TEXT = formatDuration(toSeconds(APPROVAL_LASTS_MS));
+const MAX_DELAY_TEXT = formatDuration(toSeconds(MAX_DELAY_MS));
 
 /** These changes work on disks or wait for a node, which can take hours. */
 const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
@@ -147,7 +153,7 @@ export function waitingForRunNote(request: WithPlan, holder: RequestRecord): str
 
 /** Rewords the note of a waiting run once its approval has expired. */
 export const expiredWhileWaitingNote = (note: string): string =>
-  `the request was approved too long ago, and could not start within 5 min\n${note.replace(/^waits/, 'it waited')}`;
+  `the request was approved too long ago, and could not start within ${APPROVAL_LASTS_TEXT}\n${note.replace(/^waits/, 'it waited')}`;
 
 const sharedLocks = (a: WithPlan, b: WithPlan): readonly string[] =>
   a.plan.locks.filter((lock) => b.plan.locks.includes(lock));
@@ -186,7 +192,7 @@ export function describeSetRival(request: WithPlan, { command, id, plan }: Reque
   if (!plan.at) return [];
   const approved = isHidden ? HIDDEN_RIVAL : `Request ${id} (${command}) is approved for ${formatSetTime(plan.at)}`;
   if (plan.at.epochMs === request.plan.at?.epochMs)
-    return [`${approved} too. One waits for the other, and does not run if that takes over 15 min.`];
+    return [`${approved} too. One waits for the other, and does not run if that takes over ${MAX_DELAY_TEXT}.`];
   const isBefore = (request.plan.at?.epochMs ?? 0) < plan.at.epochMs;
   const outdated = isBefore ? outdates(request, { plan }) : outdates({ plan }, request);
   const warning = outdated ? ' The earlier one changes the plan of the later one, which then will not run.' : '';

@@ -5,6 +5,9 @@ import { changesOfPlan } from '../changes/step-changes.ts';
 import type { Plan, SetTime } from './plan.ts';
 import type { RequestRecord } from './request.ts';
 
+/** An approved run starts within five minutes of the last vote or asks again: what people saw must still hold. */
+export const APPROVAL_LASTS_MS = toMs(5 * MINUTE);
+
 /** A run begins at most so long after its set time. Later, nobody expects it any more. */
 export const MAX_DELAY_MS = toMs(15 * MINUTE);
 
