@@ -12,7 +12,7 @@ import { driveDemoTroubles } from './troubles/drives.ts';
 import { externalCephDemoTrouble } from './troubles/external-ceph.ts';
 import { serviceDemoTroubles } from './troubles/services.ts';
 import { spaceDemoTroubles } from './troubles/space.ts';
-import type { DemoTrouble } from './troubles/trouble.ts';
+import { type DemoTrouble, demoGuest } from './troubles/trouble.ts';
 import { updateDemoTroubles } from './troubles/updates.ts';
 import { webDemoTroubles } from './troubles/web.ts';
 
@@ -65,9 +65,7 @@ const backupTroubles: readonly DemoTrouble[] = [
     mends: 'Locked. Unlock it',
     isWell: ({ world }) => world.guest(LOCKED_VMID)?.lock !== LOCK,
     begin(simulator) {
-      const guest = simulator.world.guest(LOCKED_VMID);
-      if (!guest) throw new Error(`this world has no guest ${LOCKED_VMID}`);
-      guest.lock = LOCK;
+      demoGuest(simulator, LOCKED_VMID).lock = LOCK;
       backUpNow(simulator);
     },
     end({ world }) {

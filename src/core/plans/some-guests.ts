@@ -1,5 +1,5 @@
 import type { CommandOffer } from '../chat/card.ts';
-import { quoteWord } from '../text/quote-word.ts';
+import { formatCommandLine } from '../text/format-command-line.ts';
 import type { Plan } from './plan.ts';
 
 /** A guest of a request for several, with the command that it would get alone. */
@@ -21,8 +21,7 @@ export function sameRequestFor(
   // Only the short form, such as `reboot`, takes both containers and VMs.
   const command = others.length > 0 ? first.replace(/^\S+ /, '') : first;
   const options = { ...typed, vmid: guests.map(({ vmid }) => vmid).join(',') };
-  const words = Object.entries(options).map(([name, value]) => `${name}:${quoteWord(value)}`);
-  return { command, options, line: [command, ...words].join(' ') };
+  return { command, options, line: formatCommandLine(command, options) };
 }
 
 /** The button of a refusal, by a check or by a policy, for the guests that were not refused. */
