@@ -26,9 +26,16 @@ const runs = ({ running }: SimulatedGuest): boolean => running;
 const isOff = ({ running }: SimulatedGuest): boolean => !running;
 const any = (): boolean => true;
 
-export function hasOscarsKey(simulator: Simulator, { kind, vmid }: SimulatedGuest): boolean {
-  const file = kind === 'lxc' ? join(simulator.files(vmid), 'home/oscar-hub/.ssh/authorized_keys') : '';
-  return existsSync(file) && readFileSync(file, 'utf8').includes(ed25519('oscar'));
+/** HA may recover a guest to a node without its disk. It then has the key if it would come back with it from any copy. */
+export function hasOscarsKey({ disks, nodes }: Simulator, guest: SimulatedGuest): boolean {
+  if (guest.kind !== 'lxc') return false;
+  const [rootfs] = String(guest.config['rootfs']).split(',');
+  const copiesOn = (node: string) => disks.on(node, guest.vmid).filter(({ volume }) => volume.volid === rootfs);
+  const own = copiesOn(guest.node);
+  const copies = own.length > 0 ? own : nodes.flatMap(copiesOn);
+  const files = copies.map((disk) => join(disk.change(), 'home/oscar-hub/.ssh/authorized_keys'));
+  const holdsKey = (file: string) => existsSync(file) && readFileSync(file, 'utf8').includes(ed25519('oscar'));
+  return files.length > 0 && files.every(holdsKey);
 }
 
 function aimsIn(simulator: Simulator, dice: Dice) {
