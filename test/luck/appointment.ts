@@ -1,5 +1,6 @@
 import { DateTime } from 'luxon';
 import type { SimulatedGuest } from '../../adapters/simulator/cluster/state.ts';
+import type { StoredStep } from '../../src/core/store/store.ts';
 import { type Name, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { copyStoreOf } from '../support/fakes/store-copy.ts';
 import type { Dice } from './dice.ts';
@@ -24,6 +25,7 @@ export class Appointment {
   readonly #time: number;
   readonly #since: { readonly calls: number; readonly effects: number };
   readonly #obstacle: 'pause' | 'backup';
+  readonly #unansweredSteps = new Set<number>();
   #lastTurn = Number.POSITIVE_INFINITY;
   #wasHeldUp = false;
   #backups: { readonly guests: readonly SimulatedGuest[]; readonly until: number } | undefined;
@@ -56,9 +58,17 @@ export class Appointment {
     return this.fate === 'outlasted' ? this.#wasHeldUp && state === 'failed' : this.mayRun === (state === 'done');
   }
 
+  /** Call it before each write of the journal. */
+  noteStep({ n, state, upid }: StoredStep): void {
+    if (state === 'intent' && !upid) this.#unansweredSteps.add(n);
+    else this.#unansweredSteps.delete(n);
+  }
+
   /** Call it after each step. Once, the process is paused for hours, or backups lock these guests for as long. */
   holdUp(vmids: readonly number[]): void {
     if (this.fate !== 'outlasted' || this.#wasHeldUp || !Number.isFinite(this.#lastTurn)) return;
+    // A parallel step may be past its last look at the clock. Its call left in time, and would arrive hours later.
+    if (this.#unansweredSteps.size > 0) return;
     this.#wasHeldUp = true;
     const world = this.#world;
     const until = this.#lastTurn + 2 * HOUR;

@@ -323,6 +323,7 @@ class Story {
     // The number of writes depends on races, so they get dice of their own.
     const dice = new Dice(luck);
     store.writeStep = async (row, audit) => {
+      appointment?.noteStep(row);
       await write.call(store, row, audit);
       strike.writes++;
       const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
