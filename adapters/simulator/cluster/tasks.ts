@@ -104,6 +104,8 @@ export class SimulatedTasks {
     let warnings = 0;
     const controls: TaskControls = { interrupt: () => {}, kill: () => {}, fault };
     this.#running.set(task.upid, controls);
+    // A task that is mended before its stage, as a backup that waits for another, must not hang afterwards.
+    if (fault?.hang) this.#faults.whenTasksAreMended(() => (controls.fault = undefined));
     const run: TaskRun = {
       upid: task.upid,
       log: (line) => task.log.push(line),
@@ -120,7 +122,7 @@ export class SimulatedTasks {
     const delayMs = fault?.delayMs;
     try {
       if (delayMs !== undefined) await this.#sleep(task, controls, delayMs);
-      if (fault?.hang && !fault.stage) await this.#hang(task, controls);
+      if (controls.fault?.hang && !controls.fault.stage) await this.#hang(task, controls);
       if (fault?.fail !== undefined && !fault.stage) throw new Error(fault.fail);
       await work(run);
       for (const line of fault?.warnings ?? []) run.warn(line);
