@@ -25,8 +25,8 @@ import { createFallbackFinder, findOutcomeFallback, waitsForChannel } from './me
 import type { FindCommand } from './messages/stored-commands.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import {
+  damagedBackupsIn,
   incompleteBackupsIn,
-  type LostBackup,
   lostBackupsIn,
   withKnownDamage,
 } from './monitoring/known-backups/lost-chunks.ts';
@@ -64,15 +64,17 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
       PLATFORMS[chat.platform].needsOptionNames && ((line: string): string => withNamedOptions(line, registry, root));
     return chatWithPrefix(chat, root, { names: () => people, findLink: links, findCommand, fold, nameOptions, spell });
   });
-  const lostBackups = async (): Promise<readonly LostBackup[]> => {
+  const ofAllServers = (fact: 'lostBackups' | 'damagedBackups', readIn: typeof lostBackupsIn) => async () => {
     const monitoredBy = [...new Set(Object.values(config.pbs).map(({ cluster }) => cluster))];
     if (!spread) await Promise.all(monitoredBy.map((cluster) => poller.loadMemory(cluster)));
     return monitoredBy.flatMap((cluster) => {
       // Only the leader reads the summaries, so an owner goes by its own memory.
       const owned = spread?.memory(cluster);
-      return owned ? lostBackupsIn(owned) : seen.lostBackups(cluster);
+      return owned ? readIn(owned) : seen[fact](cluster);
     });
   };
+  const lostBackups = ofAllServers('lostBackups', lostBackupsIn);
+  const damagedBackups = ofAllServers('damagedBackups', damagedBackupsIn);
   const incompleteBackups = async (cluster: string) => {
     if (!spread) await poller.loadMemory(cluster);
     const owned = spread?.memory(cluster);
@@ -84,7 +86,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     clock,
     seen: () => ({ lastSeen: seen.lastSeen, isSilent: seen.isSilent, remoteStorages: seen.remoteStorages, backupJobs }),
   })
-    .map((connection) => withKnownDamage(connection, { servers: config.pbs, lostBackups, incompleteBackups }))
+    .map((one) => withKnownDamage(one, { servers: config.pbs, lostBackups, damagedBackups, incompleteBackups }))
     .map((connection) => ({
       ...connection,
       reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),

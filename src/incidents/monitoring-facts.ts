@@ -1,7 +1,7 @@
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
 import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import { incompleteBackupsIn, type LostBackup, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
+import { damagedBackupsIn, incompleteBackupsIn, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
@@ -15,13 +15,15 @@ export type MonitoringFacts = ClusterMemories &
       'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'outcomes' | 'systems' | 'nodesUp' | 'remoteStorages'
     >
   > & {
-    readonly lostBackups: (cluster: string) => readonly LostBackup[];
+    readonly lostBackups: (cluster: string) => ReturnType<typeof lostBackupsIn>;
+    readonly damagedBackups: (cluster: string) => ReturnType<typeof damagedBackupsIn>;
     readonly incompleteBackups: (cluster: string) => IncompleteBackups;
   };
 
 export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lastGood: (cluster, vmid) => lastBackupTime(poller.memory(cluster), vmid),
   lostBackups: (cluster) => lostBackupsIn(poller.memory(cluster)),
+  damagedBackups: (cluster) => damagedBackupsIn(poller.memory(cluster)),
   incompleteBackups: (cluster) => incompleteBackupsIn(poller.memory(cluster)),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),

@@ -22,6 +22,7 @@ interface Pulse {
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
   readonly lostBackups?: ReturnType<MonitoringFacts['lostBackups']>;
+  readonly damagedBackups?: ReturnType<MonitoringFacts['damagedBackups']>;
   readonly incompleteBackups?: ReturnType<MonitoringFacts['incompleteBackups']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
@@ -74,6 +75,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     nodesUp: facts.nodesUp(cluster),
     remoteStorages: facts.remoteStorages(cluster),
     lostBackups: facts.lostBackups(cluster),
+    damagedBackups: facts.damagedBackups(cluster),
     incompleteBackups: facts.incompleteBackups(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
@@ -112,6 +114,7 @@ export class ClusterSummaries {
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
     remoteStorages: (cluster) => this.#byCluster.get(cluster)?.pulse.remoteStorages,
     lostBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.lostBackups ?? [],
+    damagedBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.damagedBackups ?? [],
     incompleteBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.incompleteBackups ?? {},
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
     outcomes: (cluster) => outcomesOf(this.#byCluster.get(cluster)),

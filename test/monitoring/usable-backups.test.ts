@@ -5,7 +5,7 @@ import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
 import { backupsFrom } from '../../src/core/pve/answers/storage.ts';
 import type { BackupAgeMemory } from '../../src/monitoring/conditions/backup-age.ts';
 import { assessBackupAges } from '../../src/monitoring/conditions/backup-age-alert.ts';
-import { rememberArchives } from '../../src/monitoring/detectors/backups/archives.ts';
+import { rememberArchives, rememberLoggedBackups } from '../../src/monitoring/detectors/backups/archives.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { withKnownDamage } from '../../src/monitoring/known-backups/lost-chunks.ts';
 import type { SystemContext } from '../../src/monitoring/systems/system.ts';
@@ -98,6 +98,7 @@ test.each([
   const connection = withKnownDamage(cluster, {
     servers: { vault: { url: 'https://vault.example:8007' }, offsite: { url: 'https://offsite.example:8007' } },
     incompleteBackups: async () => ({}),
+    damagedBackups: async () => [],
     lostBackups: async () => [
       { server: 'vault', datastore: 'main', namespace: '', name: 'ct/7/1', foundAt: NOW - 2 * HOUR, ...where },
     ],
@@ -107,4 +108,15 @@ test.each([
   const { memory, sees } = monitoring();
   sees(data, await connection.observe('/nodes/pve1/storage/pbs/content?content=backup'));
   expect(memory.good[102]).toBe(last?.ctime);
+});
+
+test.each([
+  ['is forgotten if it has failed its verification since', { damagedVolids: [fresh.volid] }, old],
+  ['is kept if it was verified after a loss of chunks', { lostChunks: { foundAt: NOW - DAY, volids: [] } }, fresh],
+])('when only task logs are left, the last listed backup %s', (_, signs, last) => {
+  const { memory, sees } = monitoring();
+  const data = [old, fresh].map((one) => ({ ...one, vmid: 102 }));
+  sees(data);
+  rememberLoggedBackups(memory, { cluster: 'off', node: 'pve2', storage: 'pbs', at: NOW, data, ...signs }, true);
+  expect(memory.good[102]).toBe(last.ctime);
 });

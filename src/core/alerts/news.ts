@@ -37,6 +37,8 @@ export interface Observation {
   readonly certificate?: RefusedCertificate;
   /** This list of backups was made from task logs: from all that there are, or only from some. */
   readonly fromLogs?: 'all' | 'some';
+  /** These backups failed their verification, which a list from logs does not show. */
+  readonly damagedVolids?: readonly string[];
   /** With a list of backups come the guests of the other clusters that have the same storage. */
   readonly foreignGuests?: readonly ForeignGuest[];
   /** A cluster that was never seen may have that storage too. */

@@ -3,7 +3,7 @@ import type { Backup, LostChunks } from '../../core/backups/backups.ts';
 import { withLostChunks } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
-import { backupsWithMissingChunks, pbsDetector } from '../detectors/backup-server/index.ts';
+import { backupsFailingVerification, backupsWithMissingChunks, pbsDetector } from '../detectors/backup-server/index.ts';
 import type { IncompleteBackups } from '../detectors/backups/incomplete.ts';
 import { backupRunsDetector } from '../detectors/backups/index.ts';
 import { memoryOf } from '../detectors/detector-list.ts';
@@ -16,28 +16,32 @@ export type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
 export const lostBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
   memory ? backupsWithMissingChunks(memoryOf(memory.parts, pbsDetector)) : [];
 
+export const damagedBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
+  memory ? backupsFailingVerification(memoryOf(memory.parts, pbsDetector)) : [];
+
 export const incompleteBackupsIn = (memory: DetectorMemory | undefined): IncompleteBackups =>
   (memory && memoryOf(memory.parts, backupRunsDetector).incomplete) ?? {};
 
 interface DamageSources {
   readonly servers: Readonly<Record<string, Omit<ConfiguredBackupServer, 'connection'>>>;
   readonly lostBackups: () => Promise<readonly LostBackup[]>;
+  readonly damagedBackups: () => Promise<readonly LostBackup[]>;
   readonly incompleteBackups: (cluster: string) => Promise<IncompleteBackups>;
 }
 
 /**
  * Only the log of a garbage collection says that a datastore has lost chunks: its backups stay verified. This
  * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
- * get the files that a backup's own log names as skipped.
+ * get the files that a backup's own log names as skipped. Lists from task logs also get the failed verifications.
  */
 export function withKnownDamage(
   connection: ClusterConnection,
-  { servers, lostBackups, incompleteBackups }: DamageSources,
+  { servers, lostBackups, damagedBackups, incompleteBackups }: DamageSources,
 ): ClusterConnection {
   /** The result is by storage. All namespaces of a datastore share its chunks. */
-  async function findLostChunks(reader: ClusterReader): Promise<ReadonlyMap<string, LostChunks>> {
+  async function locateDamage(reader: ClusterReader, source = lostBackups): Promise<ReadonlyMap<string, LostChunks>> {
     const byStorage = new Map<string, LostChunks>();
-    const all = await lostBackups();
+    const all = await source();
     if (all.length === 0) return byStorage;
     for (const storage of await reader.backupStorages()) {
       const lost = all
@@ -55,23 +59,24 @@ export function withKnownDamage(
   async function markAnswer(answer: Observation): Promise<Observation> {
     const [, , storage] = ARCHIVE_LIST_PATH.exec(answer.endpoint) ?? [];
     if (answer.status !== 200 || !storage) return answer;
-    const byStorage = await unlessFailed(() => findLostChunks(connection.reader()));
-    if (!byStorage)
+    const byStorage = await unlessFailed(() => locateDamage(connection.reader()));
+    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(connection.reader(), damagedBackups)));
+    if (!byStorage || (answer.fromLogs && !damaged))
       return { ...answer, status: 502, data: undefined, error: 'the configuration of the storages could not be read' };
     const lostChunks = byStorage.get(storage);
-    return lostChunks ? { ...answer, lostChunks } : answer;
+    return lostChunks || damaged ? { ...answer, lostChunks, damagedVolids: damaged?.get(storage)?.volids } : answer;
   }
 
   function markingReader(reader: ClusterReader): ClusterReader {
     const mark = async (list: readonly Backup[]) => {
       const incomplete = await incompleteBackups(connection.name);
-      const lost = await findLostChunks(reader);
+      const lost = await locateDamage(reader);
       return list.map((backup) => {
         const skipped = incomplete[backup.volid];
         return withLostChunks(skipped ? { ...backup, skipped } : backup, lost.get(backup.storage));
       });
     };
-    reader.storagesWithLostChunks = async () => [...(await findLostChunks(reader)).keys()];
+    reader.storagesWithLostChunks = async () => [...(await locateDamage(reader)).keys()];
     const backups = reader.backups.bind(reader);
     const storedBackups = reader.storedBackups.bind(reader);
     const { knownBackups } = reader;
@@ -83,7 +88,10 @@ export function withKnownDamage(
     if (knownBackups) {
       reader.knownBackups = async (node, storage) => {
         const known = await knownBackups(node, storage);
-        return { ...known, backups: await mark(known.backups) };
+        const damaged = known.source === 'logs' ? await locateDamage(reader, damagedBackups) : undefined;
+        const volids = new Set(damaged?.get(storage)?.volids);
+        const list = known.backups.map((one): Backup => (volids.has(one.volid) ? { ...one, verified: 'failed' } : one));
+        return { ...known, backups: await mark(list) };
       };
     }
     return reader;

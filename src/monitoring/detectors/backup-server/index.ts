@@ -272,15 +272,17 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
   return [...endpoints].filter((endpoint) => isPbsListDue(memory, server, endpoint, at));
 }
 
-/** Lists the backups of which garbage collection has missed a chunk. `name` reads `ct/117/2026-12-29T06:13:56Z`. */
-export function backupsWithMissingChunks({ troubles = [] }: PbsMemory) {
-  return troubles.flatMap(({ run: { server, datastore, at }, withMissingChunks = [], lostChunks }) =>
-    withMissingChunks.map((backup) => ({
-      server,
-      datastore,
-      namespace: parseKnownSnapshotName(backup).namespace,
-      name: backup.replace(/^(ns\/[^/]+\/)*/, ''),
-      foundAt: lostChunks?.foundAt ?? at,
-    })),
-  );
+/** `name` reads `ct/117/2026-12-29T06:13:56Z`. */
+function locateBackup({ server, datastore }: PbsDatastore, backup: string, foundAt: number) {
+  const { namespace } = parseKnownSnapshotName(backup);
+  return { server, datastore, namespace, name: backup.replace(/^(ns\/[^/]+\/)*/, ''), foundAt };
 }
+
+/** Lists the backups of which garbage collection has missed a chunk. */
+export const backupsWithMissingChunks = ({ troubles = [] }: PbsMemory) =>
+  troubles.flatMap(({ run, withMissingChunks = [], lostChunks }) =>
+    withMissingChunks.map((backup) => locateBackup(run, backup, lostChunks?.foundAt ?? run.at)),
+  );
+
+export const backupsFailingVerification = ({ troubles = [] }: PbsMemory) =>
+  troubles.flatMap(({ run, damage }) => damage?.backups.map((backup) => locateBackup(run, backup, run.at)) ?? []);

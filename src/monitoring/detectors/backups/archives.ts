@@ -49,7 +49,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 
 type BackupSigns = Pick<
   Observation,
-  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks'
+  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids'
 > & { readonly storage: string };
 
 interface Listing extends BackupSigns {
@@ -178,14 +178,22 @@ function forgetVanishedArchives(
 }
 
 /**
- * Logs reach back only so far, so they add to what is known and take nothing away. While some are unread, the newest
- * backup may be among them, and the storage counts as not listed.
+ * Logs reach back only so far, so they add to what is known and take away only what is damaged. While some are unread,
+ * the newest backup may be among them, and the storage counts as not listed.
  */
-export function rememberLoggedBackups(memory: ArchiveMemory, { node, storage, data, at }: Listing, isWhole: boolean) {
+export function rememberLoggedBackups(memory: ArchiveMemory, listing: Listing, isWhole: boolean) {
+  const { node, storage, data, at, lostChunks } = listing;
+  const damaged = new Set(listing.damagedVolids);
+  for (const { vmid, ctime, volid } of archiveRows(data)) {
+    if (vmid === undefined || !damaged.has(volid)) continue;
+    for (const times of timesPerNode(memory, storage)) if (times[vmid] === ctime) delete times[vmid];
+    refreshNewestTimes(memory, [vmid]);
+  }
   memory.goodOn ??= {};
   const times = { ...memory.goodOn[`${node}/${storage}`] };
-  for (const { vmid, ctime } of archiveRows(data)) {
-    if (vmid === undefined || ctime < (times[vmid] ?? memory.since[vmid] ?? 0)) continue;
+  // After a loss of chunks only a verification counts, and logs show none.
+  for (const { vmid, ctime, volid } of lostChunks ? [] : archiveRows(data)) {
+    if (vmid === undefined || damaged.has(volid) || ctime < (times[vmid] ?? memory.since[vmid] ?? 0)) continue;
     times[vmid] = ctime;
     memory.good[vmid] = Math.max(ctime, memory.good[vmid] ?? 0);
   }
