@@ -65,3 +65,11 @@ test('an alert that is open has no ending, whatever its members say', () => {
 test('in a list, an end without proof says so before its title', () => {
   expect([well(101), gone(101)].map(newsHeadline)).toEqual(['about 101', 'No longer seen: about 101']);
 });
+
+test('a group names the end of a hanging backup by its node, and not by its key', () => {
+  const backup = { incident: 'backup/pve2/running/1800061200', node: 'pve2', guest: undefined };
+  const hangs = news({ ...backup, kind: 'backup-hangs', phase: 'opens' });
+  const end = news({ ...backup, kind: 'backup-recent', ...PROVEN_WELL });
+  const ended = { ...alert('resolved', []), news: [down(101), hangs, well(101), end] };
+  expect(drawnCard(ended, scene).title).toBe('Resolved: 101, backup on pve2 are OK again');
+});

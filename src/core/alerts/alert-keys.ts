@@ -9,6 +9,7 @@ export const ALERT_KEYS = {
   corosyncLink: keyShape('link/{link}'),
   haltedVm: keyShape('guest/{vmid}/halted'),
   backup: keyShape('backup/{...subject}'),
+  runningBackup: keyShape('backup/{node}/running/{start}'),
   nodeService: keyShape('nodes/{node}/service/{unit}'),
   nodeClock: keyShape('nodes/{node}/clock'),
   ofNode: keyShape('nodes/{node}/{...matter}'),

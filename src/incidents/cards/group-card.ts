@@ -105,6 +105,7 @@ function subjectNames(news: News): readonly string[] {
   const isAboutStorage = isRootCause(news) || isKind(kind, 'zfs-degraded', 'zfs-ok');
   const storage = facts?.storage ?? facts?.pool;
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
+  if (node && ALERT_KEYS.runningBackup.read(incident)) return [`backup on ${node}`];
   // The end of an alert about all guests names none of them.
   if (incident === 'backup-age') return ['age of backups'];
   if (incident === 'backup-coverage') return ['backup coverage'];
