@@ -24,12 +24,7 @@ import { Outbox } from './messages/outbox.ts';
 import { createFallbackFinder, findOutcomeFallback, waitsForChannel } from './messages/pick-other-channel.ts';
 import type { FindCommand } from './messages/stored-commands.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
-import {
-  damagedBackupsIn,
-  incompleteBackupsIn,
-  lostBackupsIn,
-  withKnownDamage,
-} from './monitoring/known-backups/lost-chunks.ts';
+import { incompleteBackupsIn, SERVER_DAMAGE_IN, withKnownDamage } from './monitoring/known-backups/lost-chunks.ts';
 import { Poller } from './monitoring/poller.ts';
 import { withBackupOwners } from './monitoring/shared-backups/index.ts';
 import { LastCheck } from './requests/last-check.ts';
@@ -64,17 +59,15 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
       PLATFORMS[chat.platform].needsOptionNames && ((line: string): string => withNamedOptions(line, registry, root));
     return chatWithPrefix(chat, root, { names: () => people, findLink: links, findCommand, fold, nameOptions, spell });
   });
-  const ofAllServers = (fact: 'lostBackups' | 'damagedBackups', readIn: typeof lostBackupsIn) => async () => {
+  const serverDamage = async (fact: keyof typeof SERVER_DAMAGE_IN) => {
     const monitoredBy = [...new Set(Object.values(config.pbs).map(({ cluster }) => cluster))];
     if (!spread) await Promise.all(monitoredBy.map((cluster) => poller.loadMemory(cluster)));
     return monitoredBy.flatMap((cluster) => {
       // Only the leader reads the summaries, so an owner goes by its own memory.
       const owned = spread?.memory(cluster);
-      return owned ? readIn(owned) : seen[fact](cluster);
+      return owned ? SERVER_DAMAGE_IN[fact](owned) : seen[fact](cluster);
     });
   };
-  const lostBackups = ofAllServers('lostBackups', lostBackupsIn);
-  const damagedBackups = ofAllServers('damagedBackups', damagedBackupsIn);
   const incompleteBackups = async (cluster: string) => {
     if (!spread) await poller.loadMemory(cluster);
     const owned = spread?.memory(cluster);
@@ -86,7 +79,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     clock,
     seen: () => ({ lastSeen: seen.lastSeen, isSilent: seen.isSilent, remoteStorages: seen.remoteStorages, backupJobs }),
   })
-    .map((one) => withKnownDamage(one, { servers: config.pbs, lostBackups, damagedBackups, incompleteBackups }))
+    .map((connection) => withKnownDamage(connection, { servers: config.pbs, serverDamage, incompleteBackups }))
     .map((connection) => ({
       ...connection,
       reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),

@@ -98,8 +98,7 @@ test.each([
   const connection = withKnownDamage(cluster, {
     servers: { vault: { url: 'https://vault.example:8007' }, offsite: { url: 'https://offsite.example:8007' } },
     incompleteBackups: async () => ({}),
-    damagedBackups: async () => [],
-    lostBackups: async () => [
+    serverDamage: async () => [
       { server: 'vault', datastore: 'main', namespace: '', name: 'ct/7/1', foundAt: NOW - 2 * HOUR, ...where },
     ],
   });

@@ -11,7 +11,7 @@ import type { DetectorMemory } from '../detectors/index.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
 import { type ConfiguredBackupServer, isServerOf } from './backup-server.ts';
 
-export type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
+type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
 
 export const lostBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
   memory ? backupsWithMissingChunks(memoryOf(memory.parts, pbsDetector)) : [];
@@ -19,13 +19,14 @@ export const lostBackupsIn = (memory: DetectorMemory | undefined): readonly Lost
 export const damagedBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
   memory ? backupsFailingVerification(memoryOf(memory.parts, pbsDetector)) : [];
 
+export const SERVER_DAMAGE_IN = { lostBackups: lostBackupsIn, damagedBackups: damagedBackupsIn };
+
 export const incompleteBackupsIn = (memory: DetectorMemory | undefined): IncompleteBackups =>
   (memory && memoryOf(memory.parts, backupRunsDetector).incomplete) ?? {};
 
 interface DamageSources {
   readonly servers: Readonly<Record<string, Omit<ConfiguredBackupServer, 'connection'>>>;
-  readonly lostBackups: () => Promise<readonly LostBackup[]>;
-  readonly damagedBackups: () => Promise<readonly LostBackup[]>;
+  readonly serverDamage: (fact: keyof typeof SERVER_DAMAGE_IN) => Promise<readonly LostBackup[]>;
   readonly incompleteBackups: (cluster: string) => Promise<IncompleteBackups>;
 }
 
@@ -36,12 +37,12 @@ interface DamageSources {
  */
 export function withKnownDamage(
   connection: ClusterConnection,
-  { servers, lostBackups, damagedBackups, incompleteBackups }: DamageSources,
+  { servers, serverDamage, incompleteBackups }: DamageSources,
 ): ClusterConnection {
   /** The result is by storage. All namespaces of a datastore share its chunks. */
-  async function locateDamage(reader: ClusterReader, source = lostBackups): Promise<ReadonlyMap<string, LostChunks>> {
+  async function locateDamage(reader: ClusterReader, fact: keyof typeof SERVER_DAMAGE_IN = 'lostBackups') {
     const byStorage = new Map<string, LostChunks>();
-    const all = await source();
+    const all = await serverDamage(fact);
     if (all.length === 0) return byStorage;
     for (const storage of await reader.backupStorages()) {
       const lost = all
@@ -60,7 +61,7 @@ export function withKnownDamage(
     const [, , storage] = ARCHIVE_LIST_PATH.exec(answer.endpoint) ?? [];
     if (answer.status !== 200 || !storage) return answer;
     const byStorage = await unlessFailed(() => locateDamage(connection.reader()));
-    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(connection.reader(), damagedBackups)));
+    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(connection.reader(), 'damagedBackups')));
     if (!byStorage || (answer.fromLogs && !damaged))
       return { ...answer, status: 502, data: undefined, error: 'the configuration of the storages could not be read' };
     const lostChunks = byStorage.get(storage);
@@ -88,7 +89,7 @@ export function withKnownDamage(
     if (knownBackups) {
       reader.knownBackups = async (node, storage) => {
         const known = await knownBackups(node, storage);
-        const damaged = known.source === 'logs' ? await locateDamage(reader, damagedBackups) : undefined;
+        const damaged = known.source === 'logs' ? await locateDamage(reader, 'damagedBackups') : undefined;
         const volids = new Set(damaged?.get(storage)?.volids);
         const list = known.backups.map((one): Backup => (volids.has(one.volid) ? { ...one, verified: 'failed' } : one));
         return { ...known, backups: await mark(list) };
