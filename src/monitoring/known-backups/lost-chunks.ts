@@ -60,8 +60,9 @@ export function withKnownDamage(
   async function markAnswer(answer: Observation): Promise<Observation> {
     const [, , storage] = ARCHIVE_LIST_PATH.exec(answer.endpoint) ?? [];
     if (answer.status !== 200 || !storage) return answer;
-    const byStorage = await unlessFailed(() => locateDamage(connection.reader()));
-    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(connection.reader(), 'damagedBackups')));
+    const reader = connection.reader();
+    const byStorage = await unlessFailed(() => locateDamage(reader));
+    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(reader, 'damagedBackups')));
     if (!byStorage || (answer.fromLogs && !damaged))
       return { ...answer, status: 502, data: undefined, error: 'the configuration of the storages could not be read' };
     const lostChunks = byStorage.get(storage);
