@@ -4,7 +4,7 @@ import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { SETUP_MINUTES } from '../../../src/core/site/vm-setup.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { cardTextAsString, withRoot } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import {
@@ -144,7 +144,7 @@ export function containerSetupSteps(
   const script = setup ? [setupStep(setup, guest)] : [];
   if (!access) return { beforeStart, afterStart: script };
   const again = grantAgainCommands(initialAccessIntent(access), guest.vmid).map(
-    (command) => `Then: ${cardTextAsString(command).replace('{root}', root)}`,
+    (command) => `Then: ${withRoot(cardTextAsString(command), root)}`,
   );
   const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, but without SSH access.`, ...again].join(
     '\n',

@@ -1,4 +1,5 @@
 import { worded } from '../../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import {
   type DetectedNews,
   type DetectorWorld,
@@ -103,4 +104,7 @@ export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNew
   return [{ ...end, ...PROVEN_WELL, ...worded(`The backup on ${task.node} that ran for ${took} has ended`) }];
 }
 
-const commonFields = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });
+const commonFields = ({ node, start }: BackupTask) => ({
+  incident: ALERT_KEYS.runningBackup.of({ node, start }),
+  node,
+});
