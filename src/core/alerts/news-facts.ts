@@ -77,6 +77,7 @@ type HaFacts = OutageFacts & {
 };
 
 type BackupFacts = FailureFacts & {
+  server?: string;
   datastore?: string;
   /** What people call a job whose id Proxmox has generated. */
   jobName?: string;
@@ -114,10 +115,13 @@ type SystemFacts = FailureFacts & {
   overSsh?: boolean;
 };
 
+/** Whether HA resets a node that is up and has no quorum. It is also `may` where the state of HA is unknown. */
+export type HaReset = 'will' | 'may' | 'no';
+
 export interface FactsByTopic {
   ha: HaFacts;
   node: NodeFacts;
-  quorum: { link?: number; between?: readonly string[] };
+  quorum: { link?: number; between?: readonly string[]; missingNodes?: readonly string[]; haReset?: HaReset };
   backup: BackupFacts;
   datastore: BackupFacts;
   replication: FailureFacts & { rootCause?: string; target?: string; lastSync?: number; copyTime?: string };

@@ -157,11 +157,14 @@ export interface DetectorWorld {
   readonly limits: MonitoringLimits;
   /** The alert that the cluster does not answer is open. */
   readonly isSilent?: boolean;
+  /** It is false where HA is known to reset no node: it has no guests, or is disarmed. */
+  readonly usesHa?: boolean;
   /** These nodes have booted during an outage of the whole cluster, which has an alert of its own. */
   readonly resetNodes?: readonly string[];
   /**
-   * The key is the name. `online` is as a node with quorum reports it, and `lastAlive` is the last sign of life in
-   * epoch seconds. If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.
+   * The key is the name. `online` is as a node with quorum reports it, or else as the alert about quorum does.
+   * `lastAlive` is the last sign of life in epoch seconds.
+   * If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.
    */
   readonly nodes: Readonly<
     Record<string, Readonly<{ online: boolean; lastAlive?: number; skew?: number; state?: string; isFenced?: true }>>

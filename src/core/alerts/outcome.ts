@@ -22,6 +22,8 @@ export type Outcome = Verdict & {
   readonly node?: string;
   /** The storage of a backup, the target node of a replica, or the job of a Backup Server. */
   readonly subject?: string;
+  /** Where the job of a Backup Server runs. A garbage collection has no `job`. */
+  readonly backupServer?: { readonly server: string; readonly datastore?: string; readonly job?: string };
   readonly lastSuccessAt?: number;
   /** How old a good backup may be, in seconds. */
   readonly promisedAge?: number;

@@ -24,6 +24,7 @@ import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answe
 import { haDetector, nodeTables } from './ha/index.ts';
 import { sidOfVmid } from './ha/memory.ts';
 import { maskObservation } from './mask-observation.ts';
+import { quorumDetector } from './quorum.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
 import { noAnswerDetector } from './silent-cluster.ts';
@@ -228,7 +229,15 @@ class World implements DetectorWorld {
   }
 
   get nodes() {
-    return nodeTables(memoryOf(this.#parts, haDetector)).nodes;
+    return this.#nodeTables().nodes;
+  }
+
+  #nodeTables() {
+    return nodeTables(memoryOf(this.#parts, haDetector), memoryOf(this.#parts, quorumDetector).lost?.missing);
+  }
+
+  get usesHa() {
+    return memoryOf(this.#parts, quorumDetector).ha?.isInUse;
   }
 
   get isSilent() {
@@ -240,7 +249,7 @@ class World implements DetectorWorld {
   }
 
   get trouble() {
-    return nodeTables(memoryOf(this.#parts, haDetector)).trouble;
+    return this.#nodeTables().trouble;
   }
 
   get power() {

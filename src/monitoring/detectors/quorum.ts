@@ -7,6 +7,7 @@ import {
   type Observation,
   PROVEN_WELL,
 } from '../../core/alerts/news.ts';
+import type { HaReset } from '../../core/alerts/news-facts.ts';
 import type { Advice } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
@@ -34,11 +35,15 @@ export interface QuorumMemory {
   deniedAt?: number;
   /** The nodes that have said since then that they have no quorum. */
   said: string[];
-  /** The members that a node without quorum last listed as offline. */
-  offline?: string[];
+  /** For each node without quorum that still answers, the members that it lists as offline. */
+  offlineFor?: Record<string, string[]>;
+  /** Whether HA may have armed a watchdog, and the nodes on which it certainly has. It is unset until that was read. */
+  ha?: { isInUse: boolean; armed: string[] };
   /** It is set while the alert is open. */
-  lost?: { startedAt: number };
+  lost?: { startedAt: number; missing?: string[] };
 }
+
+const HA_MAY_RESET = 'Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.';
 
 export const quorumDetector: Detector<QuorumMemory> = {
   name: 'quorum',
@@ -49,25 +54,47 @@ export const quorumDetector: Detector<QuorumMemory> = {
 };
 
 function readAnswer(memory: QuorumMemory, observation: Observation, { cluster }: DetectorWorld): DetectedNews[] {
+  if (observation.status === 0) delete memory.offlineFor?.[observation.via];
   if (observation.status !== 200) return [];
   const path = pathWithoutQuery(observation.endpoint);
   if (path === '/cluster/status') seeMembers(memory, observation);
-  // HA knows the members as well, for a client that asks nothing else.
-  if (path === HA_STATUS_ENDPOINT && memory.members.length === 0) {
-    memory.members = readHaCurrent(observation.data).lrms.map(({ node }) => node);
-  }
+  if (path === HA_STATUS_ENDPOINT) seeHa(memory, observation);
   const quorate = isQuorateByAnswer(observation);
   if (quorate === undefined) return [];
   return quorate ? seeQuorateNode(memory, observation, cluster) : seeNodeWithoutQuorum(memory, observation, cluster);
 }
 
-function seeMembers(memory: QuorumMemory, { data }: Observation): void {
+function seeHa(memory: QuorumMemory, { data }: Observation): void {
+  const { quorate, lrms, services, master, armed } = readHaCurrent(data);
+  // HA knows the members as well, for a client that asks nothing else.
+  if (memory.members.length === 0) memory.members = lrms.map(({ node }) => node);
+  if (quorate === undefined) return;
+  const nodes = new Set(services.filter(({ crm }) => crm === 'started').map(({ node }) => node));
+  // The master keeps its watchdog for a while after the last guest has left HA.
+  if (master && !master.idle && !master.old) nodes.add(master.node);
+  memory.ha = { isInUse: armed !== 'disarmed' && services.length + nodes.size > 0, armed: [...nodes].sort() };
+}
+
+function forecastHaReset({ ha }: QuorumMemory, missing: readonly string[]): HaReset {
+  if (ha?.isInUse === false) return 'no';
+  return ha?.armed.some((node) => !missing.includes(node)) ? 'will' : 'may';
+}
+
+/** A member is missing if neither the bot nor any node that answers the bot reaches it. */
+function missingMembers({ offlineFor = {}, members, said, lost }: QuorumMemory, isMajority: boolean): string[] {
+  const lists = Object.values(offlineFor).map((offline) => new Set(offline));
+  if (lists.length > 0) return members.filter((node) => lists.every((offline) => offline.has(node)));
+  // Once a majority has answered, the others may just not have been asked yet.
+  return lost?.missing ?? (isMajority ? [] : members.filter((node) => !said.includes(node)));
+}
+
+function seeMembers(memory: QuorumMemory, { data, via }: Observation): void {
   const { nodes, quorate } = readClusterStatus(data);
   if (nodes.length === 0) return;
   memory.members = nodes.map((node) => node.name).sort();
   if (quorate !== false) return;
   const offline = nodes.filter((node) => !node.online);
-  memory.offline = offline.map((node) => node.name).sort();
+  memory.offlineFor = { ...memory.offlineFor, [via]: offline.map((node) => node.name) };
 }
 
 function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
@@ -76,7 +103,7 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
   delete memory.since;
   delete memory.deniedAt;
   delete memory.lost;
-  delete memory.offline;
+  delete memory.offlineFor;
   memory.said = [];
   if (!lost) return [];
   const end = endFields('quorum-restored', 'quorum', at, lost.startedAt);
@@ -89,28 +116,35 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
 function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
   const hadQuorumInThisPoll = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < POLL_TAKES;
   memory.deniedAt = at;
+  // This node may have been asked only for the status of HA, which does not say whom it reaches.
+  if (memory.offlineFor) memory.offlineFor[via] ??= memory.members.filter((node) => node !== via);
   if (!hadQuorumInThisPoll) memory.since ??= at;
   if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
-  const { since = at, said: withoutQuorum, members } = memory;
+  const { since = at, said: withoutQuorum, members, lost } = memory;
   const isMajority = withoutQuorum.filter((node) => members.includes(node)).length > members.length / 2;
-  if (memory.lost || (!isMajority && at - since < BELIEVE_MINORITY_AFTER)) return [];
-  memory.lost = { startedAt: since };
+  if (!lost && !isMajority && at - since < BELIEVE_MINORITY_AFTER) return [];
+  const missing = missingMembers(memory, isMajority);
+  memory.lost = { startedAt: since, missing };
+  if (lost && String(lost.missing ?? missing) === String(missing)) return [];
 
-  // Once a majority has answered, the others may just not have been asked yet.
-  const presumedOffline = isMajority ? [] : members;
-  const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
-  const means = 'Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.';
+  const haReset = forecastHaReset(memory, missing);
+  const means = haReset === 'no' ? 'Guests on nodes that are up keep running.' : HA_MAY_RESET;
   return [
     {
       kind: 'quorum-lost',
       severity: 'critical',
       incident: 'quorum',
-      phase: 'opens',
+      phase: lost ? 'goes-on' : 'opens',
       at,
       startedAt: since,
-      nodes: unreachable.length > 0 ? unreachable : undefined,
-      ...worded(quorumLostTitle(withoutQuorum, isMajority, cluster), [means], howToRegainQuorum(unreachable)),
-      facts: { asked: withoutQuorum, members: members.length > 0 ? members : undefined },
+      nodes: missing.length > 0 ? missing : undefined,
+      ...worded(quorumLostTitle(withoutQuorum, isMajority, cluster), [means], howToRegainQuorum(missing)),
+      facts: {
+        asked: withoutQuorum,
+        members: members.length > 0 ? members : undefined,
+        missingNodes: missing,
+        haReset,
+      },
     },
   ];
 }

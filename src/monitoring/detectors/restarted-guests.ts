@@ -12,7 +12,7 @@ import type { FactsToReport } from '../../core/alerts/news-kinds.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration } from '../../core/text/format.ts';
+import { formatDuration, listFirstNames } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { isHeldByTask } from '../conditions/guest-downtime/tasks.ts';
 import { guestList } from './guest-names.ts';
@@ -222,6 +222,6 @@ function describeRestart(outage: Outage, guests: readonly GuestName[], downtime:
 
 function describeOutage({ noQuorum, reset }: Outage): string {
   if (!noQuorum) return `No node answered, and ${reset.join(', ')} started anew.`;
-  if (reset.length > 0) return 'The cluster had lost its quorum, and its nodes were reset.';
+  if (reset.length > 0) return `The cluster had lost its quorum, and ${listFirstNames(reset.toSorted(), 8)} restarted.`;
   return 'The cluster had lost its quorum.';
 }

@@ -15,7 +15,7 @@ import {
   type PbsProblem,
   pbsJobKey,
 } from './memory.ts';
-import { JOB_TITLE } from './news.ts';
+import { JOB_TITLE, jobName } from './news.ts';
 import { checkSyncTarget } from './sync-targets.ts';
 
 /** Decides whether each job of a backup server has succeeded as recently as its schedule promises. */
@@ -167,12 +167,17 @@ export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at
     const judgement = judgePbsJob(memory, key, world, at);
     if (!judgement) return [];
     const { problem: _, since: __, newestCopyAt: ___, ...verdict } = judgement;
-    const about = { subject: describePbsJob(job), lastSuccessAt: success?.endedAt };
+    const backupServer = { server: job.server, datastore: job.datastore, job: jobName(job) ?? undefined };
+    const about = { subject: describePbsJob(job), backupServer, lastSuccessAt: success?.endedAt };
     return { question, alertKey: latePbsJobKey(key), ...about, ...verdict };
   });
   const unread = (world.limits.systems.pbsServers ?? []).filter((server) =>
     ['sync', 'verify', 'prune', 'gc'].some((work) => memory.jobsListed?.[`${server}/${work}`] === undefined),
   );
   if (unread.length === 0) return outcomes;
-  return [...outcomes, { question, state: 'unknown', why: `the jobs of ${unread.join(', ')} were not read` }];
+  const backupServer = unread.length === 1 ? { server: unread[0]! } : undefined;
+  return [
+    ...outcomes,
+    { question, backupServer, state: 'unknown', why: `the jobs of ${unread.join(', ')} were not read` },
+  ];
 }

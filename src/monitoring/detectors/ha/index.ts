@@ -190,18 +190,20 @@ function summarizeNode({ online, open: outage, alive, lastOnline, skew }: NodeMe
 type NodeTables = Pick<DetectorWorld, 'nodes' | 'trouble'>;
 
 /** The tables are kept until an answer changes them, since there may be hundreds of nodes, and an answer from each. */
-const cachedTables = new WeakMap<HaMemory, NodeTables>();
+const cachedTables = new WeakMap<HaMemory, NodeTables & { readonly missing?: readonly string[] }>();
 
-export function nodeTables(memory: HaMemory): NodeTables {
+/** `missing` are the nodes that are unreachable while no node has quorum, so that HA cannot say it. */
+export function nodeTables(memory: HaMemory, missing?: readonly string[]): NodeTables {
   const cached = cachedTables.get(memory);
-  if (cached) return cached;
+  if (cached && cached.missing === missing) return cached;
   const nodes: Record<string, NodeSummary> = {};
   const trouble: Record<string, number> = {};
   for (const [name, node] of Object.entries(memory.nodes)) {
     nodes[name] = summarizeNode(node);
     if (node.open) trouble[name] = node.open.startedAt;
   }
-  cachedTables.set(memory, { nodes, trouble });
+  for (const name of missing ?? []) if (nodes[name]) nodes[name] = { ...nodes[name], online: false };
+  cachedTables.set(memory, { nodes, trouble, missing });
   return { nodes, trouble };
 }
 

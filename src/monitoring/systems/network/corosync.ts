@@ -13,7 +13,7 @@ const FAST_AGAIN_MS = 8;
 const MICROSECONDS_PER_MS = 1000;
 
 export function assessCorosyncLatency(memory: NetworkMemory, context: SystemContext): NetworkFindings[] {
-  const { nodes } = context.world;
+  const { nodes, usesHa = true } = context.world;
   const allEnds = lastGoodReadings(memory.corosync, context)
     .filter(({ node }) => nodes[node]?.online !== false)
     .flatMap(({ facts, ...source }) =>
@@ -38,7 +38,7 @@ export function assessCorosyncLatency(memory: NetworkMemory, context: SystemCont
       title: `${subject} SLOW: over ${SLOW_MS} ms`,
       means: [
         `The latency is ${latency} from ${worst.node}; Proxmox needs under ${WANTED_MS} ms.`,
-        'Nodes may lose quorum, and those with active HA guests then reset.',
+        usesHa ? 'Nodes may lose quorum, and those with active HA guests then reset.' : 'Nodes may lose quorum.',
       ],
       next: { id: 'check-link-load', says: 'check whether backups, migrations or storage use this link.', needs: [] },
       nodes: distinctNodesOf(slow),
