@@ -28,6 +28,7 @@ import { AlertSaver } from './grouping/alert-saver.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping/grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
+import { readExceptions } from './muting/exception-sources.ts';
 import { type Excuses, findHold, NO_EXCUSES } from './muting/holds.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
@@ -333,6 +334,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   silences(cluster: string) {
     const { clock, store } = this.#parts;
     return readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
+  }
+
+  exceptions(cluster: string) {
+    return readExceptions(this.#parts, cluster);
   }
 
   systems(cluster: string) {

@@ -21,19 +21,6 @@ export const groupOfKind = (kind: NewsKind) => KINDS[kind].group;
 /** Returns the node whose outage an alert is about. News of many kinds join that alert, so only its key tells. */
 export const nodeOfAlertKey = (key: string): string | undefined => ALERT_KEYS.node.read(key)?.node;
 
-/**
- * To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. A crash is
- * the loss of a node that nobody saw.
- */
-const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
-  'node-crashed': 'node-lost',
-  'share-trouble': 'storage-offline',
-  'drive-trouble': 'system-mail',
-};
-
-/** Returns the names under which channels and silences may refer to this kind. */
-export const kindWithAliases = (kind: NewsKind): readonly string[] => [kind, KIND_ALIASES[kind] ?? []].flat();
-
 export const isFailedBackup = (kind: NewsKind): boolean => hasTrait(kind, 'failedRun');
 
 /** The first check does not wait for answers over SSH, so they may come this much later. */
@@ -75,10 +62,5 @@ function beganAfterFirstCheck(news: News, { looked }: MonitoringStart): boolean 
 export const isOneOffEvent = ({ news }: Pick<Incident, 'news'>): boolean =>
   news.every(({ kind, facts }) => hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown);
 
-/** Returns the guests that have the problem. Those of a backup run that went well are left out. */
-export function guestsWithProblem(news: News): readonly NonNullable<News['guests']>[number][] {
-  const { guest, guests = [] } = news;
-  const affected = guests.filter(({ result }) => result === undefined || !/^(ok|good|success|warnings?)/i.test(result));
-  if (affected.length === 0 && guest) return [guest];
-  return affected;
-}
+export { guestsWithProblem } from '../core/alerts/members.ts';
+export { kindWithAliases } from '../core/alerts/news-kinds.ts';

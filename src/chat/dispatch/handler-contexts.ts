@@ -111,6 +111,11 @@ export class HandlerContexts {
         if (silences.length === 0) return silences;
         return redactHiddenGuestsInJson(silences, await viewer.sight(cluster));
       },
+      async exceptions(cluster) {
+        const exceptions = await incidents.exceptions(cluster);
+        if (exceptions.length === 0) return exceptions;
+        return redactHiddenGuestsInJson(exceptions, await viewer.sight(cluster));
+      },
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
         const orders = await incidents.orders(cluster);

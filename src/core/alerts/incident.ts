@@ -8,9 +8,11 @@ import type { SystemReport } from '../systems/systems.ts';
 import { cardTextParts } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
 import type { Wording } from './advice.ts';
+import type { Exception, ExceptionSubject } from './exceptions.ts';
 import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import type { ShownOutcome } from './outcome.ts';
+import { SEVERITIES } from './severity.ts';
 
 /**
  * What people see as one alert: a thread that is opened, edited in place and resolved. It is stored as JSON. Times are
@@ -95,14 +97,9 @@ export interface Escalation {
 export const cardIdOf = ({ id, sharesCardOf }: Pick<Incident, 'id' | 'sharesCardOf'>): string => sharesCardOf ?? id;
 
 /** The alerts that a silence covers are not posted. */
-export interface Silence {
+export interface Silence extends ExceptionSubject, Pick<Exception, 'accepted' | 'closes'> {
   readonly id: string;
   readonly cluster: string;
-  readonly node?: string;
-  readonly vmid?: number;
-  /** It covers the storage being full or offline, but not the backups that fail because of that. */
-  readonly storage?: string;
-  readonly kind?: NewsKind;
   /** The end, in epoch milliseconds. A silence without an end needs a reason, and is listed in every daily report. */
   readonly until?: number;
   readonly reason: string;
@@ -112,6 +109,15 @@ export interface Silence {
 /** The shelf of silences, by id. One for all clusters has several records, whose keys begin with its id. */
 export const SILENCE_RECORDS = 'silences';
 
+const kindSchema = z.custom<NewsKind>((kind) => typeof kind === 'string');
+const acceptedSchema = z.object({
+  key: z.string(),
+  kind: kindSchema,
+  severity: z.enum(SEVERITIES),
+  parts: z.array(z.string()),
+  guests: z.array(z.object({ vmid: z.number() })),
+});
+
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
 const silenceSchema = z.strictObject({
   id: z.string(),
@@ -119,7 +125,12 @@ const silenceSchema = z.strictObject({
   node: z.string().optional(),
   vmid: z.number().optional(),
   storage: z.string().optional(),
-  kind: z.custom<NewsKind>((kind) => typeof kind === 'string').optional(),
+  datastore: z.string().optional(),
+  job: z.string().optional(),
+  alerts: z.array(z.string()).optional(),
+  kind: kindSchema.optional(),
+  accepted: z.array(acceptedSchema).optional(),
+  closes: z.string().optional(),
   until: endStampSchema.optional(),
   reason: z.string(),
   by: z.string(),
@@ -164,17 +175,15 @@ const toSilence = ({ until, ...scope }: z.output<typeof silenceSchema>): Silence
   until === undefined ? scope : { ...scope, until: parseStamp(until) };
 
 /** Says what a silence covers: `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
-export function describeSilence({
-  node,
-  vmid,
-  storage,
-  kind,
-}: Pick<Silence, 'node' | 'vmid' | 'storage' | 'kind'>): string {
+export function describeSilence({ node, vmid, storage, datastore, job, alerts, kind }: ExceptionSubject): string {
   const parts: string[] = [];
   if (node !== undefined) parts.push(`node ${node}`);
   if (vmid !== undefined) parts.push(`guest ${vmid}`);
   const server = serverOfSilence({ storage });
   if (storage !== undefined) parts.push(server === undefined ? `storage ${storage}` : `backup server ${server}`);
+  if (datastore !== undefined) parts.push(`datastore ${datastore}`);
+  if (job !== undefined) parts.push(`job ${job}`);
+  if (alerts !== undefined) parts.push(`alert ${listAtMost(alerts, 3)}`);
   if (kind !== undefined) parts.push(kind);
   return parts.join(', ');
 }
@@ -200,6 +209,8 @@ export interface AlertReader {
   orders(cluster: string): Promise<NodeOrders>;
   /** The silences that are in force now. */
   silences(cluster: string): Promise<readonly Silence[]>;
+  /** The exceptions that are in force now, from all sources. */
+  exceptions(cluster: string): Promise<readonly Exception[]>;
   /** Whether guests run and their copies are current. What monitoring has not checked is unknown, never left out. */
   outcomes(cluster: string): Promise<readonly ShownOutcome[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */

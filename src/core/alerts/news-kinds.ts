@@ -163,3 +163,16 @@ export type FactsToReport<K extends NewsKind> = FactsByTopic[(typeof KINDS)[K]['
 
 export const hasTrait = (kind: NewsKind, trait: Trait): boolean => KINDS[kind].traits.includes(trait);
 export const isKind = (kind: NewsKind, ...kinds: readonly NewsKind[]): boolean => kinds.includes(kind);
+
+/**
+ * To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. A crash is
+ * the loss of a node that nobody saw.
+ */
+const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
+  'node-crashed': 'node-lost',
+  'share-trouble': 'storage-offline',
+  'drive-trouble': 'system-mail',
+};
+
+/** Returns the names under which channels and silences may refer to this kind. */
+export const kindWithAliases = (kind: NewsKind): readonly string[] => [kind, KIND_ALIASES[kind] ?? []].flat();

@@ -166,6 +166,7 @@ export const noAlerts: AlertReader = {
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
   card: async ({ id }) => ({ title: id, tone: 'plain' }),
   silences: async () => [],
+  exceptions: async () => [],
   systems: async () => [],
   outcomes: async () => [],
   backupNights: async () => ({ last: '', guests: {} }),
