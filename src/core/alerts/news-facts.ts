@@ -133,7 +133,11 @@ export interface FactsByTopic {
 
 type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;
 
+/** A person closed it, its subject left the config, its cluster is not monitored, or its detector lost its memory. */
+export type ClosedFor = 'by-hand' | 'removed' | 'unmonitored' | 'forgotten';
+
 type CommonFacts = {
+  closedFor?: ClosedFor;
   /** The problem was already there when monitoring first looked at the cluster. */
   isFromBefore?: boolean;
   /** The ids of the bad outcomes that it tells, because no detector's alert did. */

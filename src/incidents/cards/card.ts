@@ -103,6 +103,8 @@ export function incidentTone(incident: Pick<Incident, 'state' | 'severity' | 'ne
 }
 
 function cardBody(incident: Incident, scene: AlertCardContext): AlertBody {
+  const closing = incidentEnding(incident) === 'closed' && incident.news.findLast(({ facts }) => facts?.closedFor);
+  if (closing) return resolvedBody(incident, closing, scene);
   const [own] = ALERT_SUBJECTS.flatMap((subject) => subject.ownBody?.(incident, scene) ?? []);
   if (own) return own;
 

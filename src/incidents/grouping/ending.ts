@@ -5,8 +5,11 @@ import { newestPerMember } from './members.ts';
 
 /** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
 
-/** `unseen` is an end without proof. `lapsed` is the end of a one-off event, such as a mail, whose card closes after a day. */
-export type IncidentEnding = 'resolved' | 'unseen' | 'lapsed';
+/**
+ * `unseen` is an end without proof, and `closed` one that no detector has reported. `lapsed` is the end of a one-off event,
+ * such as a mail, whose card closes after a day.
+ */
+export type IncidentEnding = 'resolved' | 'unseen' | 'closed' | 'lapsed';
 
 /** Returns undefined while the incident is open. */
 export function incidentEnding({ state, news }: Pick<Incident, 'state' | 'news'>): IncidentEnding | undefined {
@@ -17,6 +20,7 @@ export function incidentEnding({ state, news }: Pick<Incident, 'state' | 'news'>
     news.findLast((one, n) => n < index && one.incident === incident && ['opens', 'ends'].includes(one.phase))
       ?.phase === 'ends';
   const members = newestPerMember(news.filter((one, index) => !isLate(one, index)));
+  if (members.some(({ facts }) => facts?.closedFor)) return 'closed';
   if (members.some(({ unseen }) => unseen)) return 'unseen';
   return members.some(({ phase }) => phase !== 'ends') ? 'lapsed' : 'resolved';
 }
@@ -29,10 +33,11 @@ export function hasEndedWithoutProof(incident: Pick<Incident, 'state' | 'news'>)
 export const ENDING_LABELS: Readonly<Record<IncidentEnding, string>> = {
   resolved: 'Resolved',
   unseen: 'No longer seen',
+  closed: 'Closed',
   lapsed: 'Closed after a day',
 };
 
-export function newsHeadline(news: Pick<News, 'title' | 'unseen'>): string {
+export function newsHeadline(news: Pick<News, 'title' | 'unseen' | 'facts'>): string {
   const title = titleOf(news);
-  return news.unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;
+  return news.unseen ? `${ENDING_LABELS[news.facts?.closedFor ? 'closed' : 'unseen']}: ${title}` : title;
 }

@@ -1,0 +1,18 @@
+import type { CardText } from '../chat/card.ts';
+import { worded } from './advice.ts';
+import { withoutAge } from './incident.ts';
+import { type News, NO_LONGER_SEEN } from './news.ts';
+import type { ClosedFor } from './news-facts.ts';
+
+/**
+ * Ends a problem that no detector will end. Its page is resolved, its card turns grey and gives the reason, and nobody is
+ * notified. `problem` is its newest news, and `at` is in epoch seconds.
+ */
+export function closingNews(problem: News, closedFor: ClosedFor, reason: CardText, at: number): News {
+  const { title, advice: _advice, offers: _offers, picture: _picture, facts, ...about } = withoutAge(problem);
+  const end = { ...NO_LONGER_SEEN, severity: 'info', at: Math.floor(at) } as const;
+  return { ...about, ...end, ...worded(title, [reason]), facts: { ...facts, closedFor } };
+}
+
+/** The bot's alerts about itself belong to a cluster only for the sake of its channels. */
+export const isFromMonitoring = ({ kind }: News): boolean => kind !== 'bot-trouble' && kind !== 'store-outdated';
