@@ -31,6 +31,8 @@ const FLOORS: Readonly<Record<string, number>> = {
 const KNOWS_ALL = ['main.ts', 'app.ts', 'cli'];
 /** Others import only the files at the top of these, and the formats of pagers, which `init` tries out. */
 const ENGINES = ['chat', 'requests', 'runs', 'incidents'];
+/** An alert passes these folders of `src/incidents` in this order, and each imports only those before it. */
+const ALERT_STAGES = ['grouping', 'muting', 'cards', 'notifying'];
 /** These folders of `handlers/` hold what commands share, and no command. */
 const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options', 'vocabulary'];
 
@@ -75,6 +77,8 @@ function objection(file: string, target: string): string | undefined {
     const [from, to] = [FLOORS[room], FLOORS[toRoom]];
     if (from === undefined || to === undefined) return 'has no floor';
     if (isDetector(file) && !isDetector(target) && toRoom !== 'core') return 'leaves the detectors';
+    const [stage, toStage] = [ALERT_STAGES.indexOf(rest[0]!), ALERT_STAGES.indexOf(toRest[0]!)];
+    if (room === 'incidents' && stage >= 0 && toStage > stage) return 'uses a later stage';
     const isInside = ENGINES.includes(toRoom) && toRest.length > 1 && !target.includes('/pagers/services/');
     if (isInside && room !== toRoom) return 'passes the entrance';
     return room === toRoom || from > to ? undefined : 'goes up';

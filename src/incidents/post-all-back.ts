@@ -5,10 +5,10 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { bodyOf, titleOf } from './cards/card-text.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
 import { silenceCovers } from './muting/silences.ts';
+import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
 import type { IncidentParts } from './parts.ts';
 

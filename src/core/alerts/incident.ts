@@ -8,7 +8,7 @@ import type { SystemReport } from '../systems/systems.ts';
 import { cardTextParts } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
 import type { Wording } from './advice.ts';
-import type { Exception, ExceptionSubject } from './exceptions.ts';
+import type { Exception, ExceptionSubject } from './exception-record.ts';
 import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import type { ShownOutcome } from './outcome.ts';

@@ -1,5 +1,5 @@
 import { ALERT_KEYS } from './alert-keys.ts';
-import type { AcceptedState } from './exceptions.ts';
+import type { AcceptedState } from './exception-record.ts';
 import { type Incident, serverAsStorage } from './incident.ts';
 import { guestsWithProblem, newestPerMember, openMembers } from './members.ts';
 import type { News } from './news.ts';

@@ -2,10 +2,10 @@ import { cardIdOf, type Incident, type Mute } from '../../core/alerts/incident.t
 import type { News } from '../../core/alerts/news.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import { newestPerMember, openMembers } from '../grouping/members.ts';
+import { namesOf, pointsOf } from '../grouping/points.ts';
 import { hasSeverityAtLeast, isFailedBackup } from '../kinds.ts';
 import { endTimeOf, isAcknowledgedOrSnoozed, RECOVERY_MS } from '../muting/mutes.ts';
 import type { AlertChange } from '../notifying/escalation.ts';
-import { namesOf, pointsOf } from '../notifying/points.ts';
 import { hasSharedCause, isClusterSilence, mayHaveSharedCause, type SharedCauseParts } from './shared-causes.ts';
 
 /** A pager may still have to hear of the end of a card for a day. */

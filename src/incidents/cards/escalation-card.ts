@@ -7,9 +7,9 @@ import { sharedTitle, withAllAlerts } from '../across-clusters/shared-card.ts';
 import { mayHaveSharedCause } from '../across-clusters/shared-causes.ts';
 import { worstKindAndSeverity } from '../grouping/grouping.ts';
 import { openMembers } from '../grouping/members.ts';
+import { linkToAlert } from '../news-text.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { incidentCard } from './card.ts';
-import { linkToAlert } from './card-text.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
 

@@ -11,7 +11,7 @@ import { vmidAndName } from '../../core/text/parts.ts';
 import { ENDING_LABELS, incidentEnding } from '../grouping/ending.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
 import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
-import { shellBlock, titleOf } from './card-text.ts';
+import { shellBlock, titleOf } from '../news-text.ts';
 
 /** Several problems that seem to have one cause share this card, with one title and one table. */
 

@@ -8,7 +8,7 @@ import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { joinText } from '../../core/text/parts.ts';
 import { newsHeadline } from '../grouping/ending.ts';
 import { affectsAllNodes, mayBeNetworkFault } from '../grouping/system-groups.ts';
-import { shellBlock, titleOf } from './card-text.ts';
+import { shellBlock, titleOf } from '../news-text.ts';
 import { describeNewsSubject, endedGroupTitle, membersTable } from './group-card.ts';
 
 /** Several problems of the systems under the guests share this card: their likely cause, what they mean, and what to do. */

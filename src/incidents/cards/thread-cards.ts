@@ -10,9 +10,9 @@ import { newsHeadline } from '../grouping/ending.ts';
 import { isNetworkFault } from '../grouping/system-groups.ts';
 import { groupOfKind } from '../kinds.ts';
 import { isAboutLinks } from '../muting/mutes.ts';
+import { bodyOf } from '../news-text.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { incidentTone } from './card.ts';
-import { bodyOf } from './card-text.ts';
 import { currentThreadLines, showsOnlyTitle, withAdvisingLines } from './thread-lines.ts';
 
 /** This file says which news go into the thread of an alert, and how they look there. */

@@ -6,7 +6,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import { adviceToKeepCopies } from '../../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
-import { bodyOf } from './card-text.ts';
+import { bodyOf } from '../news-text.ts';
 
 /** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
 

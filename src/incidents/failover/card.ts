@@ -16,8 +16,8 @@ import {
   missingDisksFact,
 } from '../../monitoring/detectors/ha/missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from '../../monitoring/detectors/ha/start-error.ts';
-import { titleOf } from '../cards/card-text.ts';
 import { ENDING_LABELS } from '../grouping/ending.ts';
+import { titleOf } from '../news-text.ts';
 import { copiesOfAlert, nodeUpSince } from './alert-copies.ts';
 import {
   describeDowntime,

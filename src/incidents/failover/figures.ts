@@ -8,7 +8,7 @@ import { joinText, vmidAndName } from '../../core/text/parts.ts';
 import { stated } from '../../core/text/stated.ts';
 import { describeDataLoss, lossClaims, summarizeDataLosses } from '../../monitoring/detectors/ha/data-loss.ts';
 import { downtimeClaim, downtimeOf } from '../../monitoring/detectors/ha/downtime.ts';
-import { clockWithZone } from '../cards/card-text.ts';
+import { clockWithZone } from '../news-text.ts';
 
 /** Words the figures of a failover: when things happened, how long each guest was down, and what it lost. */
 

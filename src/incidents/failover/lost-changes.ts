@@ -8,8 +8,8 @@ import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { copyStateLines } from '../../core/text/copy-states.ts';
 import { stated } from '../../core/text/stated.ts';
 import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../../monitoring/detectors/ha/copy-text.ts';
-import { clockWithZone, linkToAlert } from '../cards/card-text.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
+import { clockWithZone, linkToAlert } from '../news-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 
 /** A failed node may still hold changes that no replica got. This file prints what monitoring has observed of them. */

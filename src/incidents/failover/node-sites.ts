@@ -2,7 +2,7 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import { KINDS } from '../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
-import { titleOf } from '../cards/card-text.ts';
+import { titleOf } from '../news-text.ts';
 
 const MAX_LINES = 4;
 

@@ -8,9 +8,9 @@ import type { Card, CardText } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
-import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../cards/card-text.ts';
 import { openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
+import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../news-text.ts';
 import type { IncidentParts } from '../parts.ts';
 
 /** The first card in a channel lists the problems that existed when monitoring started, of one cluster or of several. */

@@ -5,8 +5,8 @@ import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from '../grouping/causes.ts';
 import { FLAP_WINDOW_MS, GROUP_WINDOW_MS } from '../grouping/grouping.ts';
 import { hasMember } from '../grouping/members.ts';
+import { currentPoints, currentProblems, isKeepOff, namesOf, type Point, pointsOf } from '../grouping/points.ts';
 import { hasSeverityAtLeast, isFailedBackup } from '../kinds.ts';
-import { currentPoints, currentProblems, isKeepOff, namesOf, type Point, pointsOf } from '../notifying/points.ts';
 
 /**
  * A problem stays quiet only while what was posted in its place is still open, or while it has not clearly outlasted its

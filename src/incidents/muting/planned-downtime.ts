@@ -10,8 +10,8 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import type { Store } from '../../core/store/store.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { newestPerMember } from '../grouping/members.ts';
+import { isAtLeastNow } from '../grouping/points.ts';
 import { guestsWithProblem } from '../kinds.ts';
-import { isAtLeastNow } from '../notifying/points.ts';
 
 /**
  * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so

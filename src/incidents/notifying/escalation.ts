@@ -6,9 +6,9 @@ import { STORED_ADVICE } from '../../core/alerts/stored-news.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { newsHeadline } from '../grouping/ending.ts';
 import { openMembers } from '../grouping/members.ts';
+import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from '../grouping/points.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMutes, isAcknowledgedOrSnoozed, mutesAfterAnswer } from '../muting/mutes.ts';
-import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from './points.ts';
 
 /**
  * An edit notifies nobody. This file decides, for every kind of news, when a change of an open alert must notify again:

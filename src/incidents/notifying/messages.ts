@@ -13,7 +13,6 @@ import { leadOf, withAllAlerts, withClusterLabels } from '../across-clusters/sha
 import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
-import { reminderCard } from '../cards/reminder-card.ts';
 import { offersFromConfig } from '../cards/site-offers.ts';
 import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
@@ -31,6 +30,7 @@ import {
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { CardDeliveries } from './card-deliveries.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
+import { reminderCard } from './reminder-card.ts';
 import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';
 
 /** What the card of an alert shows at one place. Mostly that is the alert alone. */

@@ -1,7 +1,7 @@
 import type { Incident } from '../../core/alerts/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { silentClusters } from '../across-clusters/shared-card.ts';
-import { isAtLeastNow } from './points.ts';
+import { isAtLeastNow } from '../grouping/points.ts';
 
 const FIRST_DELAY = 15 * MINUTE;
 /** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */

@@ -1,9 +1,9 @@
 import { isOneWayChat } from '../../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import type { Severity } from '../../core/alerts/news.ts';
+import { isAtLeastNow } from '../grouping/points.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { isEscalationAnswered, tellersOf } from '../notifying/escalation.ts';
-import { isAtLeastNow } from '../notifying/points.ts';
 import type { Pager, PagerMessage } from './services/format.ts';
 
 /** What a service learns about an alert from one call. */

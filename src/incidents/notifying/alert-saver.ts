@@ -1,10 +1,10 @@
 import type { Incident } from '../../core/alerts/incident.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { mayShareCard, type SharedAlerts } from '../across-clusters/shared-alerts.ts';
-import { type AlertChange, addEscalation, changeOf } from '../notifying/escalation.ts';
-import type { IncidentMessages } from '../notifying/messages.ts';
-import { currentPoints } from '../notifying/points.ts';
+import { currentPoints } from '../grouping/points.ts';
 import type { IncidentParts } from '../parts.ts';
+import { type AlertChange, addEscalation, changeOf } from './escalation.ts';
+import type { IncidentMessages } from './messages.ts';
 
 /** Stores an alert together with what other alerts mean for it: whose card it shares, and who has told its news. */
 export class AlertSaver {

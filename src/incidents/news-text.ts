@@ -1,10 +1,10 @@
-import { adviceLines, type Wording } from '../../core/alerts/advice.ts';
-import type { News } from '../../core/alerts/news.ts';
-import { toMs } from '../../core/basics/time-units.ts';
-import type { CardLink, CardText, NeededNodes } from '../../core/chat/card.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
-import { formatClockTime, formatZoneName } from '../../core/text/format.ts';
-import { nodesIn } from '../../core/text/parts.ts';
+import { adviceLines, type Wording } from '../core/alerts/advice.ts';
+import type { News } from '../core/alerts/news.ts';
+import { toMs } from '../core/basics/time-units.ts';
+import type { CardLink, CardText, NeededNodes } from '../core/chat/card.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
+import { formatClockTime, formatZoneName } from '../core/text/format.ts';
+import { nodesIn } from '../core/text/parts.ts';
 
 export const titleOf = ({ title }: Pick<Wording, 'title'>): string => cardTextAsString(title);
 

@@ -3,10 +3,10 @@ import type { Card } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
 import { sharedTitle } from '../across-clusters/shared-card.ts';
-import { remindersLeft, secondsUnanswered } from '../notifying/reminders.ts';
+import { incidentCard } from '../cards/card.ts';
+import { linkToAlert } from '../news-text.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
-import { incidentCard } from './card.ts';
-import { linkToAlert } from './card-text.ts';
+import { remindersLeft, secondsUnanswered } from './reminders.ts';
 
 /** `alerts` are all those on the card of `incident`. */
 export function reminderCard(incident: Incident, alerts: readonly Incident[], scene: AlertCardContext): Card {

@@ -8,9 +8,9 @@ import { alertCardKey } from '../../messages/keys.ts';
 import { placeKey } from '../../messages/places.ts';
 import { failoverCostLines } from '../failover/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
-import type { IncidentMessages } from '../notifying/messages.ts';
 import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes, routeQuietUntil } from '../routes.ts';
+import type { IncidentMessages } from './messages.ts';
 
 /** Quiet hours last a day at most, and the bot may have been away at their end. */
 const LOOK_BACK_MS = toMs(2 * DAY);
