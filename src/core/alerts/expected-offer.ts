@@ -1,0 +1,18 @@
+import type { CommandOffer } from '../chat/card.ts';
+import { isAboutPastEvent } from './exception-choice.ts';
+import type { Incident } from './incident.ts';
+
+export const EXPECTED_LABEL = 'This is expected…';
+
+/** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
+export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonly CommandOffer[] {
+  const { id, state, heldFor, kind } = alert;
+  if (state !== 'open' || heldFor === 'silenced' || kind === 'test') return [];
+  return [
+    { label, command: 'alert silence', options: { id, reason: '', ...(!isAboutPastEvent(alert) && { for: '' }) } },
+  ];
+}
+
+/** An answer may belong to no cluster, so its buttons name theirs. */
+export const expectedOffersInAnswer = (alert: Incident, label?: string): readonly CommandOffer[] =>
+  expectedOffers(alert, label).map((offer) => ({ ...offer, options: { ...offer.options, cluster: alert.cluster } }));
