@@ -1,10 +1,11 @@
 import { z } from 'zod';
 import type { Observation } from '../core/alerts/news.ts';
 import type { PbsConnection } from '../core/backups/pbs.ts';
+import { unmountedDatastoresIn } from './detectors/backup-server/job-states.ts';
 import type { HostBackup, UnreadBackupSource } from './systems/backups/memory.ts';
 import { UNKNOWN_FORM } from './systems/readings.ts';
 
-const datastoresSchema = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
+const datastoresSchema = z.array(z.looseObject({ store: z.string().regex(/^\w[\w.-]*$/) }));
 const namespacesSchema = z.array(z.object({ ns: z.string() }));
 const groupsSchema = z.array(
   z.object({
@@ -20,7 +21,7 @@ const MAX_NAMESPACES = 200;
 
 class UnreadableError extends Error {}
 
-type Row = HostBackup | UnreadBackupSource;
+type Row = HostBackup | UnreadBackupSource | { readonly unmounted: string };
 
 /**
  * Lists what proxmox-backup-client has saved on these servers, which Proxmox VE does not show. A server or a datastore
@@ -45,8 +46,12 @@ function orUnreadRow(place: string, reading: Promise<Row[]>): Promise<Row[]> {
 
 async function readServer(server: PbsConnection): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const { store } of await readList(server, '/status/datastore-usage', datastoresSchema))
-    rows.push(...(await orUnreadRow(`PBS ${server.name}, ${store}`, readDatastore(server, store))));
+  const datastores = await readList(server, '/status/datastore-usage', datastoresSchema);
+  for (const { store } of datastores) {
+    const place = `PBS ${server.name}, ${store}`;
+    if (unmountedDatastoresIn(datastores).includes(store)) rows.push({ unmounted: place });
+    else rows.push(...(await orUnreadRow(place, readDatastore(server, store))));
+  }
   return rows;
 }
 

@@ -143,18 +143,56 @@ test('maintenance excuses a job for a day, and then its own alert covers it', as
   expect(outcomes()).toEqual(['bad: its datastore is in maintenance mode']);
 });
 
-test('a push that meets a backup in use is posted only if the next run fails too', async () => {
-  const { poll, run, outcomes, key } = await withJob('push');
-  const after = async (failedGroups: string[]) => {
-    run({ failedGroups });
-    return [...(await poll()), ...outcomes()];
-  };
-  expect([await after(['ct/101']), await after([]), await after(['ct/101'])]).toEqual([
-    ['excused'],
-    ['good'],
-    ['excused'],
-  ]);
-  expect(await after(['ct/101'])).toEqual([`opens ${key}`, 'bad: its last run failed']);
+test.each([false, true])(
+  'a push that meets a backup in use is posted only if the next run fails too (labels: %s)',
+  async (hasLabels) => {
+    const { poll, run, outcomes, key } = await withJob('push');
+    const after = async (failedGroups: string[]) => {
+      run({ failedGroups, hasLabels });
+      return [...(await poll()), ...outcomes()];
+    };
+    expect([await after(['ct/101']), await after([]), await after(['ct/101'])]).toEqual([
+      ['excused'],
+      ['good'],
+      ['excused'],
+    ]);
+    expect(await after(['ct/101'])).toEqual([`opens ${key}`, 'bad: its last run failed']);
+  },
+);
+
+test.each([
+  [
+    ['[ct/1]: Encountered errors: no space', '[ct/2]: done', '[ct/1]: Failed to push group ct/1 to remote!'],
+    /1 failed - no space\nNext/,
+  ],
+  [['[ct/1]: upload rejected: quota', '[ct/1]: Failed to push group ct/1 to remote!'], /upload rejected: quota/],
+  [['sync snapshot vm/1 failed: bad key', 'sync done', 'error: vm/2 is too new'], /bad key\nerror: vm\/2 is too new/],
+])('a failed sync quotes the errors of the log %j', async (lines, quote) => {
+  const { poll, run, jobs, watch } = await withJob('push');
+  const task = run({ ends: 'never' });
+  for (const line of lines) jobs.log(task, line);
+  jobs.end(task, 'not all groups were copied');
+  await poll();
+  expect(watch.news.at(-1)?.text).toMatch(quote);
+});
+
+test.each(['prune', 'verify', 'gc'] as const)('a %s job is due only while its datastore is mounted', async (sort) => {
+  const { poll, run, server, outcomes, late } = await withJob(sort);
+  run();
+  server.datastore().setMounted(false);
+  expect([await poll(3 * DAY), outcomes()]).toEqual([[], []]);
+  server.datastore().setMounted(true);
+  expect([await poll(), await poll(26 * HOUR)]).toEqual([[], [`opens ${late}`]]);
+  server.datastore().setMounted(false);
+  expect([await poll(), outcomes()]).toEqual([[`unseen ${late}`], []]);
+});
+
+test('a sync that fails because its datastore is not mounted says so', async () => {
+  const { poll, run, server, watch, key } = await withJob('pull');
+  server.datastore().setMounted(false);
+  run();
+  expect(await poll()).toEqual([`opens ${key}`]);
+  expect(watch.news.at(-1)?.text).toContain('is not mounted');
 });
 
 test('a sync that sees no groups is posted once, until it sees some', async () => {
@@ -170,10 +208,10 @@ describe('the target of a pull that succeeds', () => {
     daysAgo.map((days) => ({ 'backup-time': NOW - days * DAY, owner, size: 1 }));
   const week = (newest: number) => [0, 1, 2, 3, 4, 5, 6, 7].map((days) => newest + days);
 
-  function pulls(watch: LivingAlone, at: number) {
+  function pulls(watch: LivingAlone, at: number, settings = {}) {
     const upid = `UPID:pbs1:00000001:00000001:00000001:${at.toString(16)}:syncjob:far\\x3amain\\x3acopy\\x3a\\x3as:root@pam:`;
     const last = { 'last-run-upid': upid, 'last-run-state': 'OK', 'last-run-endtime': at };
-    const job = { id: 's', store: 'copy', remote: 'far', schedule: 'daily', ...last };
+    const job = { id: 's', store: 'copy', remote: 'far', schedule: 'daily', ...last, ...settings };
     return watch.sees('/admin/sync?sync-direction=all', [job], at, { via: 'pbs:vault' });
   }
   function lists(watch: LivingAlone, rows: readonly object[], at: number) {
@@ -193,6 +231,20 @@ describe('the target of a pull that succeeds', () => {
     const watch = new LivingAlone();
     pulls(watch, NOW);
     expect(lists(watch, rows, NOW)).toEqual(phases);
+  });
+
+  test.each([
+    [1, 24],
+    [7, 30],
+  ])('with verified-only and a verification every %i days until day 21, is old on day %i', (every, expected) => {
+    const watch = new LivingAlone();
+    for (let day = 0; day <= 31; day++) {
+      const verifiedOn = Math.min(21, day - (day % every));
+      pulls(watch, NOW + day * DAY, { 'verified-only': true });
+      lists(watch, backups(week(1.5 - verifiedOn)), NOW + day * DAY);
+    }
+    const alerts = watch.news.filter(({ phase }) => phase !== 'note');
+    expect(alerts.map(({ phase, at }) => [phase, (at - NOW) / DAY])).toEqual([['opens', expected]]);
   });
 
   test('is listed again before it is called old, and new backups end its alert', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/conditions/corosync-links.ts';
+import { worldOf } from '../../src/monitoring/detectors/index.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
 /** What the votes rest on: the QDevice, and how many each node has. */
@@ -39,10 +40,44 @@ describe('quorum', () => {
       name,
       online: Number(name === 'ovh1'),
     }));
-    status(watch, 'ovh3', 0, NOW);
+    const ofOvh3 = nodes.map((node) => ({ ...node, online: Number(node.name === 'ovh3') }));
+    watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...ofOvh3], NOW, { via: 'ovh3' });
     watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...nodes], NOW + 30);
     expect(watch.news[0]?.text).toContain('Bring back ovh2, ovh4, which are unreachable.');
     expect(watch.news[0]?.nodes).toEqual(['ovh2', 'ovh4']);
+  });
+
+  const service = (node: string) => ({ type: 'service', sid: 'vm:1', node, state: 'started', crm_state: 'started' });
+  const onlyOnline = (name: string) => [
+    { type: 'cluster', quorate: 0 },
+    ...members.map((node) => ({ ...node, online: Number(node.name === name) })),
+  ];
+
+  test.each([
+    ['is not used', 'no', []],
+    ['is disarmed', 'no', [service('ovh1'), { type: 'fencing', 'armed-state': 'disarmed' }]],
+    ['runs a guest on the node that is left', 'will', [service('ovh1')]],
+    ['ran a guest elsewhere', 'may', [service('ovh2')]],
+    ['was never read', 'may', undefined],
+  ])('that is lost while HA %s forecasts a reset: %s', (_, haReset, rows) => {
+    const watch = new Living();
+    if (rows) watch.sees('/cluster/ha/status/current', [{ type: 'quorum', quorate: 1 }, ...rows], NOW);
+    for (const at of [NOW + 30, NOW + 60]) watch.sees('/cluster/status', onlyOnline('ovh1'), at);
+    const lost = watch.news.find(({ kind }) => kind === 'quorum-lost');
+    expect([lost?.facts?.haReset, lost?.text.includes('HA')]).toEqual([haReset, haReset !== 'no']);
+  });
+
+  test('that is lost makes the missing nodes count as away until they answer', () => {
+    const watch = new Living();
+    const away = () =>
+      members.map(({ name }) => name).filter((name) => !worldOf(watch.memory, watch.limits).nodes[name]?.online);
+    status(watch, 'ovh1', 1, NOW);
+    for (const at of [NOW + 30, NOW + 60]) watch.sees('/cluster/status', onlyOnline('ovh1'), at);
+    expect(away()).toEqual(['ovh2', 'ovh3']);
+    const [update] = watch.sees('/cluster/status', onlyOnline('ovh2'), NOW + 70, { via: 'ovh2' });
+    expect([away(), update?.facts?.missingNodes]).toEqual([['ovh3'], ['ovh3']]);
+    status(watch, 'ovh1', 1, NOW + 80);
+    expect(away()).toEqual([]);
   });
 
   test('is lost at once when most nodes say so, also to those who ask for nothing but HA', () => {

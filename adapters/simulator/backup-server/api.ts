@@ -15,7 +15,6 @@ interface PbsState {
 const AUDIT = 'Datastore.Audit';
 const AUDIT_OR_BACKUP = [AUDIT, 'Datastore.Backup'];
 const OWNER = 'pve@pbs';
-const MOUNT_STATUS = { 'mount-status': 'nonremovable' };
 
 /** Returns the body of the answer to a GET, or throws a PbsRefusal. */
 export function answerPbsRequest(state: PbsState, { pathname, searchParams: query }: URL): object {
@@ -53,11 +52,16 @@ export function answerPbsRequest(state: PbsState, { pathname, searchParams: quer
 const visibleDatastores = ({ access, datastores }: PbsState) =>
   datastores.filter(({ name }) => access.hasAtOrBelow(datastorePath(name), ...AUDIT_OR_BACKUP));
 
-const datastoreRow = ({ name, maintenance }: SimulatedDatastore) => ({ store: name, maintenance, ...MOUNT_STATUS });
+const datastoreRow = ({ name, maintenance, mountStatus }: SimulatedDatastore) => ({
+  store: name,
+  maintenance,
+  'mount-status': mountStatus,
+});
 
 /** Rights on a namespace alone show the datastore's name and nothing else. */
 function usageRow({ access }: PbsState, datastore: SimulatedDatastore): object {
-  const row = { store: datastore.name, ...MOUNT_STATUS };
+  const row = { store: datastore.name, 'mount-status': datastore.mountStatus };
+  if (datastore.mountStatus === 'notmounted') return row;
   if (!access.has(datastorePath(datastore.name), ...AUDIT_OR_BACKUP)) return row;
   const error = datastore.obstacleTo('read');
   return error ? { ...row, error } : { ...row, ...datastore.space, 'gc-status': collectionStatus(datastore) };
@@ -182,6 +186,7 @@ function jobRow({ jobs }: PbsState, job: PbsJob): object {
     'remote-store': kind === 'sync' ? (job.remoteStore ?? store) : undefined,
     'sync-direction': job.direction,
     'ignore-verified': job.ignoreVerified,
+    'verified-only': job.verifiedOnly,
     'keep-last': job.keepLast,
     'last-run-upid': lastRun?.upid,
     ...lastRunFields(lastRun),

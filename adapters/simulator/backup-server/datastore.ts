@@ -32,6 +32,7 @@ export class SimulatedDatastore {
   gcSchedule: string | undefined;
   /** The last garbage collection that ran to its end. */
   collected: { readonly upid: string; readonly stillBad: number } | undefined;
+  mountStatus: 'nonremovable' | 'mounted' | 'notmounted' = 'nonremovable';
   #usedShare = 1 / 3;
   #maintenance: { readonly mode: 'offline' | 'read-only'; readonly message: string } | undefined;
   #isDiskMissing = false;
@@ -98,6 +99,12 @@ export class SimulatedDatastore {
     this.#updateClients();
   }
 
+  /** From then on the datastore is a removable one. */
+  setMounted(isMounted: boolean): void {
+    this.mountStatus = isMounted ? 'mounted' : 'notmounted';
+    this.#updateClients();
+  }
+
   setDiskMissing(isMissing: boolean): void {
     this.#isDiskMissing = isMissing;
     this.#updateClients();
@@ -115,6 +122,7 @@ export class SimulatedDatastore {
     const { mode, message } = this.#maintenance ?? {};
     if (mode === 'offline' || (mode === 'read-only' && operation === 'write'))
       return `datastore '${this.name}' is unavailable: ${mode} maintenance mode: ${message}`;
+    if (this.mountStatus === 'notmounted') return `datastore '${this.name}' is not mounted`;
     if (this.#isDiskMissing)
       return `unable to open chunk store at "${this.path}/.chunks" - No such file or directory (os error 2)`;
     return undefined;

@@ -19,6 +19,7 @@ export interface PbsJobSpec {
   readonly direction?: 'pull' | 'push';
   /** By default a verify job skips what was verified before, even if that failed. */
   readonly ignoreVerified?: boolean;
+  readonly verifiedOnly?: boolean;
   readonly keepLast?: number;
   readonly disable?: boolean;
 }
@@ -38,6 +39,8 @@ export interface SyncTroubles {
   readonly foreignGroups?: readonly string[];
   /** The job's user sees no backup at the source, and the job succeeds. */
   readonly seesNoGroups?: boolean;
+  /** The lines about a group begin with its name, as they do since PBS 4.1.8. */
+  readonly hasLabels?: boolean;
 }
 
 /** A sync job copies nothing here: only its outcome is simulated. */
@@ -48,10 +51,11 @@ export function syncGroups(run: PbsTaskRun, { direction }: PbsJobSpec, troubles:
   for (const group of foreignGroups)
     run.warn(`Group '${group}' not owned by remote user 'root@pam!admin' on target, skipping upload`);
   for (const group of failedGroups) {
+    const log = (line: string) => run.log(troubles.hasLabels ? `[${group}]: ${line}` : line);
     if (isPush) {
-      run.log('Encountered errors: unable to acquire shared snapshot lock');
-      run.log(`Failed to push group ${group} to remote!`);
-    } else run.log(`sync group ${group} failed - owner check failed (root@pam != root@pam!adm)`);
+      log('Encountered errors: unable to acquire shared snapshot lock');
+      log(`Failed to push group ${group} to remote!`);
+    } else log(`sync group ${group} failed - owner check failed (root@pam != root@pam!adm)`);
     run.fail(isPush ? 'Sync failed with some errors!' : 'sync failed with some errors.');
   }
 }

@@ -83,7 +83,7 @@ function forecastHaReset({ ha }: QuorumMemory, missing: readonly string[]): HaRe
 /** A member is missing if neither the bot nor any node that answers the bot reaches it. */
 function missingMembers({ offlineFor = {}, members, said, lost }: QuorumMemory, isMajority: boolean): string[] {
   const lists = Object.values(offlineFor).map((offline) => new Set(offline));
-  if (lists.length > 0) return members.filter((node) => lists.every((offline) => offline.has(node)));
+  if (lists.length > 0) return members.filter((node) => !(node in offlineFor) && lists.every((list) => list.has(node)));
   // Once a majority has answered, the others may just not have been asked yet.
   return lost?.missing ?? (isMajority ? [] : members.filter((node) => !said.includes(node)));
 }
@@ -116,8 +116,8 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
 function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
   const hadQuorumInThisPoll = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < POLL_TAKES;
   memory.deniedAt = at;
-  // This node may have been asked only for the status of HA, which does not say whom it reaches.
-  if (memory.offlineFor) memory.offlineFor[via] ??= memory.members.filter((node) => node !== via);
+  // The status of HA shows that this node is up, but not whom it reaches.
+  if (memory.offlineFor) memory.offlineFor[via] ??= [...memory.members];
   if (!hadQuorumInThisPoll) memory.since ??= at;
   if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
   const { since = at, said: withoutQuorum, members, lost } = memory;

@@ -9,6 +9,7 @@ import {
   notePbsDatastores,
   notePbsJobList,
   notePbsJobLog,
+  notePbsMounts,
   notePbsRecovery,
   notePbsSilence,
   notePbsTasks,
@@ -21,6 +22,7 @@ import {
   alertsOfDatastore,
   type FullPbsMemory,
   isPbsListDue,
+  isUnmounted,
   LIST_PBS_EVERY,
   type PbsAlert,
   type PbsDatastore,
@@ -222,6 +224,7 @@ function seeDatastores(
   const datastores = readableRows(z.object({ store: strictName }), data).map(({ store }) => store);
   for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
   if (datastores.length < data.length) return [];
+  notePbsMounts(memory, server, data, at);
   const inSight = datastores.filter((datastore) => isVisible(namespaceAclPath(datastore)));
   forgetSurveysExcept(memory, server, inSight);
   return endPbsAlertsWithoutProof(memory, at, (alert) => {
@@ -265,7 +268,7 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
   const { troubles = [], namespaces = {} } = memory;
   const endpoints = new Set<string>();
   for (const { run, damage } of troubles) {
-    if (run.server !== server || !damage) continue;
+    if (run.server !== server || !damage || isUnmounted(memory, run)) continue;
     const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;
     for (const list of damageListsToAsk(damage, namespaces[pbsDatastoreKey(run)])) endpoints.add(`${base}/${list}`);
   }

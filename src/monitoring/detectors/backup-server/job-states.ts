@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/alerts/news.ts';
-import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { maybe } from '../../../core/pve/answers/fields.ts';
 import { longestPauseBetweenRuns } from '../../../core/pve/calendar-event.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
@@ -8,9 +8,11 @@ import { readableRows, strictName } from '../read-answers.ts';
 import { aclPathsOfJob, type JobList, namespaceAclPath, type PbsJobRow, readPbsJobRows } from './jobs.ts';
 import {
   type FullPbsMemory,
+  isUnmounted,
   LIST_PBS_EVERY,
   latePbsJobKey,
   type NamedPbsJob,
+  PBS_JOB_GRACE,
   type PbsJobRun,
   type PbsJobState,
   type PbsMemory,
@@ -122,7 +124,9 @@ function noteJobRow(memory: FullPbsMemory, { server, work }: JobList, row: PbsJo
   if (work === 'sync') {
     state.aclPaths.push(remote ? `/remote/${remote}` : namespaceAclPath(otherStore));
     state.way = `${isPush ? 'to' : 'from'} ${[remote, otherStore].filter(Boolean).join('/')}`;
-    state.target = isPush ? undefined : { namespace: ns, owner: row.owner ?? 'root@pam' };
+    state.target = isPush
+      ? undefined
+      : { namespace: ns, owner: row.owner ?? 'root@pam', isVerifiedOnly: row['verified-only'] };
   }
   for (const run of runsInRow(server, row)) noteRun(state, run, at);
 
@@ -169,6 +173,23 @@ export function notePbsRecovery(memory: FullPbsMemory, run: PbsRun, at: number):
     state.waitsUntil = at + 1;
     memory.answered = {};
   }
+}
+
+const UnmountedRow = z.object({ store: strictName, 'mount-status': z.literal('notmounted') });
+
+/** Lists the removable datastores in `/status/datastore-usage` that are not mounted (PBS 3.3). */
+export const unmountedDatastoresIn = (data: unknown): string[] =>
+  readableRows(UnmountedRow, data).map(({ store }) => store);
+
+/** The jobs of a datastore that is mounted again get time for the run that was skipped. */
+export function notePbsMounts(memory: FullPbsMemory, server: string, data: readonly unknown[], at: number): void {
+  const unmounted = unmountedDatastoresIn(data);
+  for (const [, state] of statesOfServer(memory, server)) {
+    if (!isUnmounted(memory, state.job) || unmounted.includes(state.job.datastore)) continue;
+    state.waitsUntil = at + Math.min(state.listing?.pause ?? 0, DAY) + PBS_JOB_GRACE;
+    memory.answered = {};
+  }
+  memory.unmounted[server] = unmounted;
 }
 
 const DatastoreRow = z.object({ store: strictName, maintenance: maybe(strictName) });

@@ -51,6 +51,7 @@ const JobRow = z.object({
   remote: maybe(strictName),
   'remote-store': maybe(strictName),
   'sync-direction': maybe(strictName),
+  'verified-only': maybe(flag),
   owner: maybe(strictName),
   /** The last garbage collection that ran to its end. */
   upid: maybe(strictName),

@@ -9,6 +9,7 @@ import { quoted, timePart } from '../../../core/text/parts.ts';
 import { type Trouble, type TroubleEnd, trackTroubles } from '../../systems/tracking.ts';
 import {
   type FullPbsMemory,
+  isUnmounted,
   latePbsJobKey,
   type PbsJobState,
   type PbsProblem,
@@ -51,8 +52,14 @@ export function trackLatePbsJobs(memory: FullPbsMemory, world: DetectorWorld, at
     const hasSucceeded = !state?.listing && (state?.success?.endedAt ?? 0) > (told.lastSuccessAt ?? Infinity);
     if (judgement?.state === 'good' || hasSucceeded)
       return { ...end, ...PROVEN_WELL, ...worded(`${JOB_TITLE[job.work]} OK: ${describeDatastore(job, state?.way)}`) };
-    if (state?.listing || judgement?.state === 'unknown') return undefined;
     const title = `late ${JOB_TITLE[job.work].toLowerCase()} of ${describeDatastore(job)}`;
+    if (told.problem === 'not-run' && isUnmounted(memory, job))
+      return {
+        ...end,
+        ...NO_LONGER_SEEN,
+        ...worded(title, ['The datastore is not mounted, so its jobs are skipped.']),
+      };
+    if (state?.listing || judgement?.state === 'unknown') return undefined;
     return { ...end, ...NO_LONGER_SEEN, ...worded(title, ['The job was removed, or has no schedule.']) };
   }
   return trackTroubles<ToldPbsProblem>(RULES, memory.late, { troubles, endOf }, at);
@@ -108,6 +115,8 @@ function explain(state: PbsJobState, problem: PbsProblem, time: (seconds: number
     case 'found-nothing':
       return `${name} ends with OK, but finds no backups at its source.`;
     case 'old-target':
+      if (state.target?.isVerifiedOnly)
+        return `${name} brings no new backups. It copies only those that were verified at its source.`;
       return `${name} ends with OK, but brings no new backups.`;
     case 'empty-target':
       return `${name} had copied backups there, and none of them is listed any more.`;

@@ -73,6 +73,8 @@ export interface PbsAlert {
   way?: string;
   /** These groups were not synced. */
   groups?: readonly string[];
+  /** Further lines of a sync's log that report an error. */
+  otherErrors?: readonly string[];
   /** The first warning in the log of a prune or a garbage collection. */
   warning?: string;
   /** Garbage collection missed chunks of these backups. The server goes on listing them as verified. */
@@ -98,7 +100,7 @@ export interface PbsJobState {
   readonly aclPaths: string[];
   way?: string;
   /** Where a pull or a local sync puts its copies, and whose they are. */
-  target?: { readonly namespace: string; readonly owner: string };
+  target?: { readonly namespace: string; readonly owner: string; readonly isVerifiedOnly?: boolean };
   /** Only for an enabled job with a schedule. It was first listed `since`, and last `at`. */
   listing?: { since: number; at: number; schedule: string; pause: number; nextRun?: number };
   isWithoutSchedule?: true;
@@ -131,10 +133,19 @@ export interface ToldPbsProblem {
   readonly lastSuccessAt?: number;
 }
 
-/** The backups of one namespace, as listed `at`. `pause` is the usual time between those of one owner. */
+export interface BackupsOfOwner {
+  readonly owner: string;
+  readonly newestAt: number;
+  /** The usual time between them. */
+  readonly pause: number;
+  /** When `newestAt` was last seen to advance, and by how much it did the last few times. */
+  readonly advance?: { readonly at: number; readonly steps: readonly number[] };
+}
+
+/** The backups of one namespace, as listed `at`. */
 interface NamespaceContent {
   readonly at: number;
-  readonly owners: readonly { readonly owner: string; readonly newestAt: number; readonly pause: number }[];
+  readonly owners: readonly BackupsOfOwner[];
   readonly hadBackups?: boolean;
 }
 
@@ -168,6 +179,8 @@ export interface PbsMemory {
   late?: OpenTroubles<ToldPbsProblem>;
   /** Failed runs that are not posted yet, by job. Each waits for its log, or for the next run if a backup was in use. */
   held?: Record<string, { readonly run: PbsRun; readonly until: number; readonly isInUse?: true }>;
+  /** For each server, its removable datastores that are not mounted. */
+  unmounted?: Record<string, string[]>;
   /** By `server/datastore` and namespace. */
   contents?: Record<string, Record<string, NamespaceContent>>;
 }
@@ -187,6 +200,7 @@ export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
   memory.jobsListed ??= {};
   memory.late ??= {};
   memory.held ??= {};
+  memory.unmounted ??= {};
   memory.contents ??= {};
   return memory as FullPbsMemory;
 }
@@ -197,6 +211,9 @@ export const REMEMBER_PBS_RUNS_FOR = 8 * DAY;
 export const PBS_JOB_GRACE = 2 * HOUR;
 
 export const pbsDatastoreKey = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
+
+export const isUnmounted = ({ unmounted }: PbsMemory, { server, datastore }: PbsDatastore): boolean =>
+  unmounted?.[server]?.includes(datastore) ?? false;
 
 export function pbsJobKey(job: PbsJob): string {
   const key = `pbs/${pbsDatastoreKey(job)}/${job.work}`;

@@ -83,10 +83,11 @@ export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNew
 }
 
 export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): DetectedNews {
-  const { incident, run, way, damage, withMissingChunks } = alert;
+  const { incident, run, way, damage, withMissingChunks, otherErrors = [] } = alert;
   const reason = describeReason(alert);
   const title = `${JOB_TITLE[run.work]} ${describeOutcome(alert)}: ${describeDatastore(run, way)}`;
   const lines: CardText[] = reason ? [[quoted(capitalize(reason))]] : [];
+  for (const error of otherErrors) if (!reason || !error.endsWith(reason)) lines.push([quoted(error)]);
   if (withMissingChunks) {
     const names = quoted(listFirstNames(withMissingChunks.toReversed(), MAX_BACKUPS_ON_CARD));
     lines.unshift(

@@ -175,6 +175,7 @@ function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
   }
   alert.isFailing = !run.damaged;
   delete alert.groups;
+  delete alert.otherErrors;
   if (!run.doubtful || run.work === 'sync') delete alert.warning;
 }
 
@@ -257,6 +258,7 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
     if (log.name && !run.isUnscheduled) alert.run = { ...alert.run, name: log.name };
     if (log.way) alert.way = log.way;
     alert.groups = log.groups;
+    if (run.work === 'sync') alert.otherErrors = log.otherErrors.map((line) => line.slice(0, MAX_WARNING_LENGTH));
   });
 }
 

@@ -5,6 +5,7 @@ import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { wouldBeListed } from '../rights/sight.ts';
 import { isPbsJobRunning } from './job-states.ts';
 import {
+  isUnmounted,
   LIST_PBS_EVERY,
   latePbsJobKey,
   type NamedPbsJob,
@@ -78,6 +79,7 @@ export function judgePbsJob(
   const judgement = judgeState(memory, state, world, at);
   const told = memory.late?.[latePbsJobKey(key)]?.told;
   if (!told || judgement?.problem || judgement?.state === 'unknown') return judgement;
+  if (told.problem === 'not-run' && isUnmounted(memory, state.job)) return judgement;
   // Neither a new attempt nor a line in the log ends an alert.
   const hasNoNewSuccess = told.lastSuccessAt !== undefined && (state.success?.endedAt ?? 0) <= told.lastSuccessAt;
   return hasNoNewSuccess && (state.listing || isPbsJobRunning(state)) ? bad('no-success') : judgement;
@@ -95,6 +97,8 @@ function judgeState(memory: PbsMemory, state: PbsJobState, world: DetectorWorld,
   const held = memory.held?.[pbsJobKey(job)];
   if (held)
     return { state: 'excused', until: held.until, by: held.isInUse ? 'its next run (a backup was in use)' : 'its log' };
+  // The server skips the jobs of a datastore that is not mounted. Only a sync starts, and its failure is an alert.
+  if (isUnmounted(memory, job) && !last?.error) return undefined;
   if (!listing || lateAt === undefined)
     return isPbsJobHidden(state, world) ? { state: 'unknown', why: 'the token may not read its schedule' } : undefined;
 

@@ -3,7 +3,14 @@ import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
 import { readableRows, strictName } from '../read-answers.ts';
-import { type FullPbsMemory, type PbsDatastore, type PbsJobState, type PbsMemory, pbsDatastoreKey } from './memory.ts';
+import {
+  type BackupsOfOwner,
+  type FullPbsMemory,
+  type PbsDatastore,
+  type PbsJobState,
+  type PbsMemory,
+  pbsDatastoreKey,
+} from './memory.ts';
 
 /**
  * A sync also succeeds when its source shows nothing new, so its target is checked too. The schedule of the backups at
@@ -13,6 +20,7 @@ import { type FullPbsMemory, type PbsDatastore, type PbsJobState, type PbsMemory
 /** A backup is named after its start, and is copied only once it has finished. */
 const BACKUP_TAKES = 6 * HOUR;
 const LONGEST_PAUSE = 32 * DAY;
+const STEPS_KEPT = 8;
 
 const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
 
@@ -25,15 +33,33 @@ export function notePbsContent(
 ): void {
   const rows = readableRows(SnapshotRow, data);
   if (rows.length < data.length) return;
+  const key = pbsDatastoreKey(place);
   const finished = rows.filter(({ size }) => size !== undefined);
   const owners = [...Map.groupBy(finished, ({ owner = '' }) => owner)].map(([owner, backups]) => {
     const times = backups.map((backup) => backup['backup-time']).sort((a, b) => b - a);
-    return { owner, newestAt: times[0]!, pause: usualPause(times) };
+    const before = contents[key]?.[namespace]?.owners.find((other) => other.owner === owner);
+    return { owner, newestAt: times[0]!, pause: usualPause(times), advance: advanceSince(before, times[0]!, at) };
   });
-  const key = pbsDatastoreKey(place);
   const hadBackups = owners.length > 0 || contents[key]?.[namespace]?.hadBackups;
   contents[key] = { ...contents[key], [namespace]: { at, owners, hadBackups } };
 }
+
+function advanceSince(before: BackupsOfOwner | undefined, newestAt: number, at: number): BackupsOfOwner['advance'] {
+  if (!before || newestAt <= before.newestAt) return before?.advance;
+  return { at, steps: [...(before.advance?.steps ?? []), newestAt - before.newestAt].slice(-STEPS_KEPT) };
+}
+
+/**
+ * With `verified-only`, backups arrive whenever their source verifies them, so their age says little. That is assumed to
+ * be weekly until the arrivals of a week were seen. A verification may itself take a day.
+ */
+function nextVerifiedCopyBy({ newestAt, pause, advance }: BackupsOfOwner): number {
+  const { at = newestAt + pause, steps = [] } = advance ?? {};
+  const isRhythmKnown = steps.reduce((sum, step) => sum + step, 0) >= WEEK;
+  return at + Math.min(Math.max(pause, ...steps, isRhythmKnown ? 0 : WEEK), LONGEST_PAUSE) + DAY;
+}
+
+const nextCopyBy = ({ newestAt, pause }: BackupsOfOwner): number => newestAt + pause + BACKUP_TAKES;
 
 /** Returns the longest pause in the week before the newest backup. `times` begin with the newest. */
 function usualPause(times: readonly number[]): number {
@@ -51,7 +77,7 @@ export type SyncTarget =
 
 /** The target is old if a run that began after the next backup was due has not brought it. */
 export function checkSyncTarget({ contents = {}, namespaces = {} }: PbsMemory, state: PbsJobState): SyncTarget {
-  const { job, target, success } = state;
+  const { job, target, success, listing } = state;
   const key = pbsDatastoreKey(job);
   // The namespaces are not asked for where the token may not list the datastore.
   if (!target || !success || !namespaces[key]) return { state: 'recent' };
@@ -65,9 +91,13 @@ export function checkSyncTarget({ contents = {}, namespaces = {} }: PbsMemory, s
   // Backups that are made straight into the same namespace have another owner.
   const own = all.filter(({ owner }) => owner === target.owner);
   const copies = own.length > 0 ? own : all;
-  const isDue = copies.every(({ newestAt, pause }) => newestAt + pause + BACKUP_TAKES < success.startedAt);
-  if (copies.length === 0 || !isDue) return { state: 'recent' };
-  if (!isReadSince) return { state: 'unread' };
+  const dueAt = Math.max(...copies.map(target.isVerifiedOnly ? nextVerifiedCopyBy : nextCopyBy));
+  if (copies.length === 0 || success.startedAt <= dueAt) return { state: 'recent' };
+  // Where copies take days anyway, the daily list is soon enough. A run must lie between the limit and that list.
+  const listedAt = Math.min(...lists.map(({ at }) => at));
+  const usesDailyList = target.isVerifiedOnly && success.seenAt - listedAt < 2 * DAY;
+  if (usesDailyList && listedAt < dueAt + (listing?.pause ?? 0)) return { state: 'recent' };
+  if (!usesDailyList && !isReadSince) return { state: 'unread' };
   return { state: 'old', newestAt: Math.max(...copies.map(({ newestAt }) => newestAt)) };
 }
 

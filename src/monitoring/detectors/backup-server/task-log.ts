@@ -19,6 +19,8 @@ export interface PbsLog {
   /** A verification without errors really read these backups. The log leaves out their namespace. */
   readonly passed: readonly string[];
   readonly warning: string | undefined;
+  /** The first lines that report an error in other words than those of `groups`. */
+  readonly otherErrors: readonly string[];
   readonly withMissingChunks: readonly string[];
   /** Nothing went wrong except that backups were locked by an upload or a restore. */
   readonly metOnlyBackupsInUse: boolean;
@@ -42,6 +44,8 @@ export const pbsLogEndpoint = (upid: string, firstLine = 0): string =>
 const LogRow = z.object({ n: maybe(num), t: strictText });
 /** The server writes its time in front of each line. */
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:]+(?:Z|[+-][\d:]+): /;
+/** Since PBS 4.1.8, a sync may copy several groups at once, and each line about one begins with `[ct/102]: `. */
+const GROUP_LABEL = /^\[[^\]]+\]: /;
 const MISSING_CHUNK = /non-existent chunk .*?\/((?:ns\/[\w.-]+\/)*(?:vm|ct|host)\/[\w.-]+\/[\dT:-]+Z)\//;
 /** The log does not mark the lines that it counts as warnings (PBS 4.1). */
 const WARNING = /^(warn(ing)?:|failed to|unable to) /i;
@@ -49,13 +53,18 @@ const WARNING = /^(warn(ing)?:|failed to|unable to) /i;
 const TROUBLE = /\b(warn(ing)?|fail(ed|ure)?|errors?|unable|cannot|could not|denied|skipping)\b/i;
 const ROUTINE =
   /^(TASK |Starting |Syncing |sync (job|datastore|snapshot|archive) |prune job |Pruning |keep |remov|Failed to push group )|in-progress backup$/;
+/** Such a word does not count as part of a name. */
+const ERROR =
+  /(^|[\s([])(fail(ed|ure)|errors?|unable|cannot|could not|denied|refused|rejected|aborted|timed out)([\s:,.!)\]]|$)/i;
+const MAX_ERROR_LINES = 3;
 /** Some messages leave out the lock, and name only the step that needed it (PBS 4.1). */
 const IN_USE = /unable to acquire [\w ]*lock|while (reading|destroying) snapshot '[^']*'( for a sync job)?$/i;
 const IN_USE_REASON = 'a backup was in use';
 
 export function readPbsLog(data: unknown): PbsLog {
   const rows = readableRows(LogRow, data);
-  const lines = rows.map(({ t }) => t.replace(TIMESTAMP, ''));
+  const labelled = rows.map(({ t }) => t.replace(TIMESTAMP, ''));
+  const lines = labelled.map((line) => line.replace(GROUP_LABEL, ''));
   const troubles = lines.filter((line) => TROUBLE.test(line) && !ROUTINE.test(line));
   const [lastTime] = TIMESTAMP.exec(rows.at(-1)?.t ?? '') ?? [];
   const isCut = rows.length >= MAX_LINES;
@@ -64,7 +73,7 @@ export function readPbsLog(data: unknown): PbsLog {
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
     way: captureAll(/^sync datastore '[^']*' ((?:to|from) '[^']+')/i)[0]?.replaceAll("'", ''),
-    groups: lines.flatMap((line, index) => groupNotSynced(line, lines[index - 1]) ?? []),
+    ...readSyncErrors(labelled),
     warning: lines.find((line) => MISSING_CHUNK.test(line)) ?? plainWarning(troubles),
     metOnlyBackupsInUse: !isCut && troubles.length > 0 && troubles.every((line) => IN_USE.test(line)),
     foundNothing: !isCut && groupCounts.length > 0 && groupCounts.every((count) => count === '0'),
@@ -86,14 +95,31 @@ function plainWarning(troubles: readonly string[]): string | undefined {
   return others.find((line) => WARNING.test(line)) ?? others[0] ?? troubles[0];
 }
 
-/** A push gives its reason in the line before. */
-function groupNotSynced(line: string, lineBefore = ''): string | undefined {
+function readSyncErrors(labelled: readonly string[]): Pick<PbsLog, 'groups' | 'otherErrors'> {
+  const groups: string[] = [];
+  const errors = new Set<string>();
+  for (const [label, lines] of Map.groupBy(labelled, (line) => GROUP_LABEL.exec(line)?.[0] ?? '')) {
+    for (const [index, line] of lines.entries()) {
+      const before = lines[index - 1] ?? '';
+      const group = groupNotSynced(line.slice(label.length), before.slice(label.length));
+      if (group) groups.push(group);
+      else if (ERROR.test(line) && !line.startsWith('TASK ')) errors.add(line);
+      if (group && PUSH_ERROR.test(before)) errors.delete(before);
+    }
+  }
+  return { groups, otherErrors: [...errors].slice(0, MAX_ERROR_LINES) };
+}
+
+const PUSH_ERROR = /Encountered errors: (.+)/;
+
+/** A push gives its reason in the previous line about that group. */
+function groupNotSynced(line: string, lineBefore: string): string | undefined {
   const [, pulled, error] = /\bsync group (\S+) failed - (.+)$/.exec(line) ?? [];
   if (pulled && error) return `${pulled} failed - ${shortReason(error)}`;
   const [, skipped, why] = /^Group '([^']+)' (.+), skipping/.exec(line) ?? [];
   if (skipped && why) return `${skipped} skipped - ${why}`;
   const [, pushed] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
-  const [, reason] = /^Encountered errors: (.+)/.exec(lineBefore) ?? [];
+  const [, reason] = PUSH_ERROR.exec(lineBefore) ?? [];
   return pushed && (reason ? `${pushed} failed - ${shortReason(reason)}` : `${pushed} failed`);
 }
 

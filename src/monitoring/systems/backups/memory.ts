@@ -85,6 +85,16 @@ export function backupSourceOf(endpoint: string): Source | undefined {
   return SOURCE_BY_ENDPOINT.get(endpoint);
 }
 
+/** The backups on a removable datastore that is not mounted count as they were last listed. */
+function withUnmountedBackups({ hosts }: OtherBackupsMemory, observation: Observation): Observation {
+  if (!Array.isArray(observation.data)) return observation;
+  const known = (hosts?.good?.facts ?? []).filter((entry) => 'id' in entry);
+  const data = observation.data.flatMap((row) =>
+    row?.unmounted ? known.filter(({ where }) => `${where}/`.startsWith(`${row.unmounted}/`)) : [row],
+  );
+  return { ...observation, data };
+}
+
 export function recordBackupSigns(
   memory: OtherBackupsMemory,
   observation: Observation,
@@ -92,7 +102,8 @@ export function recordBackupSigns(
 ): void {
   const source = backupSourceOf(observation.endpoint);
   if (source) {
-    Object.assign(memory, { [source]: nextReading<unknown>(memory[source], SOURCES[source], observation) });
+    const answer = source === 'hosts' ? withUnmountedBackups(memory, observation) : observation;
+    Object.assign(memory, { [source]: nextReading<unknown>(memory[source], SOURCES[source], answer) });
     return;
   }
 

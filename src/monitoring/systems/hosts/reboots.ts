@@ -40,6 +40,8 @@ interface LastOnline {
   readonly reportedAt?: number;
   /** The task `startall` has run there since. */
   hasStartedAll?: true;
+  /** When its latest boot was noticed. */
+  bootFoundAt?: number;
 }
 
 /** By storage that is not available on a node: since when. */
@@ -85,6 +87,8 @@ export const REBOOT_GRACE = 5 * MINUTE;
 export const REBOOT_CHECK_LEAD = 2 * MINUTE;
 /** What two nodes know of a third may differ by this much. */
 const LAG = MINUTE;
+/** pvestatd reports every ten seconds, so an uptime may be this old. */
+const UPTIME_AGE = 15;
 /** That all is back is no news this long after a boot. */
 const LONG_AGO = HOUR;
 
@@ -101,11 +105,15 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
     if (before?.leftAs === 'node-lost') before.ran ??= guestsLastRunningOn(node, world);
     if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
-    up[node] = { at, uptime, away: Object.fromEntries(away), ...keptWhileStale(before, uptime, at) };
+    const bootFoundAt = before?.bootFoundAt;
+    up[node] = { at, uptime, bootFoundAt, away: Object.fromEntries(away), ...keptWhileStale(before, uptime, at) };
     if (before && hasBootedSince(before, uptime, at)) {
+      up[node].bootFoundAt = at;
+      // A short uptime from before the outage already looks like a boot. The fresh one then shows that same boot.
+      const isKnown = bootFoundAt !== undefined && bootFoundAt <= at && at - uptime <= bootFoundAt + UPTIME_AGE;
       const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
       const was = EVENT_BY_ALERT_KIND[before.leftAs ?? ''];
-      if (!was && !world.resetNodes?.includes(node)) {
+      if (!was && !isKnown && !world.resetNodes?.includes(node)) {
         const { reportedAt = before.at } = before;
         memory.unexplained ??= {};
         memory.unexplained[node] = {
@@ -115,7 +123,7 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
           foundAt: at,
         };
       }
-      if (uptime < LONG_AGO)
+      if (uptime < LONG_AGO && !(isKnown && reboots[node]))
         reboots[node] = {
           leftAt,
           backAt: at,
