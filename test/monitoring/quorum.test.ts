@@ -40,8 +40,7 @@ describe('quorum', () => {
       name,
       online: Number(name === 'ovh1'),
     }));
-    const ofOvh3 = nodes.map((node) => ({ ...node, online: Number(node.name === 'ovh3') }));
-    watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...ofOvh3], NOW, { via: 'ovh3' });
+    status(watch, 'ovh3', 0, NOW);
     watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...nodes], NOW + 30);
     expect(watch.news[0]?.text).toContain('Bring back ovh2, ovh4, which are unreachable.');
     expect(watch.news[0]?.nodes).toEqual(['ovh2', 'ovh4']);

@@ -95,6 +95,9 @@ function seeMembers(memory: QuorumMemory, { data, via }: Observation): void {
   if (quorate !== false) return;
   const offline = nodes.filter((node) => !node.online);
   memory.offlineFor = { ...memory.offlineFor, [via]: offline.map((node) => node.name) };
+  // Membership is mutual, so the list of an offline node that still has this one online is outdated.
+  for (const { name } of offline)
+    if (memory.offlineFor[name]?.includes(via) === false) memory.offlineFor[name] = [...memory.members];
 }
 
 function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
