@@ -235,6 +235,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     outcomes: seen.outcomes,
     systems: seen.systems,
     nodesUp: seen.nodesUp,
+    presence: seen.presence,
     remoteStorages: seen.remoteStorages,
   });
   const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Exception } from '../core/alerts/exceptions.ts';
 import {
   type AlertReader,
   type Escalation,
@@ -28,10 +29,10 @@ import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping/grou
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
 import { readExceptions } from './muting/exception-sources.ts';
-import { type Excuses, findHold, NO_EXCUSES } from './muting/holds.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
 import { endSilencesOfRemovedGuests } from './muting/silences.ts';
+import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
@@ -56,6 +57,7 @@ export interface KnownGuest extends GuestRoutingFacts {
 /**
  * Turns the news of monitoring into alerts in chat. Everything that must survive a restart is in the store: what is open,
  * who acknowledged it, which reminders were sent, and when the next daily report is due. Only the leader does this work.
+ * `muting/stages.ts` lists the way of an alert.
  */
 export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #parts: IncidentsParts;
@@ -113,14 +115,14 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
     const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
 
-    const excuses = changed.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
+    const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
     for await (const grouped of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === grouped.id);
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
       const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
       const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const hold = findHold(incident, isOld, excuses, at);
+      const hold = findHold(incident, { isExisting: isOld, exceptions, at });
       if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
       await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
     }
@@ -135,14 +137,15 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
     for (const note of notes.filter(({ kind }) => kind === 'host-back')) {
-      await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.silences(cluster));
+      await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.exceptions(cluster));
     }
   }
 
-  async #readExcuses(cluster: string, open: readonly Incident[], at: number): Promise<Excuses> {
+  async #readExceptions(cluster: string, alerts: readonly Incident[], at: number) {
+    if (alerts.length === 0) return { downtimes: [], exceptions: [] };
     const mayBeBack = (node: string) => this.#catchUp.mayBeBack(cluster, node);
-    const downtimes = await readPlannedDowntimes(this.#parts.store, cluster, open, at, mayBeBack);
-    return { downtimes, silences: await this.silences(cluster) };
+    const downtimes = await readPlannedDowntimes(this.#parts.store, cluster, alerts, at, mayBeBack);
+    return { downtimes, exceptions: await readExceptions(this.#parts, cluster, { alerts, downtimes }) };
   }
 
   /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
@@ -174,12 +177,12 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'] });
     this.#orders.update(cluster, open);
-    const excuses = open.length > 0 ? await this.#readExcuses(cluster, open, at) : NO_EXCUSES;
-    const overdue = overdueRebootNews(cluster, open, excuses.downtimes, at);
+    const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
+    const overdue = overdueRebootNews(cluster, open, downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {
       if (this.isStale(incident)) continue;
-      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, excuses, at));
+      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, exceptions, at));
     }
     if (overdue.length > 0) await this.#handleNews(cluster, overdue, at);
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
@@ -196,8 +199,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
   }
 
-  async #tickIncident(before: Incident, excuses: Excuses, at: number): Promise<void> {
-    const hold = findHold(before, before.heldFor === 'existing', excuses, at);
+  async #tickIncident(before: Incident, exceptions: readonly Exception[], at: number): Promise<void> {
+    const hold = findHold(before, { isExisting: before.heldFor === 'existing', exceptions, at });
     let incident: Incident = { ...resolveIfOver(before, at), ...hold };
     const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
     const change = changeOf(due, 'stays');

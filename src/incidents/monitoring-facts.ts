@@ -2,7 +2,7 @@ import type { ClusterMemories } from '../core/cluster/last-seen.ts';
 import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import { damagedBackupsIn, incompleteBackupsIn, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
-import { isSilentIn, lastSeenIn } from '../monitoring/last-seen.ts';
+import { isSilentIn, lastSeenIn, nodePresenceIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
 import type { IncidentParts } from './parts.ts';
@@ -12,7 +12,16 @@ export type MonitoringFacts = ClusterMemories &
   Required<
     Pick<
       IncidentParts,
-      'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'outcomes' | 'systems' | 'nodesUp' | 'remoteStorages'
+      | 'lastGood'
+      | 'marks'
+      | 'size'
+      | 'guests'
+      | 'vitals'
+      | 'outcomes'
+      | 'systems'
+      | 'nodesUp'
+      | 'presence'
+      | 'remoteStorages'
     >
   > & {
     readonly lostBackups: (cluster: string) => ReturnType<typeof lostBackupsIn>;
@@ -30,6 +39,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),
   outcomes: (cluster) => poller.outcomes(cluster),
   systems: (cluster) => poller.systems(cluster),
+  presence: (cluster) => nodePresenceIn(poller.memory(cluster)),
   nodesUp: (cluster) => poller.nodesUp(cluster),
   remoteStorages: (cluster) => remoteStoragesOf(poller.memory(cluster)?.parts),
   size: (cluster) => poller.size(cluster),

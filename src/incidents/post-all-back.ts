@@ -1,5 +1,6 @@
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
-import type { Incident, Silence } from '../core/alerts/incident.ts';
+import { allowsAbsentNode, applyExceptions, type Exception } from '../core/alerts/exceptions.ts';
+import type { Incident } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
@@ -7,7 +8,6 @@ import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
-import { silenceCovers } from './muting/silences.ts';
 import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
 import type { IncidentParts } from './parts.ts';
@@ -24,9 +24,12 @@ export async function postNodeFullyBack(
   messages: IncidentMessages,
   news: News,
   recent: readonly Incident[],
-  silences: readonly Silence[],
+  exceptions: readonly Exception[],
 ): Promise<void> {
-  if (silences.some((silence) => silenceCovers(silence, news))) return;
+  const mayBeOff = exceptions.some(
+    (one) => one.source === 'silence' && one.node === news.node && allowsAbsentNode(one),
+  );
+  if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
   const { cluster, node, facts } = news;
   const now = clock.now();
   const tone = facts?.allBack ? 'good' : 'plain';

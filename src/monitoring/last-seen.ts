@@ -5,6 +5,8 @@ import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups
 import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodeTables } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
+import { nodePresence } from './detectors/nodes/shutdowns.ts';
+import { quorumDetector } from './detectors/quorum.ts';
 import { wouldBeListed } from './detectors/rights/sight.ts';
 import { noAnswerDetector } from './detectors/silent-cluster.ts';
 import { updatesDetector } from './detectors/updates.ts';
@@ -45,4 +47,10 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
 export function isSilentIn(memory: DetectorMemory | undefined): boolean {
   const { misses = 0, since } = memoryOf(memory?.parts ?? {}, noAnswerDetector);
   return misses > 0 || since !== undefined;
+}
+
+export function nodePresenceIn(memory: DetectorMemory | undefined) {
+  const { parts = {} } = memory ?? {};
+  const missing = memoryOf(parts, quorumDetector).lost?.missing ?? [];
+  return nodePresence(memoryOf(parts, haDetector), (node) => isSilentIn(memory) || missing.includes(node));
 }

@@ -4,7 +4,7 @@ import type { News } from '../../src/core/alerts/news.ts';
 import { incidentCard } from '../../src/incidents/cards/card.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { openMembers } from '../../src/incidents/grouping/members.ts';
-import { silencedReason } from '../../src/incidents/muting/silences.ts';
+import { expectedReason } from '../../src/incidents/muting/stages.ts';
 import { withWording } from '../support/fakes/wording.ts';
 
 /** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */
@@ -231,14 +231,14 @@ describe('severity', () => {
 });
 
 describe('silences', () => {
-  const silence = { id: 's1', cluster: 'off', reason: 'new RAM', by: 'oscar' } as const;
+  const silence = { id: 's1', source: 'silence', reason: 'new RAM', by: 'oscar' } as const;
   const of = (...news: News[]) => lived([[0, ...news]]).all[0]!;
 
   test('a node, a guest or a kind, each for itself and together', () => {
-    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
-    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
-    expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
-    expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
+    expect(expectedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
+    expect(expectedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
+    expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
+    expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
   });
 
   test('a storage that may be away, but not the backups that fail for it', () => {
@@ -251,17 +251,17 @@ describe('silences', () => {
         guests: [],
       });
     const nas = [{ ...silence, storage: 'nas' }];
-    expect(silencedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, “new RAM”');
-    expect(silencedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
-    expect(silencedReason(away('storage/nas2'), nas)).toBeUndefined();
-    expect(silencedReason(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();
+    expect(expectedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, “new RAM”');
+    expect(expectedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
+    expect(expectedReason(away('storage/nas2'), nas)).toBeUndefined();
+    expect(expectedReason(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();
   });
 
   test('a group is silent only when all of it is', () => {
     const both = of(backup(103), backup(117));
-    expect(silencedReason(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
+    expect(expectedReason(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
     expect(
-      silencedReason(both, [
+      expectedReason(both, [
         { ...silence, vmid: 103 },
         { ...silence, vmid: 117 },
       ]),
@@ -272,6 +272,6 @@ describe('silences', () => {
         { vmid: 117, result: 'ok' },
       ],
     });
-    expect(silencedReason(of(run), [{ ...silence, vmid: 103 }])).toBeDefined();
+    expect(expectedReason(of(run), [{ ...silence, vmid: 103 }])).toBeDefined();
   });
 });

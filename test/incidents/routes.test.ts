@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
-import { silenceCovers } from '../../src/incidents/muting/silences.ts';
+import { expectedReason } from '../../src/incidents/muting/stages.ts';
 import { isReminderDue } from '../../src/incidents/notifying/reminders.ts';
 import { type AlertRoute, routesForIncident } from '../../src/incidents/routes.ts';
 import { failover, news, of, T } from './failover-samples.ts';
@@ -37,7 +37,7 @@ describe('routes', () => {
   test('a share that hangs reaches the channel, and meets the silence, of storages that are offline', () => {
     const hangs = news({ kind: 'share-trouble', severity: 'warning', incident: 'storage/share/nas' });
     expect(to([route({ ...at('s'), kinds: ['storage-*'] })], of(hangs))).toEqual(['s']);
-    expect(silenceCovers({ kind: 'storage-offline' } as never, hangs)).toBe(true);
+    expect(expectedReason(of(hangs), [{ source: 'silence', kind: 'storage-offline', reason: '' }])).toBeDefined();
   });
 
   test('an error that no rule takes is told all the same, and a warning is not', () => {

@@ -7,7 +7,7 @@ import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report/notes.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
-import { silencedReason } from '../../src/incidents/muting/silences.ts';
+import { expectedReason } from '../../src/incidents/muting/stages.ts';
 import { judgeNews } from '../../src/incidents/notifying/escalation.ts';
 import { drawnCard, withWording } from '../support/fakes/wording.ts';
 import { scene, T } from './failover-samples.ts';
@@ -172,11 +172,11 @@ test('the same news twice change nothing, also of a member that has got worse', 
 });
 
 test('a silence holds by node, kind or storage, and not for a card with others on it', () => {
-  const silence = { id: 's', cluster: 'off', reason: 'works', by: 'oscar' };
+  const silence = { source: 'silence', reason: 'works', until: Number.MAX_SAFE_INTEGER } as const;
   const [share] = after([trouble('share', 'nas', 'ovh1', { storage: 'nas' })]);
   for (const what of [{ node: 'ovh1' }, { kind: 'share-trouble' as const }, { storage: 'nas' }])
-    expect(silencedReason(share!, [{ ...silence, ...what }])).toContain('silenced');
-  expect(silencedReason(after(deadSwitch)[0]!, [{ ...silence, node: 'ovh1' }])).toBeUndefined();
+    expect(expectedReason(share!, [{ ...silence, ...what }])).toContain('silenced');
+  expect(expectedReason(after(deadSwitch)[0]!, [{ ...silence, node: 'ovh1' }])).toBeUndefined();
 });
 
 test('only the report of Monday has a line of advice', () => {

@@ -18,7 +18,6 @@ export const ALERT_KEYS = {
   backupServer: keyShape('storage/pbs:{server}'),
   datastore: keyShape('storage/pbs:{server}/{...datastore}'),
   datastoreMaintenance: keyShape('pbs/{server}/{store}/maintenance/{mode}'),
-  ofDatastore: keyShape('pbs/{server}/{datastore}/{...work}'),
   ofCeph: keyShape('ceph/{matter}'),
   externalCeph: keyShape('ceph/external/{...storage}'),
   ofExternalCeph: keyShape('ceph/external/{storage}/{matter}'),

@@ -1,3 +1,4 @@
+import { MINUTE } from '../basics/time-units.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { Severity } from './severity.ts';
 
@@ -25,13 +26,15 @@ export interface AcceptedState {
   readonly guests: readonly { readonly vmid: number }[];
 }
 
-/** What decides the consequences of an absent node. */
+/** A node that went down in order has this many seconds to come back. */
+export const LONGEST_REBOOT = 15 * MINUTE;
+
+/** What monitoring knows of one node. These times are epoch seconds. */
 export interface NodePresence {
-  readonly all: readonly string[];
-  /** These are away, or have only just come back. */
-  readonly away: readonly string[];
-  /** HA resets these when they lose quorum. */
-  readonly withHa: readonly string[];
+  readonly name: string;
+  readonly isAway: boolean;
+  readonly shutDownAt?: number;
+  readonly backAt: number;
 }
 
 export interface Exception extends ExceptionSubject {
@@ -48,8 +51,12 @@ export interface Exception extends ExceptionSubject {
   /** It covers nothing more severe, and nothing that began later. */
   readonly upTo?: Severity;
   readonly begunBy?: number;
-  /** These two are filled in when it is read. `awayWith` has the server of its storage, or the storages of its server. */
-  readonly nodes?: NodePresence;
+  /** A run covers only these, which follow from the steps that it has taken. */
+  readonly effects?: readonly (ExceptionSubject & Pick<Exception, 'upTo' | 'begunBy'>)[];
+  /** The rest is filled in when it is read: the cluster's nodes, and for how many seconds its own is back (0 while away). */
+  readonly allNodes?: readonly string[];
+  readonly nodeBackFor?: number;
+  /** The server of its storage, or the storages of its server. */
   readonly awayWith?: readonly Pick<ExceptionSubject, 'storage' | 'datastore'>[];
 }
 

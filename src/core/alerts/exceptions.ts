@@ -1,4 +1,4 @@
-import { DAY, toMs } from '../basics/time-units.ts';
+import { DAY, MINUTE, toMs } from '../basics/time-units.ts';
 import type { AcceptedState, Exception, ExceptionSubject, Expectation } from './exception-record.ts';
 import type { Incident } from './incident.ts';
 import { hasTrait, isKind, KINDS, kindWithAliases } from './news-kinds.ts';
@@ -16,7 +16,7 @@ export function applyExceptions(
   to: Pick<Incident, 'news'> | Outcome,
 ): Expectation | undefined {
   if (exceptions.length === 0) return undefined;
-  const allNodes = exceptions.find(({ nodes }) => nodes)?.nodes?.all ?? [];
+  const allNodes = exceptions.find((exception) => exception.allNodes)?.allNodes ?? [];
   const problems = 'news' in to ? problemsOfAlert(to, allNodes) : problemOfOutcome(to);
   const used = new Set<Exception>();
   let verdict: Expectation['verdict'] = 'accepted';
@@ -43,11 +43,12 @@ function accepts({ source, since, until }: Exception, { kind }: Problem): boolea
 const exceeds = (severity: Severity, limit: Severity): boolean => severityRank(severity) > severityRank(limit);
 
 function covers(exception: Exception, problem: Problem): boolean {
-  const { source, closes, nodes, upTo = 'critical', begunBy = Number.POSITIVE_INFINITY } = exception;
+  const { source, closes, effects, upTo = 'critical', begunBy = Number.POSITIVE_INFINITY } = exception;
   const { kind, news } = problem;
   if (closes !== undefined) return false;
+  if (effects) return effects.some((effect) => covers({ source, reason: '', nodeBackFor: 0, ...effect }, problem));
   if (news && (exceeds(news.severity, upTo) || toMs(news.startedAt ?? 0) > begunBy)) return false;
-  if (kind === 'quorum-lost' && nodes?.withHa.some((node) => !news?.nodes?.includes(node))) return false;
+  if (kind === 'quorum-lost' && (news?.facts?.haReset ?? 'no') !== 'no') return false;
   if (followsFromNode(exception, problem) || followsFromStorage(exception, problem)) return true;
   // The notice of a shutdown is still posted, and a run names by kind what else it causes.
   if (source === 'shutdown' || (source === 'run' && exception.kind === undefined)) return false;
@@ -76,14 +77,20 @@ export const allowsAbsentStorage = ({ storage, datastore, vmid, job, alerts, kin
   (vmid ?? job ?? alerts) === undefined &&
   (!kind || kind === 'storage-offline');
 
+/** These are seconds after the return of a node. Proxmox retries a failed replication after up to 30 minutes. */
+const SETTLES_WITHIN = 5 * MINUTE;
+const REPLICATION_RESUMES_WITHIN = 35 * MINUTE;
+
 function followsFromNode(exception: Exception, { kind, news, needs, isNodeAbsence }: Problem): boolean {
-  const { source, node = '', nodes } = exception;
+  const { source, node = '', nodeBackFor = Number.POSITIVE_INFINITY } = exception;
   if (!allowsAbsentNode(exception) || (source === 'run' && exception.kind)) return false;
   if (isNodeAbsence) return source === 'silence' && needs.includes(node);
   // These two prove the absence themselves.
   if (isKind(kind, 'cluster-blind', 'quorum-lost')) return needs.includes(node);
-  if (!nodes?.away.includes(node)) return false;
-  if (kind === 'ceph-health') return source === 'shutdown' && news?.severity === 'warning';
+  // A run names the guests that it stops.
+  if (source === 'run' && isKind(kind, 'guest-down', 'guest-restarted', 'site-down')) return false;
+  if (nodeBackFor > (KINDS[kind].topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN)) return false;
+  if (kind === 'ceph-health') return source === 'shutdown' && news?.severity !== 'critical';
   return needs.includes(node);
 }
 
@@ -113,7 +120,8 @@ function isWorseThanAccepted(exception: Exception, problem: Problem): boolean {
   const ofKind = known.filter((state) => state.kind === kind);
   const hasGuest = ({ guests }: AcceptedState) => guests.some((guest) => guest.vmid === vmid);
   const isOtherGuest = vmid !== undefined && problem.isOfGuest && !known.some(hasGuest);
-  if (alerts && isOtherGuest) return true;
+  const isOtherStorage = problem.oldOn?.some((storage) => !known.some(({ parts }) => parts.includes(storage)));
+  if (alerts && (isOtherGuest || isOtherStorage)) return true;
   if (until !== undefined) return false;
   // That a node may be off says nothing about what fails on it while it runs.
   if (allowsAbsentNode(exception) && (known.length === 0 || isOtherGuest || (news && ofKind.length === 0))) return true;

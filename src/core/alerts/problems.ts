@@ -26,6 +26,8 @@ export interface Problem {
   readonly needs: Names;
   /** The storages that a failed backup blames. */
   readonly failedOn: Names;
+  /** The storages on which backups are too old. */
+  readonly oldOn?: readonly string[];
   /** It says that a node is away, and no more. */
   readonly isNodeAbsence?: boolean;
   /** A token or a certificate is refused, so the other side is not off. */
@@ -36,7 +38,7 @@ export interface Problem {
 }
 
 export function stateOf(news: News): AcceptedState {
-  const { incident: key, kind, severity, parts = [] } = news;
+  const { incident: key, kind, severity, parts = news.facts?.oldOn ?? [] } = news;
   return { key, kind, severity, parts, guests: guestsWithProblem(news).map(({ vmid }) => ({ vmid })) };
 }
 
@@ -49,11 +51,14 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
   const histories = Map.groupBy(wrong, ({ incident }) => incident);
   return members.flatMap((news) => {
     const problem = problemOfNews(news, members, histories.get(news.incident) ?? []);
-    let missing = news.kind === 'quorum-lost' ? news.nodes : undefined;
+    let missing = news.kind === 'quorum-lost' ? (news.facts?.missingNodes ?? news.nodes) : undefined;
     if (news.incident === 'blind' && !problem.isRefusal) missing = allNodes;
     if (missing?.length) return missing.map((node) => ({ ...problem, needs: [node] }));
+    const old = Map.groupBy(news.facts?.oldBackups ?? [], ({ vmid }) => vmid);
     const guests = guestsWithProblem(news);
-    return guests.length === 0 ? problem : guests.map(({ vmid }) => ({ ...problem, vmid }));
+    return guests.length === 0
+      ? problem
+      : guests.map(({ vmid }) => ({ ...problem, vmid, oldOn: old.get(vmid)?.map(({ storage }) => storage) }));
   });
 }
 
@@ -64,7 +69,7 @@ function problemOfNews(news: News, members: readonly News[], history: readonly N
   const server = facts.server && serverAsStorage(facts.server);
   const causes = kind === 'backup-too-old' ? members : [news];
   const blaming = causes.filter(({ blames }) => topic === 'backup' && (blames?.includes('storage') ?? true));
-  const hasFailover = facts.soonOff || history.some((earlier) => hasTrait(earlier.kind, 'failover'));
+  const hasFailover = facts.soonOff || facts.recovered || history.some((earlier) => hasTrait(earlier.kind, 'failover'));
   const isNodeAbsence = ownNode !== undefined && ['node', 'replication'].includes(topic) && !hasFailover;
   return {
     key,
@@ -104,11 +109,13 @@ export function problemOfOutcome(outcome: Outcome): Problem[] {
       ];
     case 'backup': {
       const kind = guest && subject === undefined ? 'backup-not-covered' : 'backup-too-old';
-      return [{ ...common, kind, needs: state === 'bad' ? [] : [node], failedOn: [subject] }];
+      return [
+        { ...common, kind, needs: state === 'bad' ? [] : [node], failedOn: [subject], oldOn: subject ? [subject] : [] },
+      ];
     }
     case 'backup-server-job': {
-      const { server, datastore, work } = ALERT_KEYS.ofDatastore.read(key) ?? {};
-      const place = { server: server && serverAsStorage(server), datastore, job: work?.split('/')[1] };
+      const { server, datastore, job } = outcome.backupServer ?? {};
+      const place = { server: server && serverAsStorage(server), datastore, job };
       return [{ ...common, ...place, kind: 'backup-server-job-late', needs: [] }];
     }
   }

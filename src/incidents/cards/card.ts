@@ -13,7 +13,7 @@ import {
   cardTextParts,
   cardTimeNear,
 } from '../../core/text/card-text.ts';
-import { formatDayNear, isSameDay } from '../../core/text/format.ts';
+import { capitalize, formatDayNear, isSameDay } from '../../core/text/format.ts';
 import { isQuote, quoted, vmidAndName, vmidsIn } from '../../core/text/parts.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from '../grouping/ending.ts';
 import { newestPerMember, openMembers } from '../grouping/members.ts';
@@ -230,6 +230,8 @@ function guestTable(guests: AffectedGuests): Table {
   return { columns: ['Guest', 'Result', 'Error'], rows };
 }
 
+const isExpected = ({ state, heldFor }: Incident): boolean => state === 'open' && heldFor === 'silenced';
+
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {
   const { acknowledged, snoozed, repeats, state, openedAt, resolvedAt } = incident;
   const lines: CardText[] = [];
@@ -240,6 +242,7 @@ function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext)
     const unit = isAboutLinks(incident) ? 'drops' : 'times';
     lines.push(`Comes and goes: ${repeats.count} ${unit} within a day. ${outlook}`);
   }
+  if (isExpected(incident)) lines.push([quoted(capitalize(incident.held ?? ''))]);
   if (acknowledged) {
     lines.push(cardText`Acknowledged by ${nameOf(acknowledged.by)} ${cardTimeNear(acknowledged.at, now, zone)}`);
   }

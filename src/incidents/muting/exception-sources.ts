@@ -1,14 +1,77 @@
+import { LONGEST_REBOOT, type NodePresence } from '../../core/alerts/exception-record.ts';
 import type { Exception } from '../../core/alerts/exceptions.ts';
-import { readActiveSilences } from '../../core/alerts/incident.ts';
+import {
+  type Incident,
+  readActiveSilences,
+  SILENCE_RECORDS,
+  type Silence,
+  serverAsStorage,
+} from '../../core/alerts/incident.ts';
+import { toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import type { IncidentParts } from '../parts.ts';
+import { exceptionOfRun, type PlannedDowntime, readPlannedDowntimes } from './planned-downtime.ts';
 
 /** Returns the exceptions of a cluster that are in force, from all sources. */
-export async function readExceptions(parts: IncidentParts, cluster: string): Promise<readonly Exception[]> {
+export async function readExceptions(
+  parts: IncidentParts,
+  cluster: string,
+  known?: { readonly alerts: readonly Incident[]; readonly downtimes: readonly PlannedDowntime[] },
+): Promise<readonly Exception[]> {
   const { store, clock } = parts;
-  const silences = await readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
+  const now = clock.now();
+  const records = await store.keptRecords(SILENCE_RECORDS);
+  const setAt = new Map(records.map(({ value, at }) => [(value as Pick<Silence, 'id'>).id, at]));
+  const silences = await readActiveSilences({ entries: async () => records }, cluster, now);
+  const downtimes = known?.downtimes ?? (await readPlannedDowntimes(store, cluster, [], now));
+  const nodes = parts.presence?.(cluster) ?? [];
   const sources: (readonly Exception[])[] = [
     // Where several cover a problem, the first is named.
-    silences.map((silence) => ({ ...silence, source: 'silence' })),
+    silences.map((silence) => ({ ...silence, source: 'silence', since: setAt.get(silence.id) })),
+    downtimes.filter(({ isOverdue }) => !isOverdue).map((one) => exceptionOfRun(one, known?.alerts ?? [], now)),
+    nodes
+      .filter(({ name }) => !downtimes.some(({ node, isOverdue }) => node === name && isOverdue))
+      .flatMap((node) => exceptionOfShutdown(node, now)),
   ];
-  return sources.flat();
+  return sources
+    .flat()
+    .map((one) => ({ ...one, ...nodeFacts(one, nodes, now), ...storageFacts(one, silences, parts, cluster) }));
+}
+
+function exceptionOfShutdown({ name: node, shutDownAt, backAt }: NodePresence, now: number): Exception[] {
+  if (shutDownAt === undefined) return [];
+  const [since, until] = [toMs(shutDownAt), toMs(shutDownAt + LONGEST_REBOOT)];
+  // A power cut just after its return is no part of it.
+  const begunBy = backAt > shutDownAt ? toMs(backAt - 1) : undefined;
+  return now < until
+    ? [{ source: 'shutdown', node, since, until, begunBy, reason: `${node} was shut down in order` }]
+    : [];
+}
+
+function nodeFacts({ node }: Exception, nodes: readonly NodePresence[], now: number) {
+  const own = nodes.find(({ name }) => name === node);
+  return own && { allNodes: nodes.map(({ name }) => name), nodeBackFor: own.isAway ? 0 : toSeconds(now) - own.backAt };
+}
+
+function storageFacts(
+  { id, storage, datastore }: Exception,
+  silences: readonly Silence[],
+  parts: IncidentParts,
+  cluster: string,
+) {
+  if (storage === undefined) return undefined;
+  const remote = parts.remoteStorages?.(cluster)?.filter(({ type }) => type === 'pbs') ?? [];
+  const linked = Object.entries(parts.config.pbs ?? {}).flatMap(([name, settings]) => {
+    const server = serverAsStorage(name);
+    return remote
+      .filter((one) => isServerOf(one, settings))
+      .flatMap((one) => {
+        const itsDatastore = one.settings['datastore'];
+        if (one.id === storage) return [{ storage: server }, { storage: server, datastore: itsDatastore }];
+        return server === storage && (datastore ?? itsDatastore) === itsDatastore ? [{ storage: one.id }] : [];
+      });
+  });
+  // A silence for all clusters names the storages of its server itself.
+  const named = silences.filter((other) => other.id === id && other.storage && other.storage !== storage);
+  return { awayWith: [...linked, ...named.map((other) => ({ storage: other.storage, datastore: other.datastore }))] };
 }

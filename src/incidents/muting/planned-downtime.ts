@@ -1,5 +1,6 @@
 import { worded } from '../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import { type Exception, LONGEST_REBOOT } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { News, NewsKind } from '../../core/alerts/news.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
@@ -9,17 +10,12 @@ import type { PlannedStep } from '../../core/plans/plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import type { Store } from '../../core/store/store.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { newestPerMember } from '../grouping/members.ts';
 import { isAtLeastNow } from '../grouping/points.ts';
-import { guestsWithProblem } from '../kinds.ts';
 
 /**
  * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so
  * it ends with the run, however that ends: what is still wrong then is posted.
  */
-
-/** Monitoring gives a reboot that nobody has announced the same time. */
-const LONGEST_REBOOT = 15 * MINUTE;
 
 export interface PlannedDowntime {
   readonly run: string;
@@ -28,8 +24,6 @@ export interface PlannedDowntime {
   readonly isUpdate: boolean;
   /** The cluster has no other node, so nothing answers meanwhile. */
   readonly isSole: boolean;
-  /** The plan says that the others have no quorum without it. */
-  readonly losesQuorum: boolean;
   /** The guests that move, or go down with the node. */
   readonly vmids: readonly number[];
   /** When the node was told to reboot, and when the run saw it back, in epoch milliseconds. */
@@ -97,7 +91,6 @@ async function downtimesOfRun(
       node,
       isUpdate: hasStages(plan),
       isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
-      losesQuorum: plan.risks.some(({ code, items }) => code === 'quorum' && items?.includes(`on:${node}`)),
       vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
       rebootedAt,
       backAt,
@@ -107,55 +100,28 @@ async function downtimesOfRun(
   return downtimes;
 }
 
-/** Returns the reason not to post the incident, or undefined unless all of it was planned. */
-export function plannedReason(
-  incident: Incident,
-  downtimes: readonly PlannedDowntime[],
-  now: number,
-): string | undefined {
-  if (downtimes.length === 0) return undefined;
-  // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
-  const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
-  // Monitoring recognises a plain reboot by itself, if another node reports it before the node is missed.
-  const isTakenForLoss = incident.news[0]?.kind === 'node-lost';
-  const inTime = downtimes.filter(
-    ({ isUpdate, isSole, isOverdue }) => (isUpdate || isSole || isTakenForLoss) && !isOverdue,
-  );
-  const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
-  const [first] = covering;
-  if (first === undefined || covering.includes(undefined)) return undefined;
-  return `planned: ${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
-}
-
 const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];
 const GUEST_AWAY: readonly NewsKind[] = ['guest-down', 'guest-restarted', 'site-down'];
-/** The other nodes miss it. */
-const FOLLOWS_REBOOT: readonly NewsKind[] = ['link-down', 'replication-failed', 'replication-overdue'];
 
-function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean {
-  const { node, vmids, rebootedAt, backAt } = downtime;
-  const { kind, severity, facts = {}, startedAt = toSeconds(now) } = news;
-  const hasRebooted = rebootedAt !== undefined;
-  const mayLookAway = hasRebooted && now - (backAt ?? now) <= toMs(MONITORING_LAG);
-  if (NODE_AWAY.includes(kind) && news.node === node) {
+export function exceptionOfRun(downtime: PlannedDowntime, alerts: readonly Incident[], now: number): Exception {
+  const { run, node, vmids, rebootedAt, backAt, isUpdate, isSole } = downtime;
+  const mayLookAway = rebootedAt !== undefined && now - (backAt ?? now) <= toMs(MONITORING_LAG);
+  // Monitoring posts its notice of a plain reboot, if another node reports that before the node is missed.
+  const isTakenForLoss = alerts.some(({ news: [first] }) => first?.kind === 'node-lost' && first.node === node);
+  const nodeKinds = isUpdate || isSole || isTakenForLoss ? NODE_AWAY : [];
+  const effects = [
     // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
-    if (severity === 'critical') return mayLookAway && toMs(startedAt) <= (backAt ?? now);
-    // That is how the loss of an emptied node is reported.
-    return severity !== 'error' || mayLookAway;
-  }
-  if (GUEST_AWAY.includes(kind)) {
-    const guests = guestsWithProblem(news);
-    return guests.length > 0 && guests.every(({ vmid }) => vmids.includes(vmid));
-  }
-  if (!hasRebooted) return false;
-  if (news.incident === NO_ANSWER_ALERT) return downtime.isSole && mayLookAway;
-  if (kind === 'quorum-lost') return downtime.losesQuorum && mayLookAway;
-  if (kind === 'ceph-health') return severity !== 'critical';
-  return FOLLOWS_REBOOT.includes(kind) && [news.node, news.from, news.to, facts.target].includes(node);
+    ...nodeKinds.map((kind) => ({ node, kind, upTo: mayLookAway ? 'error' : 'warning' }) as const),
+    ...(mayLookAway ? nodeKinds.map((kind) => ({ node, kind, begunBy: backAt })) : []),
+    ...vmids.flatMap((vmid) => GUEST_AWAY.map((kind) => ({ vmid, kind }))),
+    ...(rebootedAt === undefined ? [] : [{ node, begunBy: backAt }, { kind: 'ceph-health', upTo: 'error' } as const]),
+  ];
+  const reason = `${node} is being ${isUpdate ? 'updated' : 'rebooted'} by run ${run}`;
+  return { source: 'run', id: run, node, reason, effects };
 }
 
 /**
- * Monitoring tells a reboot from a shutdown only where HA announces it, and takes a shutdown to be on purpose for any
+ * Monitoring tells a reboot from a shutdown only where HA announces it, and lets an empty node stay off for any
  * length of time. The run knows that the node should be back. The news joins its open alert, which monitoring ends.
  */
 export function overdueRebootNews(

@@ -36,7 +36,10 @@ export class AlertSaver {
       const sharesCardOf = await this.#findCardToJoin(before, after);
       let next = sharesCardOf === undefined ? after : { ...after, sharesCardOf };
       // To a card that is posted, an alert that joins it is a change like any other.
-      const toTell = sharesCardOf === undefined ? change : changeOf(currentPoints(next), 'new');
+      const toTell =
+        sharesCardOf === undefined
+          ? (change ?? (await this.#changeAfterSilence(before, next)))
+          : changeOf(currentPoints(next), 'new');
       if (toTell) next = await this.#escalate(before, next, toTell, at);
       await this.#showOnEarlierCard(next);
       await this.save(next);
@@ -45,6 +48,13 @@ export class AlertSaver {
       return next;
     };
     return mayShareCard(after) ? this.#queue.run('all', save) : save();
+  }
+
+  /** An alert that was posted before its silence has a card already, and an edit of that notifies nobody. */
+  async #changeAfterSilence(before: Incident | undefined, after: Incident): Promise<AlertChange | undefined> {
+    if (before?.heldFor !== 'silenced' || after.heldFor || after.state !== 'open') return undefined;
+    const isPosted = (await this.#messages.postedPlaceKeys(after)).length > 0;
+    return isPosted ? changeOf(currentPoints(after), 'stays') : undefined;
   }
 
   /** The last card that people got must not be green while its problem is back. */

@@ -17,6 +17,7 @@ import { offersFromConfig } from '../cards/site-offers.ts';
 import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
+import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import {
   type AlertRoute,
@@ -106,7 +107,7 @@ export class IncidentMessages {
       const { alerts, lead } = view;
       const card = this.#withMentions(withAllAlerts(incidentCard(lead, view.scene), lead, alerts), view);
       const route = this.#routeTo(incident, place);
-      const post = { incident, place, hold: route ? this.reasonToHold(incident, route, scene.now) : 'not-routed' };
+      const post = { incident, place, hold: this.reasonToHold(incident, route, scene.now) };
       const key = alertCardKey(incident, place);
       if (await this.#showIfChanged(key, await this.#withOffers(view, card), post)) await this.#editReminders(view);
       // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
@@ -229,9 +230,9 @@ export class IncidentMessages {
     }
     const card = this.#withMentions(escalationCard(incident, escalation, scene, alerts), view, escalation.severity);
     const asChanged = { ...incident, severity: escalation.severity, snoozed: undefined };
-    let hold: Post['hold'] = this.reasonToHold(asChanged, route, scene.now);
-    if (isEscalationAnswered(incident, escalation, scene.now)) hold = 'answered';
-    if (!hold && (await this.#deliveries.isLate(alertCardKey(incident, route.place)))) hold = 'card-late';
+    const isAnswered = isEscalationAnswered(incident, escalation, scene.now);
+    const isCardLate = await this.#deliveries.isLate(alertCardKey(incident, route.place));
+    const hold = this.reasonToHold(asChanged, route, scene.now, { isAnswered, isCardLate });
     await this.#showIfChanged(key, await this.#withOffers(view, card), { incident, place: route.place, hold });
   }
 
@@ -264,10 +265,8 @@ export class IncidentMessages {
     );
   }
 
-  reasonToHold({ state, heldFor, snoozed, severity, cluster }: Incident, route: AlertRoute, now: number) {
-    if (state === 'resolved' || heldFor) return heldFor ?? 'ended';
-    if (snoozed && snoozed.until > now) return 'snoozed';
-    return routeQuietUntil(route, severity, this.zone(cluster), now) === undefined ? undefined : 'quiet-hours';
+  reasonToHold(incident: Incident, route: AlertRoute | undefined, now: number, more?: Partial<MessageFacts>) {
+    return findMessageHold(incident, { route, now, zone: this.zone(incident.cluster), ...more });
   }
 
   /** The lines that had to wait for their card go first. */

@@ -49,8 +49,8 @@ export function pagerNewsOf(alerts: readonly Incident[], least: Severity, now: n
 }
 
 /**
- * The alerts of one card are one alert to a service. Returns undefined where it is up to date, or where they are silenced
- * or snoozed.
+ * The alerts of one card are one alert to a service. Returns undefined where it is up to date, or where they are held
+ * back or snoozed. A silence resolves the page.
  */
 export function nextPagerCall(
   alerts: readonly Incident[],
@@ -59,7 +59,7 @@ export function nextPagerCall(
   now: number,
 ): PagerCall | undefined {
   const open = alerts.filter(({ state }) => state === 'open');
-  if (open.length === 0) return stateChange(lastCall, 'ok');
+  if (open.every(({ heldFor }) => heldFor === 'silenced')) return stateChange(lastCall, 'ok');
   const isAnswered = (alert: Incident) => isEscalationAnswered(alert, dueEscalations(alert, least, now).at(-1), now);
   if (!open.some((alert) => alert.heldFor === undefined && !isAnswered(alert))) {
     const isAcknowledged = open.some((alert) => alert.acknowledged && isAnswered(alert));

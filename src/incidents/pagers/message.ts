@@ -27,7 +27,9 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
   const shown = lines.map((line) => splitLines(withRoot(cardTextAsString(line), root)));
   const step = lines.findIndex(adviceOf);
   // A phone shows the title alone, so that of a quiet message must not read like the alarm.
-  const title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;
+  let title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;
+  const isExpected = call.state === 'ok' && incident.state === 'open' && incident.heldFor === 'silenced';
+  if (isExpected) title = `Expected: ${title}`;
   const identity = JSON.stringify([pager, id, openedAt, call.state, call.round, call.count]);
   return {
     id,
@@ -35,7 +37,7 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
     state: call.state,
     round: call.round,
     title: visibleLine(withRoot(title, root)),
-    tone: call.state === 'acknowledged' ? 'plain' : card.tone,
+    tone: call.state === 'acknowledged' || isExpected ? 'plain' : card.tone,
     lines: shown.flat(),
     stepIndex: step < 0 ? undefined : shown.slice(0, step).flat().length,
     code: blocks.flatMap((block, index) => (index === 0 ? splitLines(block) : ['', ...splitLines(block)])),

@@ -18,6 +18,8 @@ export interface NodeMemory {
   stamp?: number;
   /** When `stopall` last stopped all its guests, as each shutdown in order does. */
   stoppedAll?: number;
+  /** These guests ran until then. */
+  stoppedGuests?: number[];
   /** When `startall` last ended. That task runs at each boot, and waits for quorum. */
   startedAll?: number;
   /** Its last sign of life: `stamp` by the bot's clock. */
@@ -90,6 +92,7 @@ export interface NodeOutageMemory {
   /** It has lasted too long, or gone too far, to be a short interruption. */
   confirmed?: boolean;
   wasAway?: boolean;
+  isOverdue?: true;
   /** It was in maintenance, and no guest ran there. */
   wasEmptied?: true;
   /** The node was never seen away: only its failover was found, when it was up again. */

@@ -1,6 +1,7 @@
 import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
+import { seeStopAll } from '../nodes/shutdowns.ts';
 import { isGuestStart, readStartedTasks, type StartedTask, taskSucceededAt } from '../task-rows.ts';
 import { seeFailedHaTasks } from './failed-tasks.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove } from './memory.ts';
@@ -18,9 +19,10 @@ export function seeClusterTasks(context: HaContext, data: unknown): StartedTask[
   const { memory } = context;
   memory.tasksAt = context.at;
   const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
-  for (const { type, node: name, starttime, endtime } of tasks) {
+  for (const task of tasks) {
+    const { type, node: name, endtime } = task;
     const node = memory.nodes[name];
-    if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
+    if (node && type === 'stopall') seeStopAll(context, node, task);
     if (node && type === 'startall' && endtime) node.startedAll = Math.max(node.startedAll ?? 0, endtime);
   }
 

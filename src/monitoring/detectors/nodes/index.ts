@@ -1,5 +1,6 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
+import { LONGEST_REBOOT } from '../../../core/alerts/exception-record.ts';
 import { endFields, NO_LONGER_SEEN } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import {
@@ -14,6 +15,7 @@ import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, rep
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
+import { isShutdownOverdue, SHUTDOWN_TAKES } from './shutdowns.ts';
 
 /** Decides for each node whether it is away, what kind of outage that is, and when it has ended. Lengths are seconds. */
 
@@ -23,12 +25,8 @@ const LOST_AFTER = MINUTE;
 const LOST_BY_SILENCE_AFTER = 3 * MINUTE;
 /** Silence is not counted from a timestamp that was last read longer ago than this. */
 const STAMP_VALID_FOR = 30;
-/** A node whose reboot takes longer will not come back by itself. */
-const LONGEST_REBOOT = 15 * MINUTE;
 /** A failover that was found late stays open this long, since an alert that ends at once is posted nowhere. */
 const KEEP_LATE_ALERT_FOR = 10 * MINUTE;
-/** A node may still show signs of life this long after `stopall`, since what else has to end takes its time. */
-const SHUTDOWN_TAKES = 5 * MINUTE;
 /** A node in maintenance that went down in order, and is away for longer, was not just rebooted. */
 const OFF_IN_MAINTENANCE_AFTER = 10 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
@@ -216,6 +214,8 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
 
   if (hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
     escalate(context, node, outage, evidence);
+    if (outage.kind === 'node-shutdown' && evidence.isAway && isShutdownOverdue(context, name, node, outage))
+      outage.isOverdue = true;
     reportNodeOutage(context, name, node, outage);
     return;
   }

@@ -71,6 +71,7 @@ function summarizeOutage(node: NodeMemory, outage: NodeOutageMemory, state: stri
     outage.stillDown.map(({ vmid }) => vmid).join(),
     listAll(outage.guests),
   ];
+  if (outage.isOverdue) parts.push('overdue');
   if (mustSoonStayOff) parts.push('soon off');
   for (const { upAt } of outage.recovered ?? []) parts.push(upAt);
   return parts.join(' ');
@@ -101,7 +102,8 @@ function outageFacts(
   return facts;
 }
 
-function outageSeverity({ kind, confirmed, wasEmptied, recovered = [] }: NodeOutageMemory): Severity {
+function outageSeverity({ kind, confirmed, wasEmptied, isOverdue, recovered = [] }: NodeOutageMemory): Severity {
+  if (isOverdue) return 'critical';
   // Somebody may have pulled its plug for a repair, and no guest is down: that is posted, but wakes nobody.
   if (wasEmptied) return 'error';
   if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
