@@ -58,6 +58,10 @@ export async function readOutboxMessage(db: Kysely<Tables>, key: string): Promis
   return parsed;
 }
 
+export async function readMessagesUnder(db: Kysely<Tables>, prefix: string): Promise<OutboxMessage[]> {
+  return (await db.selectFrom('messages').selectAll().where('key', 'like', `${prefix}%`).execute()).map(toMessage);
+}
+
 export async function lastPosted(db: Kysely<Tables>, platform: Platform): Promise<PostedMessage | undefined> {
   const row = await db
     .selectFrom('messages')

@@ -277,6 +277,10 @@ export class SqlStore implements Store {
     return messages.readOutboxMessage(this.#db, key);
   }
 
+  messagesUnder(prefix: string) {
+    return messages.readMessagesUnder(this.#db, prefix);
+  }
+
   markSending(key: string) {
     return messages.markSending(this.#db, key);
   }

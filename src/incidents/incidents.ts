@@ -9,7 +9,7 @@ import {
 } from '../core/alerts/incident.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
 import { readStoredNews } from '../core/alerts/stored-news.ts';
-import { DAY, toMs } from '../core/basics/time-units.ts';
+import { DAY, toMs, toSeconds } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
 import { LostLead, type StoredOffer } from '../core/store/store.ts';
@@ -46,6 +46,7 @@ import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { postNodeFullyBack } from './post-all-back.ts';
 import type { GuestRoutingFacts } from './routes.ts';
+import { endsOfUnconfigured, showInFormerChannels } from './unconfigured.ts';
 
 type IncidentsParts = IncidentParts & { readonly testPagers?: Pagers['test'] };
 
@@ -367,6 +368,13 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
     this.#catchUp.begin(open);
     this.#shared.load([...open, ...resolved], this.#parts.clock.now());
+    for (const [cluster, alerts] of Map.groupBy(open, (alert) => alert.cluster)) {
+      const at = this.#parts.clock.now();
+      const ends = endsOfUnconfigured(this.#parts.config, alerts, toSeconds(at));
+      const close = () => this.#runIsolated(cluster, () => this.#handleNews(cluster, ends, at));
+      if (ends.length > 0) await this.#clusterQueue.run(cluster, close);
+    }
+    await this.#runIsolated('removed clusters', () => showInFormerChannels(this.#parts, open, this.forPagers));
     const withLostChanges = resolved.filter(({ news }) => news.some(isNoteOnCopies));
     for await (const { id, cluster } of eachInSlices([...open, ...withLostChanges]))
       await this.#clusterQueue.run(cluster, async () => {

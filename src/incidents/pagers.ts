@@ -156,7 +156,7 @@ export class Pagers {
 
   async #findDueCalls(name: string, pager: Pager, incidents: readonly Incident[]): Promise<DueCall[]> {
     const dueCalls: DueCall[] = [];
-    const covered = incidents.filter((one) => coversClusterAndSeverity(pager, one));
+    const covered = incidents.filter((one) => this.#mayConcern(pager, one));
     for (const [incident] of Map.groupBy(covered, cardIdOf).values()) {
       const due = incident && (await this.#findDueCall(name, pager, this.#parts.onCardOf?.(incident) ?? [incident]));
       if (due) dueCalls.push(due);
@@ -169,7 +169,7 @@ export class Pagers {
   async #findDueCall(name: string, pager: Pager, onCard: readonly Incident[]): Promise<DueCall | undefined> {
     const { clock, store } = this.#parts;
     const keyOf = ({ id }: Incident) => `paged/${name}/${id}`;
-    const covered = onCard.filter((alert) => coversClusterAndSeverity(pager, alert));
+    const covered = onCard.filter((alert) => this.#mayConcern(pager, alert));
     for (const key of covered.map(keyOf))
       if (!this.#lastCalls.has(key)) this.#lastCalls.set(key, parsePagerCall(await store.setting(key)));
     // A service that has heard of an alert hears all the rest of it, also if the tags of its guest change.
@@ -192,6 +192,12 @@ export class Pagers {
     };
     if (call.state === 'alerting' && alerts.filter(({ state }) => state === 'open').every(isQuiet)) return undefined;
     return { key, incident, alerts, call, lastCall, news };
+  }
+
+  /** A cluster that was removed or renamed has left the pager's `clusters` too, but its pages must still be resolved. */
+  #mayConcern(pager: Pager, incident: Incident): boolean {
+    const isOfRemovedCluster = incident.state === 'resolved' && !this.#parts.config.clusters[incident.cluster];
+    return isOfRemovedCluster || coversClusterAndSeverity(pager, incident);
   }
 
   #passesFilters(pager: Pager, incident: Incident): boolean {

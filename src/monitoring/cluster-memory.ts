@@ -3,7 +3,7 @@ import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { LostLead } from '../core/store/store.ts';
 import { runGivingWay, type Stepwise } from '../core/waiting/give-way.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
-import { forgetSilenceBeforeStart } from './detectors/detector-list.ts';
+import { forgetSilenceBeforeStart, memoryOf } from './detectors/detector-list.ts';
 import {
   type DetectionResult,
   type DetectorMemory,
@@ -12,8 +12,11 @@ import {
   readDetectorMemory,
   systemQuestionsToAsk,
 } from './detectors/index.ts';
+import { unansweredDetector } from './detectors/unanswered/index.ts';
 import { monitoringLimitsOf } from './from-config.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
+import { noteStrayAlerts, settleStrayAlerts } from './stray-alerts.ts';
+import { NODE_ANSWER_STATUS, nodeQuestionEndpoint } from './systems/readings.ts';
 
 /** While all is calm, the memory is saved this often. With news it is saved at once. */
 const SAVE_EVERY_MS = toMs(MINUTE);
@@ -68,7 +71,15 @@ export class ClusterMemory {
   passTime(): Promise<void> {
     return this.#runDetectors((memory, onDefect) =>
       detectTimedNewsInSteps(memory, toSeconds(this.#parts.clock.now()), this.#limits, onDefect),
-    );
+    ).then(() => this.#settleStrays());
+  }
+
+  #settleStrays(): Promise<void> {
+    return this.#withMemoryLock(async () => {
+      const at = Math.floor(toSeconds(this.#parts.clock.now()));
+      this.#dirty = true;
+      this.#pendingNews.push(...settleStrayAlerts(this.loaded, at, this.#limits));
+    }).catch((error: unknown) => this.#reportDefect(error));
   }
 
   systemQuestions(): ReturnType<typeof systemQuestionsToAsk> {
@@ -161,11 +172,34 @@ export class ClusterMemory {
   /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
   async load(): Promise<void> {
     if (this.#memory) return;
-    const saved = await this.#parts.store.loadMonitoring(this.#cluster);
+    const [{ store }, cluster] = [this.#parts, this.#cluster];
+    const saved = await store.loadMonitoring(cluster);
+    const open = await store.incidents({ cluster, states: ['open'] });
+    const ended = saved ? await store.incidents({ cluster, states: ['resolved'], since: saved.at }) : [];
     if (this.#memory) return;
     this.#memory = readDetectorMemory(saved?.memory, this.#cluster);
+    noteStrayAlerts(this.#memory, [...open, ...ended]);
     forgetSilenceBeforeStart(this.#memory.parts);
     this.#storedNews = saved?.untaken ?? [];
     this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];
+    await this.#forgetNodesWithoutSsh();
+  }
+
+  /** A node whose SSH access has left the config is not asked again, so its last answers would count for ever. */
+  async #forgetNodesWithoutSsh(): Promise<void> {
+    const { withAgent, copyHosts = {} } = this.#limits;
+    const { answered } = memoryOf(this.loaded.parts, unansweredDetector);
+    const absent = {
+      cluster: this.#cluster,
+      at: toSeconds(this.#parts.clock.now()),
+      status: NODE_ANSWER_STATUS.absent,
+    };
+    for (const id of Object.keys(answered)) {
+      const [, node, question] = /^([^/]+)\/ssh\/(\w+)$/.exec(id) ?? [];
+      if (!node || !question || !this.loaded.world.memory[node] || withAgent.includes(node) || node in copyHosts)
+        continue;
+      delete answered[id];
+      await this.see({ ...absent, via: node, endpoint: nodeQuestionEndpoint(node, question) });
+    }
   }
 }

@@ -107,6 +107,8 @@ export interface Store extends IncidentStore, MonitoringStore {
   /** The messages whose latest card has not been delivered. */
   undelivered(): Promise<readonly OutboxMessage[]>;
   message(key: string): Promise<OutboxMessage | undefined>;
+  /** The messages whose keys begin with `prefix`. */
+  messagesUnder(prefix: string): Promise<readonly OutboxMessage[]>;
   /** Of the messages that were posted on a platform, the one that was queued last. */
   lastPosted(platform: Platform): Promise<PostedMessage | undefined>;
   /** The messages that were queued before `before` and have never been posted, oldest first. They are still retried. */

@@ -75,7 +75,9 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
   const [previous] = known
     .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
     .sort((a, b) => b.changedAt - a.changedAt);
-  if (previous) {
+  // The detector of a closed alert does not know of that end, so what it reports next is not late.
+  const closing = previous?.news.findLast(({ incident, facts }) => incident === news.incident && facts?.closedFor);
+  if (previous && !(closing && Math.max(news.endedAt ?? 0, news.at ?? 0) > (closing.at ?? 0))) {
     if (previous.news.some((other) => isSameNews(other, news) && !happensAgain(other, news))) return 'duplicate';
     // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };

@@ -15,6 +15,8 @@ import { alertKeyOf, currentOutcomes } from './current-outcomes.ts';
 
 /** The detector has this long to raise the alert itself, with the cause. */
 const DETECTORS_TURN_MS = toMs(5 * MINUTE);
+/** It has this long to end its own alert once the outcomes are good. */
+const DETECTORS_TURN_TO_END_MS = toMs(30 * MINUTE);
 const CHECK_EVERY_MS = toMs(MINUTE);
 const MAX_LINES = 10;
 
@@ -37,7 +39,7 @@ type BadOutcome = Extract<ShownOutcome, { state: 'bad' }>;
  */
 export class UncoveredOutcomes {
   readonly #parts: IncidentParts;
-  /** For each cluster, when it was last checked, and since when each bad outcome has had no alert. */
+  /** For each cluster, when it was last checked, and since when each outcome has disagreed with the alerts. */
   readonly #checks = new Map<string, { readonly at: number; readonly since: ReadonlyMap<string, number> }>();
 
   constructor(parts: IncidentParts) {
@@ -64,9 +66,16 @@ export class UncoveredOutcomes {
     );
     for (const told of open.flatMap(openMembers)) {
       const ids = told.facts?.outcomes;
-      if (!ids) continue;
+      if (!ids) {
+        const own = outcomes.filter((outcome) => isToldBy(told, outcome));
+        const ends = own.length > 0 ? endNews(told, own.map(outcomeId), outcomes, at) : [];
+        const goodSince = last?.since.get(told.incident) ?? at;
+        if (ends.length > 0) since.set(told.incident, goodSince);
+        if (at - goodSince >= DETECTORS_TURN_TO_END_MS) news.push(...ends);
+        continue;
+      }
       const stillBad = bad.filter((outcome) => alertKeyOf(outcome) === told.incident);
-      if (stillBad.length === 0) news.push(...endNews(told, outcomes, at));
+      if (stillBad.length === 0) news.push(...endNews(told, ids, outcomes, at));
       else if (stillBad.map(outcomeId).join() !== ids.join())
         news.push(...this.#problemNews(cluster, stillBad, at, told));
     }
@@ -102,11 +111,14 @@ export class UncoveredOutcomes {
   }
 }
 
+const isToldBy = ({ kind, incident }: News, { question, guest, alertKey }: ShownOutcome): boolean =>
+  kind === ALERTS[question].bad && incident === (question === 'guest-runs' ? `guest/${guest?.vmid}` : alertKey);
+
 /** Only a good outcome resolves the alert. It stays open while one is excused or unknown. */
-function endNews(told: News, outcomes: readonly ShownOutcome[], at: number): News[] {
+function endNews(told: News, ownIds: readonly string[], outcomes: readonly ShownOutcome[], at: number): News[] {
   const { cluster, incident, guest, guests, node, startedAt, facts } = told;
   const [question, alert] = Object.entries(ALERTS).find(([, { bad }]) => bad === told.kind) ?? [];
-  const ids = new Set(facts?.outcomes);
+  const ids = new Set(ownIds);
   const own = outcomes.filter(
     (outcome) => ids.has(outcomeId(outcome)) || (outcome.question === question && isAboutWholeQuestion(outcome)),
   );

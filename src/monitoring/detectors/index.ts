@@ -7,6 +7,7 @@ import type {
   News,
   Observation,
 } from '../../core/alerts/news.ts';
+import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import { maskFields } from '../../core/text/outside-text.ts';
 import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
@@ -47,6 +48,10 @@ export interface DetectorMemory {
   readonly world: WorldMemory;
   /** The memory of each detector under its name. */
   readonly parts: Record<string, object>;
+  /** By the key of an open alert, the name of its detector. */
+  raisedBy?: Record<string, string>;
+  /** By key, the alerts of `stray-alerts.ts`, and when the wait for their detector began. */
+  strays?: Record<string, { readonly problem: News; readonly isForgotten: boolean; since?: number }>;
 }
 
 export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
@@ -184,12 +189,21 @@ function* runDetectors(
       const found = runOne(detector, ownMemory, world);
       if (!found) continue;
       parts[detector.name] = ownMemory;
+      for (const news of found) noteDetectorOf(news, detector, memory);
       for (const news of found) allNews.push(copyNews({ ...news, cluster: memory.cluster }));
     } catch (error) {
       onDefect(error);
     }
   }
   return { memory, news: allNews };
+}
+
+function noteDetectorOf({ incident, kind, phase }: DetectedNews, { name }: Detector, memory: DetectorMemory): void {
+  if (phase === 'note') return;
+  delete memory.strays?.[incident];
+  memory.raisedBy ??= {};
+  if (phase === 'ends') delete memory.raisedBy[incident];
+  else if (phase === 'opens' && !hasTrait(kind, 'oneOff')) memory.raisedBy[incident] = name;
 }
 
 /**

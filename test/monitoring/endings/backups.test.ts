@@ -6,6 +6,10 @@ import {
   pbsNoLongerSeenNews,
   pbsSuccessNews,
 } from '../../../src/monitoring/detectors/backup-server/news.ts';
+import {
+  giveUpOnRemovedGuests,
+  giveUpOnRemovedJobs,
+} from '../../../src/monitoring/detectors/backups/awaited-backups.ts';
 import { assignBackupNewsToAlerts, givenUpBackupNews } from '../../../src/monitoring/detectors/backups/open-and-end.ts';
 import { courseOf, NOW } from './course.ts';
 
@@ -84,5 +88,33 @@ describe('a backup run ends', () => {
     const said = all.map((one) => `${one.incident} ${one.phase === 'ends' ? courseOf(one) : one.phase} ${one.text}`);
     expect(said).toEqual(outcomes.map((outcome) => expect.stringMatching(outcome)));
     for (const one of all.slice(1)) expect(one.kind).toBe(one.unseen ? 'backup-recent' : 'backup-succeeded');
+  });
+});
+
+describe('a backup of 103 to nas', () => {
+  const world = { guests: { 103: { vmid: 103, node: 'ovh1' } } } as unknown as DetectorWorld;
+  const FAILED = { kind: 'backup-failed', severity: 'error' };
+  const CANCELLED = { kind: 'backup-aborted', severity: 'warning' };
+
+  test.each<[string, object, boolean, number, boolean]>([
+    ['that a person started and cancelled', CANCELLED, true, 0, false],
+    ['whose job was interrupted', { ...CANCELLED, jobId: 'nightly' }, true, 999, true],
+    ['whose job failed and is disabled', { ...FAILED, jobId: 'nightly' }, false, 0, false],
+    ['that may have been a job’s', FAILED, true, 24, true],
+    ['that failed by hand 19 hours ago', FAILED, false, 19, true],
+    ['that failed by hand 20 hours ago', FAILED, false, 20, false],
+  ])('%s is followed by one to another storage', (_, failure, enabled, hours, isAwaited) => {
+    const jobs = [{ id: 'nightly', enabled, storage: 'nas', all: true, vmids: [], exclude: [] }];
+    const memory = { jobs, waiting: {}, lost: {}, good: {} };
+    const ends = (run: object, result: string, storage: string, end: number) => {
+      const news = { node: 'ovh1', guests: [{ vmid: 103, result }], facts: { storage }, ...run };
+      assignBackupNewsToAlerts(memory, news as never, { log: { guests: [] }, end } as never, world);
+    };
+    ends(failure, 'failed', 'nas', NOW);
+    expect(Object.keys(memory.waiting)).toHaveLength(1);
+    ends({ severity: 'info' }, 'ok', 'far', NOW + 60);
+    giveUpOnRemovedJobs(memory, jobs);
+    giveUpOnRemovedGuests(memory, NOW + hours * 3600, world);
+    expect(Object.values(memory.waiting).flat().length > 0).toBe(isAwaited);
   });
 });

@@ -1,6 +1,6 @@
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
-import { WEEK } from '../../../core/basics/time-units.ts';
+import { HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
 import type { VzdumpCommand, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { isNearTimeOfDay, type MonitoredBackupJob } from './jobs.ts';
@@ -214,6 +214,8 @@ export function addAwaitedBackups(
 
 /** After this time, a run by hand that nobody repeated is no longer waited for. */
 const WAIT_FOR_MANUAL_RUN = WEEK;
+/** The wait is shorter where no job writes to its storage, so that the run cannot have been that of a job. */
+const WAIT_WITHOUT_JOB = 20 * HOUR;
 
 /** Gives up on guests that were destroyed, and on old runs by hand whose guests were backed up elsewhere since. */
 export function giveUpOnRemovedGuests(memory: AwaitedBackups, at: number, { guests }: DetectorWorld): void {
@@ -222,7 +224,9 @@ export function giveUpOnRemovedGuests(memory: AwaitedBackups, at: number, { gues
     giveUpWaits(memory, incident, (wait) => {
       const { vmid, since, existed } = wait;
       if (vmid !== undefined && existed && !(vmid in guests)) return true;
-      if (isIncidentOfJob(incident, wait) || since === 0 || at - since < WAIT_FOR_MANUAL_RUN) return false;
+      const mayBeOfJob = memory.jobs.some(({ enabled, storage }) => enabled && countsForStorage(storage, wait.storage));
+      const limit = mayBeOfJob || memory.jobs.length === 0 ? WAIT_FOR_MANUAL_RUN : WAIT_WITHOUT_JOB;
+      if (isIncidentOfJob(incident, wait) || since === 0 || at - since < limit) return false;
       return vmid === undefined || !(vmid in guests) || timesPerStorage.some((times) => (times[vmid] ?? 0) > since);
     });
   }
@@ -245,11 +249,11 @@ export function giveUpOnDestroyedGuests(
   return givenUp.flatMap(({ vmid }) => vmid ?? []);
 }
 
-/** Gives up on the jobs that the cluster no longer has. */
+/** Gives up on the jobs that were removed or disabled. A guest that is left without a job has an alert of its own. */
 export function giveUpOnRemovedJobs(memory: AwaitedBackups, previousJobs: readonly MonitoredBackupJob[]): void {
   for (const incident of Object.keys(memory.waiting)) {
     const isItsJob = ({ id }: MonitoredBackupJob) => incident === ALERT_KEYS.backup.of({ subject: id });
-    if (previousJobs.some(isItsJob) && !memory.jobs.some(isItsJob)) giveUpWaits(memory, incident, () => true);
+    if (previousJobs.some(isItsJob) && !memory.jobs.find(isItsJob)?.enabled) giveUpWaits(memory, incident, () => true);
   }
 }
 

@@ -110,7 +110,9 @@ function missedGuests(
   world: DetectorWorld,
 ) {
   const { guests = [], facts = {}, kind } = news;
-  const onItsStorage = (vmid: number) => ({ vmid, storage: run.storage });
+  // Somebody who cancels their own run may have chosen the wrong storage, so a backup to any other makes up for it.
+  const isCancelled = kind === 'backup-aborted' && news.severity === 'warning' && !run.jobId && !run.command?.scheduled;
+  const onItsStorage = (vmid: number) => ({ vmid, storage: isCancelled ? undefined : run.storage });
   // What failed after the archives is tried again by the next run of the job, or without a job by one of these guests.
   if (facts.unfinished === true) return run.jobId === undefined ? run.good.map(onItsStorage) : [];
   if (guests.length === 0 && source.vmid !== undefined) return [onItsStorage(source.vmid)];
@@ -120,7 +122,7 @@ function missedGuests(
   const neverReached = guessIntendedBackups(memory, run, world).filter(
     ({ vmid }) => vmid === undefined || !loggedVmids.has(vmid),
   );
-  return [...notOk, ...neverReached];
+  return [...notOk, ...neverReached.map((missed) => (isCancelled ? { ...missed, storage: undefined } : missed))];
 }
 
 /** This failure is seen only after the backups that made up for it. */

@@ -43,8 +43,10 @@ export function recordStorageLevels(
     gauge.isAway = group.some(({ status }) => status !== 'available') || undefined;
   }
   if (!listsAllResourcesOf(endpoint, 'storage')) return;
-  const hasServers = context.world.limits.systems.hasPbs !== false;
-  forgetUnlisted(memory, context, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
+  const { hasPbs, pbsServers } = context.world.limits.systems;
+  for (const id of Object.keys(memory.storages).filter(isOnBackupServer))
+    if (pbsServers?.every((server) => !id.startsWith(`pbs:${server}/`))) delete memory.storages[id];
+  forgetUnlisted(memory, context, (id) => listed.has(id) || (isOnBackupServer(id) && hasPbs !== false));
 }
 
 function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: SystemContext): void {
