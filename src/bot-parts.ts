@@ -67,7 +67,7 @@ export interface BotParts extends BasicParts {
 export type RequestPipeline = ReturnType<typeof buildRequestPipeline>;
 
 /** Requests need these parts of the bot, which in turn need requests. So they are reached by functions. */
-type LaterParts = Pick<PlanningParts, 'systems'> &
+type LaterParts = Pick<PlanningParts, 'systems' | 'monitored'> &
   Pick<RequestsParts, 'onApproved' | 'onNotRun'> &
   Pick<ClusterSetupsParts, 'seenGuest' | 'seenBackupJobs'>;
 
@@ -110,6 +110,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
     factor,
     registry,
     systems,
+    monitored: later.monitored,
     orders,
   });
   const plan = planning.rehearse.bind(planning);

@@ -106,6 +106,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
 
   const pipeline: RequestPipeline = buildRequestPipeline(parts, outbox, {
     systems: (cluster) => incidents.systems(cluster),
+    monitored: (person, place) => receiver.monitored(person, place),
     onApproved: () => void (spread ?? runner).wake(),
     onNotRun: (id) => schedules.changed(id),
     seenGuest(cluster, vmid) {
@@ -292,7 +293,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     wished: parts.wished,
     onBroken,
   });
-  const receiver = new ChatReceiver({
+  const receiver: ChatReceiver = new ChatReceiver({
     config,
     store,
     judge,

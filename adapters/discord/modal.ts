@@ -12,14 +12,14 @@ import { BESIDE_PICKER, pickerId } from '../../src/core/chat/form-inputs.ts';
 import { fail } from '../../src/core/failure.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { MODAL_FIELDS_MAX, MODAL_HINT_MAX, MODAL_INPUT_MAX, MODAL_LABEL_MAX, MODAL_TITLE_MAX } from './limits.ts';
-import { unformattedText } from './markdown.ts';
+import { escapeForDiscord, unformattedText } from './markdown.ts';
 import { customId, FORM_PREFIX, PLACEHOLDER } from './render.ts';
 
 /** Discord lets nobody pick more people at once. */
 const PICKED_MAX = 25;
 
 /** Renders the form that a button opens: text fields, whose custom ids are the names of their answers. */
-export function renderModal(ref: string, { title, fields }: ButtonForm) {
+export function renderModal(ref: string, { title, note, fields }: ButtonForm) {
   if (fields.length < 1 || fields.length > MODAL_FIELDS_MAX)
     return fail('internal', {
       what: 'The form was not shown',
@@ -27,10 +27,12 @@ export function renderModal(ref: string, { title, fields }: ButtonForm) {
       next: 'report this with the log',
     });
   const withPickers = fields.flatMap(renderWithPicker);
+  const inputs = withPickers.length <= MODAL_FIELDS_MAX ? withPickers : fields.map(renderField);
+  const text = note ? [{ type: ComponentType.TextDisplay, content: escapeForDiscord(note) } as const] : [];
   return {
     custom_id: customId(FORM_PREFIX, ref),
     title: unformattedText(title, MODAL_TITLE_MAX) || PLACEHOLDER,
-    components: withPickers.length <= MODAL_FIELDS_MAX ? withPickers : fields.map(renderField),
+    components: [...text, ...inputs].slice(-MODAL_FIELDS_MAX),
   } satisfies APIModalInteractionResponseCallbackData;
 }
 

@@ -88,6 +88,7 @@ export function unfoldedView(
 
 /** The form of a button, whose fields have no suggestions. */
 export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.ModalView {
+  const note = prompt.note ? [{ type: 'section', text: { type: 'plain_text', text: prompt.note } } as const] : [];
   return {
     type: 'modal',
     callback_id: PROMPT_FORM,
@@ -95,7 +96,7 @@ export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.Mod
     title: plainText(prompt.title, VIEW_TITLE_MAX, 'Confirm'),
     submit: plainText('OK', VIEW_TITLE_MAX, 'OK'),
     close: plainText('Cancel', VIEW_TITLE_MAX, 'Cancel'),
-    blocks: prompt.fields.flatMap((field) => withPicker(field, promptInput)).slice(0, VIEW_BLOCKS_MAX),
+    blocks: [...note, ...prompt.fields.flatMap((field) => withPicker(field, promptInput))].slice(0, VIEW_BLOCKS_MAX),
   };
 }
 

@@ -136,6 +136,7 @@ function sanitizePrompt(prompt: Awaited<ReturnType<ChatListener['prompt']>>): ty
   if (!prompt) return undefined;
   return {
     title: toShortLine(prompt.title, LIMITS.title),
+    note: prompt.note,
     fields: prompt.fields.map(({ label, hint, ...field }) => ({
       ...field,
       label: toShortLine(label, LIMITS.title),

@@ -1,4 +1,5 @@
 import { adviceOf } from '../../src/core/alerts/advice.ts';
+import { expectedOffersInAnswer } from '../../src/core/alerts/expected-offer.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
@@ -25,7 +26,7 @@ export const alertShow = defineCommand({
     const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
     if (held !== undefined) facts.push({ label: 'Not posted', value: held });
     if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });
-    return { ...card, facts, code: [...(card.code ?? []), posted.join('\n')] };
+    return { ...card, facts, offers: expectedOffersInAnswer(found), code: [...(card.code ?? []), posted.join('\n')] };
   },
 });
 

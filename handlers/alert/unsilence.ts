@@ -3,6 +3,7 @@ import {
   distinctSilences,
   readSilenceRecords,
   SILENCE_RECORDS,
+  type Silence,
 } from '../../src/core/alerts/incident.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -12,7 +13,6 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { attempt } from '../cluster/reading/attempt.ts';
 import { silenceIdOption } from '../options/index.ts';
 import { actionsElsewhere, clustersWithRight } from './silences/all-clusters.ts';
 
@@ -41,7 +41,13 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
   const { allowed, denied } = clustersWithRight('alert.unsilence', context);
   const ended = active.filter(({ silence }) => allowed.some(({ name }) => name === silence.cluster));
   const [found] = distinctSilences(ended.map(({ silence }) => silence));
-  if (!found?.clusters.includes(reader.name) || (await isGuestHidden(found.vmid, context)))
+  if (
+    !found?.clusters.includes(reader.name) ||
+    (await concernsHiddenGuest(
+      ended.map(({ silence }) => silence),
+      context,
+    ))
+  )
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
@@ -49,7 +55,9 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
     });
   const { clusters } = found;
   const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');
-  const what = describeSilence(found);
+  // The silence of a card with several problems has a subject for each.
+  const subjects = found.accepted ? ended.map(({ silence }) => silence) : [found];
+  const what = [...new Set(subjects.map(describeSilence))].join('; ');
   const observations = [{ label: 'Reason', value: found.reason ? inQuotes(found.reason) : 'none given' }];
   const staying = denied.filter((name) => active.some(({ silence }) => silence.cluster === name));
   if (staying.length > 0)
@@ -71,10 +79,11 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
 }
 
 /** A guest that is gone is hidden from nobody, so anybody can end its silence. */
-async function isGuestHidden(vmid: number | undefined, { everything, reader }: PlanContext): Promise<boolean> {
-  if (vmid === undefined) return false;
-  const lists = await attempt(() => Promise.all([everything.guests(), reader.guests()]));
-  if ('failed' in lists) return false;
-  const [existing, visible] = lists.value;
-  return existing.some((guest) => guest.vmid === vmid) && !visible.some((guest) => guest.vmid === vmid);
+async function concernsHiddenGuest(silences: readonly Silence[], { monitored }: PlanContext): Promise<boolean> {
+  for (const { cluster, vmid, alerts, accepted = [] } of silences) {
+    const guests = alerts ? accepted.flatMap((state) => state.guests) : [{ vmid }];
+    const hidden = (vmid ?? alerts) && (await monitored?.sight(cluster))?.hidden;
+    if (hidden && guests.some((guest) => hidden.has(guest.vmid ?? 0))) return true;
+  }
+  return false;
 }

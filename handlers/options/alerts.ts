@@ -1,7 +1,7 @@
 import { closest } from 'fastest-levenshtein';
 import { NEWS_KINDS } from '../../src/core/alerts/news.ts';
 import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
-import { checkTimeText, defineOption, durationReader, quoteTyped } from './define.ts';
+import { checkTimeText, defineOption, durationReader, patternReader, quoteTyped } from './define.ts';
 
 export const alertIdOption = defineOption<string>({
   summary: 'Id of the alert, as its card shows it',
@@ -26,10 +26,23 @@ export const snoozeForOption = defineOption<number | 'morning'>({
 
 /** The value is in seconds. */
 export const silenceForOption = defineOption({
-  summary: 'How long; default: with no end, which needs a reason and stays in the daily report',
+  summary: 'For how long: 4h or 14d, for example; default: no end, which needs a reason',
   example: 'for:4h',
   takes: 'words',
   read: durationReader(MINUTE, 366 * DAY),
+});
+
+export const silencedStorageOption = defineOption<string>({
+  summary: 'Storage, Backup Server or datastore that may be away or full',
+  example: 'storage:nas',
+  completes: 'storage',
+  read: patternReader(/^\w[\w.-]{0,99}(\/\w[\w.-]{0,99})?$/, 'a storage id'),
+});
+
+export const silencedJobOption = defineOption<string>({
+  summary: 'Id of a backup job, a replication job or a job of a Backup Server',
+  example: 'job:…',
+  read: patternReader(/^\w[\w.:-]{0,99}$/, 'the id of a job'),
 });
 
 /** The value stays as typed, since only the command knows the cluster's zone. */

@@ -105,7 +105,8 @@ function aspectsOfGuest(
     resource,
     action: own.action,
     context: { ...guestContext, ...ownContext },
-    permitted: isSchedule || (hasSingleTarget && !guest.actions.some(({ needsPermit }) => needsPermit)),
+    permitted:
+      isSchedule || guest.isUnchanged || (hasSingleTarget && !guest.actions.some(({ needsPermit }) => needsPermit)),
   };
 
   const aspects = [underOwnAction];

@@ -116,6 +116,8 @@ export class ChatReceiver implements ChatListener {
     await this.#replyToErrors(reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, answered.input));
   }
 
+  readonly monitored: HandlerContexts['monitored'] = (person, place) => this.#contexts.monitored(person, place);
+
   async click(click: ButtonClick): Promise<void> {
     let meaning: ButtonMeaning | undefined;
     let about: string | undefined;

@@ -40,7 +40,7 @@ export function makeRegistry(
     const { vmid } = options;
     if ('plan' in command && vmid && isGuestOption(vmid) && !vmid.isList)
       options['vmid'] = withGuestSelection(command, vmid, shared.guests);
-    const needsClusterOption = clusters.length > 1 && command.needsCluster !== false;
+    const needsClusterOption = (clusters.length > 1 || 'spansClusters' in command) && command.needsCluster !== false;
     if (needsClusterOption && !(CLUSTER_OPTION in options)) options[CLUSTER_OPTION] = shared.cluster;
     byName.add({ ...command, options } as Command);
   }

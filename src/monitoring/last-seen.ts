@@ -10,7 +10,7 @@ import { quorumDetector } from './detectors/quorum.ts';
 import { wouldBeListed } from './detectors/rights/sight.ts';
 import { noAnswerDetector } from './detectors/silent-cluster.ts';
 import { updatesDetector } from './detectors/updates.ts';
-import { storageGauges } from './systems/index.ts';
+import { knownDatastores, storageGauges } from './systems/index.ts';
 
 /** This file tells commands what the detectors remember of a cluster. */
 
@@ -40,6 +40,7 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     storages: storageGauges(parts)
       .filter(({ storage }) => storage in world.storages)
       .map(({ storage, node, used, total, at }) => ({ id: storage, node, used, total, at })),
+    datastores: knownDatastores(parts),
     updates: Object.entries(memoryOf(parts, updatesDetector).told).map(([node, counted]) => ({ node, ...counted })),
   };
 }

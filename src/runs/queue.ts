@@ -203,7 +203,8 @@ export function describeSetRival(request: WithPlan, { command, id, plan }: Reque
 export function outdates(earlier: WithPlan, later: WithPlan): boolean {
   const changesByGuest = (one: WithPlan) => Map.groupBy(knownChanges(one).filter(isGuestChange), ({ vmid }) => vmid);
   const [ofEarlier, ofLater] = [changesByGuest(earlier), changesByGuest(later)];
-  return (later.plan.guests ?? []).some(({ node, vmid }) => {
+  return (later.plan.guests ?? []).some(({ node, vmid, isUnchanged }) => {
+    if (isUnchanged) return false;
     const [first, then] = [ofEarlier.get(vmid) ?? [], ofLater.get(vmid) ?? []];
     const move = first.findLast((change) => change.kind === 'move');
     if (move && move.target !== node) return true;

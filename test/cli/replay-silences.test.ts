@@ -66,7 +66,7 @@ test.each([
   [() => fail('bad-input', { what: 'x', why: 'DB_URL is not set', next: 'y' }), 'DB_URL is not set'],
 ])('without its store it posts as if nothing were silenced, and says that it cannot know', async (where, why) => {
   const { text, remark } = await replayed(await readSilences(where, NOW));
-  expect(text).toContain('[Silence nas…]');
+  expect(text).toContain('[This is expected…]');
   expect(remark).toContain('Silences are not known: ');
   expect(remark).toContain(why);
 });

@@ -318,7 +318,7 @@ describe('acknowledge, snooze, silence', () => {
   test('the card of a storage that is switched off on purpose silences that storage alone, with the reason', async () => {
     const text = 'Storage NOT AVAILABLE: backups on every node';
     await take(news({ kind: 'storage-offline', incident: 'storage/backups', facts: { storage: 'backups' }, text }));
-    await world.oscar.types('Silence backups…', 'only on at night', 'reason');
+    await world.oscar.types('This is expected…', 'only on at night', 'reason');
     await world.oscar.runsIt();
     await world.becomes('done', 'alert silence');
     expect(await world.bot.incidents.silences('off')).toMatchObject([

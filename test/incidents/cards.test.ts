@@ -56,14 +56,13 @@ test('a backup run keeps its own words and shows the errors they leave out', () 
 });
 
 test.each([
-  ['storage/nas', undefined, 'Silence nas…', { storage: 'nas', reason: '' }],
-  ['storage/PVE1/tank', 'PVE1', 'Silence tank on PVE1…', { storage: 'tank', node: 'PVE1', reason: '' }],
-])('a storage that is away (%s) can be silenced by itself', (incident, node, label, options) => {
-  const facts = { storage: options.storage };
-  const away = of(
-    news({ kind: 'storage-offline', incident, node, facts, text: 'Storage NOT AVAILABLE' } as Partial<News>),
-  );
-  expect(incidentOffers(away, scene, () => true)).toContainEqual({ label, command: 'alert silence', options });
+  ['storage-offline', { reason: '', for: '' }],
+  ['backup-aborted', { reason: '' }],
+] as const)('an alert about %s can be called expected, and its form asks for %o', (kind, asked) => {
+  const alert = of(news({ kind }));
+  expect(incidentOffers(alert, scene, (name) => name === 'alert silence')).toEqual([
+    { label: 'This is expected…', command: 'alert silence', options: { id: alert.id, ...asked } },
+  ]);
 });
 
 test('the guests of a node that was only unreachable are not said to have been down', () => {

@@ -30,6 +30,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'Acknowledge',
     'Snooze 1 h…',
     'Snooze until morning…',
+    'This is expected…',
   ]);
 });
 

@@ -209,7 +209,7 @@ test('on a grey node a guest is what the node itself says, or else unknown, and 
   }
 });
 
-test('on a silent cluster, a silence of a node or a guest names the line that quiets its alert', async () => {
+test('on a silent cluster, a node, a guest and the alert itself can be silenced', async () => {
   await open();
   await goesOn(20);
   for (const node of ['ovh1', 'ovh2', 'ovh3', 'ovh4']) await world.simulator.unplug(node);
@@ -217,16 +217,16 @@ test('on a silent cluster, a silence of a node or a guest names the line that qu
   await world.oscar.clicks('Acknowledge', 'NO ANSWER');
   await world.oscar.reads('NO ANSWER', 'cknowledged');
   await world.oscar.says('alert silence vmid:110 reason:"sold"');
-  await world.oscar.reads('Nothing was silenced', '/pve alert silence kind:cluster-blind reason:sold');
-  await world.oscar.says('alert silence node:ovh2 for:90m reason:"power cut"');
-  const [, line = ''] =
-    /\/pve (alert silence .*)/.exec(await world.oscar.reads('Nothing was silenced', 'power cut')) ?? [];
-  await world.oscar.says(line);
+  await world.oscar.runsIt('silence guest 110');
+  await world.oscar.reads('Silenced: guest 110');
+  await world.oscar.says('alert silence node:ovh2 for:1h');
+  await world.oscar.reads('silence node ovh2');
+  await world.oscar.fills('This is expected…', { reason: 'power cut', for: '90m' });
   await world.oscar.runsIt('for 1 h 30 min');
   await world.becomes('done', 'alert silence');
   await goesOn(240, 40);
   await world.oscar.says('alert list');
-  await world.oscar.reads('NO ANSWER from cluster off: critical', 'silenced: cluster-blind');
+  await world.oscar.reads('NO ANSWER from cluster off: critical', 'power cut');
   expect(world.oscar.sees().join()).not.toContain('WORSE');
 });
 
@@ -240,13 +240,6 @@ test('a silence whose one question fails does not call the cluster silent', asyn
   world.simulator.faults.onRequest({ path: /^\/storage/, times: 99 }, noRoute);
   await world.oscar.says('alert silence storage:local-zfs for:4h');
   expect(await world.oscar.reads('No route to host')).not.toContain('cluster-blind');
-});
-
-test('the silence of a single host says that it does not cover the alert about no answer', async () => {
-  const { cluster: _, nodes, ...rest } = demoWorld('9.2');
-  await open({ ...rest, nodes: nodes.slice(0, 1), guests: [], replication: [], ha: [], haRules: [], backupJobs: [] });
-  await world.oscar.says('alert silence node:ovh1 for:4h');
-  await world.oscar.reads('silence node ovh1', 'Still posted', 'kind:cluster-blind');
 });
 
 test('a VM is unlocked only once root’s hanging backup has been stopped', async () => {

@@ -86,6 +86,7 @@ export function askPrompt(prompt, action, check) {
     const fields = inputs.map(({ element }) => element);
     return [
       title(prompt.title),
+      ...(prompt.note ? [h('p', { class: 'hint' }, prompt.note)] : []),
       h('form', { onsubmit: submit }, fields, drawButtons(action.label.replace(/…$/, ''), finish, action.style)),
     ];
   });

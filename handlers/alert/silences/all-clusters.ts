@@ -1,18 +1,50 @@
-import { serverAsStorage } from '../../../src/core/alerts/incident.ts';
-import { toMs } from '../../../src/core/basics/time-units.ts';
+import { describeSilence, serverAsStorage } from '../../../src/core/alerts/incident.ts';
+import type { NewsKind } from '../../../src/core/alerts/news.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
 import type { BackupStorage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { within } from '../../../src/core/waiting/within.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { askBriefly, type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './cover.ts';
+import { silenceId } from './id.ts';
+import { storageIds } from './named-subject.ts';
 
 /** A silence for all clusters is stored as ordinary silences that share one id. This file finds out what they cover. */
 
 type Cluster = PlanContext['clusters'][number];
 
-/** A silence must be possible while a cluster hangs, so none is waited for longer. */
-const PATIENCE_MS = toMs(2);
+/** Returns undefined for what only the request's own cluster can have, such as a datastore. */
+export async function coverAllClusters(wanted: SilenceOptions, context: PlanContext): Promise<Cover | undefined> {
+  if ((wanted.node ?? wanted.vmid ?? wanted.job) !== undefined) {
+    if (context.clusters.length === 1) return undefined;
+    fail('bad-input', {
+      what: NOT_SILENCED,
+      why: 'A node, guest or job is in one cluster',
+      next: 'leave out cluster:all, or silence a storage: or kind:',
+    });
+  }
+  const { allowed, denied } = clustersWithRight('alert.silence', context);
+  const names = allowed.map(({ name }) => name);
+  const kind = wanted.kind === undefined ? {} : { kind: wanted.kind as NewsKind };
+  const found = wanted.storage && (await findStorageEverywhere(wanted.storage, allowed, context));
+  if (wanted.storage && !found) return undefined;
+  const scope: Scope = found ? { storage: found.server ? serverAsStorage(found.server) : found.name, ...kind } : kind;
+  const id = silenceId({ clusters: names, ...scope, seconds: wanted.for ?? null });
+  const records = names.flatMap((cluster): Cover['records'] =>
+    found
+      ? found
+          .storagesIn(cluster)
+          .map((storage) => ({ key: `${id}/${cluster}/${storage}`, cluster, scope: { storage, ...kind } }))
+      : [{ key: `${id}/${cluster}`, cluster, scope }],
+  );
+  return { id, what: describeSilence(scope), records, facts: clusterFacts(names, denied) };
+}
+
+export function clusterFacts(names: readonly string[], denied: readonly string[]): Fact[] {
+  const covered: Fact = { label: 'Clusters', value: names.join(', '), stands: 'in-summary' };
+  const value = `${denied.join(', ')}, where you may not do so now`;
+  return denied.length > 0 ? [covered, { label: 'Not silenced', value, stands: 'in-summary' }] : [covered];
+}
 
 /** The clusters in which the asker may take this action, and the names of the others that they see. */
 export function clustersWithRight(action: string, { clusters, reader }: PlanContext) {
@@ -33,7 +65,7 @@ export function actionsElsewhere(
   return others.length > 0 ? { also: others.map((cluster) => ({ action, risk: 'routine', cluster })) } : {};
 }
 
-export interface StorageEverywhere {
+interface StorageEverywhere {
   /** The storage as it is spelled. */
   readonly name: string;
   /** The Backup Server behind it, if the bot monitors that. */
@@ -46,12 +78,11 @@ export interface StorageEverywhere {
  * Finds a storage that any of the clusters has, or a Backup Server by its name in the config. A Backup Server is silenced
  * together with every storage on it, whatever each cluster calls that.
  */
-export async function findStorageEverywhere(
+async function findStorageEverywhere(
   wanted: string,
   clusters: readonly Cluster[],
   { backupServers = [] }: PlanContext,
-  storageIds: (reader: Cluster['reader']) => Promise<readonly string[]>,
-): Promise<StorageEverywhere> {
+): Promise<StorageEverywhere | undefined> {
   const forBackups = await askEach<BackupStorage>(clusters, (reader) => reader.backupStorages());
   const all = [...forBackups.values()].flatMap((storages) => storages ?? []);
   const typed = findByName(all, wanted, ({ id }) => id)?.id;
@@ -71,26 +102,11 @@ export async function findStorageEverywhere(
   if (typed !== undefined) return { name: typed, storagesIn: () => [typed] };
   const ids = [...new Set([...(await askEach(clusters, storageIds)).values()].flatMap((own) => own ?? []))];
   const name = findByName(ids, wanted, String);
-  if (name !== undefined) return { name, storagesIn: () => [name] };
-  const choices = [...ids.toSorted(), ...backupServers.map((one) => one.name)];
-  return fail('not-found', {
-    what: 'Nothing was silenced',
-    why: `No cluster that answers has a storage ${wanted}`,
-    next:
-      choices.length > 0
-        ? `choose one of ${choices.map((id) => `storage:${id}`).join(', ')}`
-        : 'silence a kind: instead',
-  });
+  return name === undefined ? undefined : { name, storagesIn: () => [name] };
 }
 
 /** By cluster, its answer, which is undefined if there was none in time. */
 async function askEach<T>(clusters: readonly Cluster[], read: (reader: Cluster['reader']) => Promise<readonly T[]>) {
-  const ask = async ({ name, reader }: Cluster) => {
-    const answer = await within(
-      PATIENCE_MS,
-      attempt(() => read(reader)),
-    );
-    return [name, answer && answerOf(answer)] as const;
-  };
+  const ask = async ({ name, reader }: Cluster) => [name, await askBriefly(() => read(reader))] as const;
   return new Map(await Promise.all(clusters.map(ask)));
 }

@@ -19,6 +19,7 @@ import type { JudgedGuest } from '../../core/cluster/guests.ts';
 import type {
   Command,
   CommandContext,
+  MonitoredView,
   ReadContext,
   RequestHistory,
   ShowProgress,
@@ -36,6 +37,7 @@ import { commandPrefixAt } from '../../requests/planning.ts';
 import { personalMenu } from '../answers/personal-menu.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { clusterOrBot, onlyClusterName } from '../targets/choose-cluster.ts';
+import { visibleLastSeen } from '../targets/cluster-contents.ts';
 import { howToNameCluster } from '../targets/which-cluster.ts';
 import { monitoringSettingsOf } from './monitoring-settings.ts';
 import { viewerOf } from './viewer.ts';
@@ -129,6 +131,20 @@ export class HandlerContexts {
       },
       orders: (cluster) => incidents.orders(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
+    };
+  }
+
+  monitored(person: Person, place: ChatPlace): MonitoredView {
+    const alerts = this.alerts(person, place);
+    return {
+      alerts,
+      lastSeen: (cluster) => visibleLastSeen(cluster, { person, place }, this.#parts),
+      sight: viewerOf(person, place, this.#parts).sight,
+      coversHiddenGuests: (id) => this.coversHiddenGuests(id, person, place),
+      othersOnCard: async (alert) => {
+        const ids = this.#parts.incidents.onCardOf(alert, place).map(({ id }) => id);
+        return (await alerts.list({ states: ['open'] })).filter(({ id }) => id !== alert.id && ids.includes(id));
+      },
     };
   }
 

@@ -117,13 +117,15 @@ export class ChatForms {
     if (emptyOptions.length === 0) return undefined;
     // The button may be from before the set-up changed.
     if (await this.#parts.setups.currentObstacle(offer.cluster, command)) return undefined;
+    const { title = offer.command.slice(0, 24), note, required: needed } = command.buttonForm?.(offer.options) ?? {};
     const fields = emptyOptions.map(({ name, summary, required }) => ({
       name,
       label: labelOfOption(offer.command, { name, summary }),
       hint: hintOfOption(offer.command, { name, summary }),
-      optional: !required,
+      optional: !required && !needed?.includes(name),
     }));
-    return { title: offer.command.slice(0, 24), fields: withPickers(fields, command, actor, this.#parts.people) };
+    fields.sort((a, b) => Number(a.optional) - Number(b.optional));
+    return { title, note, fields: withPickers(fields, command, actor, this.#parts.people) };
   }
 
   /** What a click on a button means, with all that was typed for it. */

@@ -66,6 +66,11 @@ async function chooseAmongSeveral(
   if (visible.length === 0) return failWhichCluster(parsed, visible);
   // What is wrong in any cluster is said first.
   const values = checkOptions(parsed, commandPrefixAt(asker.place, parts.config));
+  if (command.options['id']?.completes === 'incident' && typeof values['id'] === 'string') {
+    const alert = await parts.store.incident(values['id']);
+    // The command itself says that there is no such alert.
+    return { cluster: visible.find((name) => name === alert?.cluster) ?? visible[0] };
+  }
   if ('plan' in command && (isForAll || command.findClusters)) {
     const concerned = await command.findClusters?.(values as never, {
       entries: (name) => parts.store.keptRecords(name),

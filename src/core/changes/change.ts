@@ -225,6 +225,8 @@ export interface ChangedGuest {
   readonly pveIdentity?: PveIdentity;
   /** The requester may not see the guest, so the cards of their request do not name it. */
   readonly isHidden?: true;
+  /** Only its alerts change. Rules that forbid hold for it, but it needs no permit of its own. */
+  readonly isUnchanged?: true;
   /** The run itself creates the guest. */
   readonly isNew?: true;
   /** The single commands that have the same effects on it. */

@@ -31,7 +31,7 @@ export async function makeCheckedPlan(
   checks: readonly PlanCheck[],
 ): Promise<Plan> {
   context.everything.readAhead?.();
-  const { refusal, ...draft } = await draftPlan(command, values, context, checks);
+  const { refusal, unchangedGuests = [], ...draft } = await draftPlan(command, values, context, checks);
   const plan = completePlan(command, context.reader.name, draft);
   const allChanges = changesOfPlan(plan);
   const localChanges = allChanges.filter((change) => isInCluster(change, plan.cluster));
@@ -47,7 +47,7 @@ export async function makeCheckedPlan(
     listChangedGuests(plan, { changes, allChanges }, findings, context),
     backupOverlapFacts(plan, changes, context),
   ]);
-  return { ...withFindings(plan, [...findings, { observations }]), guests: changedGuests };
+  return { ...withFindings(plan, [...findings, { observations }]), guests: [...changedGuests, ...unchangedGuests] };
 }
 
 /** Describes the guests that policies are asked about. `changes` are those that were checked, in the plan's own cluster. */

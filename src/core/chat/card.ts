@@ -303,6 +303,8 @@ export interface CommandOffer {
 export interface ButtonForm {
   /** It has at most 24 characters. */
   readonly title: string;
+  /** A few plain sentences above the fields. */
+  readonly note?: string;
   /** There are one to five, because Discord takes no more. */
   readonly fields: readonly ButtonFormField[];
 }

@@ -1,6 +1,6 @@
 import type { Guest, GuestType, Node } from './cluster.ts';
 
-/** A cluster as monitoring last saw it. It is for finding names and for cards: no plan is given it. */
+/** A cluster as monitoring last saw it. It is for finding names and for cards: no change of a cluster rests on it. */
 export interface LastSeenCluster {
   readonly name: string;
   /** When its guests were last listed, in epoch seconds. */
@@ -14,6 +14,7 @@ export interface LastSeenCluster {
   /** The last successful run of each replication job, in epoch seconds. */
   readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];
   readonly storages: readonly LastSeenStorage[];
+  readonly datastores?: readonly { readonly server: string; readonly datastore: string }[];
   /** How many packages waited on a node, and when they were counted. A node that never had any is missing. */
   readonly updates: readonly { readonly node: string; readonly count: number; readonly at: number }[];
 }

@@ -7,8 +7,10 @@ import type { MenuEntry } from '../chat/chat.ts';
 import type { Clock } from '../clock.ts';
 import type { BackupStorage, ClusterReader, Guest, GuestDetail, VisibleCluster } from '../cluster/cluster.ts';
 import type { JudgedGuest } from '../cluster/guests.ts';
+import type { VisibleLastSeen } from '../cluster/last-seen.ts';
 import type { NodeReader } from '../node-program/nodes.ts';
 import type { Github } from '../people/github.ts';
+import type { GuestVisibility } from '../people/guest-visibility.ts';
 import type { Person, RoleSource } from '../people/person.ts';
 import type { PolicyVerdict, WhyHeldBack } from '../people/policy.ts';
 import type { Enrolment } from '../people/second-factors.ts';
@@ -149,6 +151,17 @@ export interface PlanContext<I extends Intent = AnyIntent>
   readonly clusters: readonly ReachableCluster[];
   /** The Backup Servers of the config, if the asker may see their cluster. */
   readonly backupServers?: readonly { readonly name: string; readonly serves: (storage: BackupStorage) => boolean }[];
+  /** It is for plans that change only what is posted. No change of a cluster may rest on memory. */
+  readonly monitored?: MonitoredView;
+}
+
+/** What monitoring knows, as far as one person may see it. */
+export interface MonitoredView {
+  readonly alerts: AlertReader;
+  lastSeen(cluster: string): Promise<VisibleLastSeen | undefined>;
+  sight(cluster: string): Promise<GuestVisibility>;
+  othersOnCard(alert: Incident): Promise<readonly Incident[]>;
+  coversHiddenGuests(alertId: string): Promise<boolean>;
 }
 
 export interface JointPlanning {

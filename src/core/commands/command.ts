@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { Card, CardText, CommandOffer } from '../chat/card.ts';
+import type { ButtonForm, Card, CardText, CommandOffer } from '../chat/card.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { VisibleLastSeen } from '../cluster/last-seen.ts';
 import type { Danger } from '../plans/dangers.ts';
@@ -178,6 +178,8 @@ interface CommandBase<O extends CommandOptions> {
   readonly private?: boolean;
   /** The default is true. It is false for commands such as `help`, `whoami` and `approval list`. */
   readonly needsCluster?: boolean;
+  /** The words of the form that its button opens, and the fields that must be filled there. */
+  buttonForm?(offered: CommandOffer['options']): Omit<ButtonForm, 'fields'> & { readonly required: readonly string[] };
   /** Its guest may have been destroyed, and then no list of guests tells its cluster. */
   readonly findsDestroyed?: true;
 }
@@ -229,7 +231,7 @@ export type CardWithOffers = Card & { readonly offers?: readonly CommandOffer[] 
 /** A command that changes a cluster. It makes a plan, people approve that, and then exactly this plan runs. */
 export interface ChangeCommand<O extends CommandOptions = CommandOptions, I extends Intent = AnyIntent>
   extends CommandBase<O> {
-  /** Its plan reads whole archives, package lists or all guests, so none is made just to check a button. */
+  /** Its plan reads whole archives, package lists, all guests or all alerts, so none is made just to check a button. */
   readonly plansSlowly?: true;
   /**
    * People may give a list, a tag or a pool as `vmid`. The command still plans for one guest at a time. Nothing that

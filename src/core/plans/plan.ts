@@ -127,6 +127,8 @@ export interface PlanBody<I extends Intent = AnyIntent>
     Partial<PlanLists> {
   /** How a check's refusal begins: `CT 103 robotoff was not started`. By default the title is used. */
   readonly refusal?: string;
+  /** The guests whose policies hold although no step changes them, as those of a silence. */
+  readonly unchangedGuests?: readonly ChangedGuest[];
 }
 
 /** A command that joins several plans calls this on each, so that none loses its default lock. */

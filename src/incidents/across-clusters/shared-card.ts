@@ -120,14 +120,14 @@ function describeState(alert: Incident): string {
   return [first, ...notes].join('; ');
 }
 
-/** A button that helps does so in the lead's cluster alone, and says that. Acknowledge and snooze are for the whole card. */
+/** A button that helps does so in the lead's cluster alone, and says that. The alert commands are for the whole card. */
 export function withClusterLabels(
   offers: readonly CommandOffer[],
   lead: Incident,
   alerts: readonly Incident[],
 ): readonly CommandOffer[] {
   if (clustersOf(alerts).length === 1) return offers;
-  const isForWholeCard = ({ command }: CommandOffer) => command === 'alert ack' || command === 'alert snooze';
+  const isForWholeCard = ({ command }: CommandOffer) => command.startsWith('alert ');
   return offers.map((offer) =>
     isForWholeCard(offer) ? offer : { ...offer, label: `${lead.cluster}: ${offer.label}` },
   );

@@ -1,3 +1,4 @@
+import { expectedOffers } from '../../core/alerts/expected-offer.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
@@ -21,7 +22,7 @@ import { ordersFromOtherAlerts } from './thread-lines.ts';
 /** More buttons of one kind would push Acknowledge out of sight. */
 const MAX_BUTTONS = 3;
 
-/** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
+/** Returns the commands that help, followed by those that answer the alert. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
   scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
@@ -54,7 +55,7 @@ export function incidentOffers(
       { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
     );
   }
-  return offers.filter(isAvailable);
+  return [...offers, ...expectedOffers(incident)].filter(isAvailable);
 }
 
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
@@ -75,8 +76,8 @@ export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly Co
   if (isKind(incident.kind, 'replication-failed', 'replication-overdue', 'replication-never-run'))
     return replicationOffers(open);
 
-  const offline = open.filter((news) => news.kind === 'storage-offline' && news.facts?.server === undefined);
-  if (offline.length > 0) return offline.slice(0, MAX_BUTTONS).map(silenceStorageOffer);
+  // A backup cannot be retried while its storage is away.
+  if (open.some(({ kind, facts }) => kind === 'storage-offline' && facts?.server === undefined)) return [];
 
   const forBackups = failedBackupOffers(open);
   if (forBackups.length > 0) return forBackups;
@@ -132,12 +133,4 @@ function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
     const command = `replication ${verb.toLowerCase()}`;
     return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
   });
-}
-
-/** A storage may be off on purpose. Only it is silenced: other alerts of its node and of backups are still posted. */
-function silenceStorageOffer({ facts, node }: News): CommandOffer {
-  const storage = facts?.storage ?? '';
-  const command = 'alert silence';
-  if (node) return { label: `Silence ${storage} on ${node}…`, command, options: { storage, node, reason: '' } };
-  return { label: `Silence ${storage}…`, command, options: { storage, reason: '' } };
 }

@@ -1,3 +1,4 @@
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import { readStoredReport } from '../../core/alerts/stored-news.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { backupsSystem } from './backups/index.ts';
@@ -58,6 +59,11 @@ export const systemQueries = (memories: DetectorMemories, context: SystemContext
 export function storageGauges(memories: DetectorMemories): readonly StorageGauge[] {
   const space = memoryOf(memories, spaceSystem)?.own as SpaceMemory | undefined;
   return Object.values(space?.storages ?? {});
+}
+
+export function knownDatastores(memories: DetectorMemories) {
+  const space = memoryOf(memories, spaceSystem)?.own as SpaceMemory | undefined;
+  return Object.keys(space?.storages ?? {}).flatMap((id) => ALERT_KEYS.datastore.read(`storage/${id}`) ?? []);
 }
 
 /** When that node last answered about corosync's links, if it had some and none of them was cut. */

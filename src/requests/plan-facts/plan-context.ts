@@ -40,6 +40,7 @@ export interface PlanningParts extends Pick<BasicParts, 'config' | 'store' | 'cl
   readonly readOnly: ReadOnlyMode;
   /** Returns the systems of a cluster, such as Ceph or a SAN, as monitoring last saw them. */
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
+  readonly monitored?: (person: Person, place: ChatPlace) => PlanContext['monitored'];
   readonly orders: (cluster: string) => Promise<NodeOrders>;
   /** Finds the second factor that counts for a person. */
   readonly factor: PlanContext['factor'];
@@ -109,6 +110,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     outage: (node) => readNodeOutage(store, asking.cluster, node),
     keepOffOrders: async () => (await parts.orders(asking.cluster)).keepOff,
     kept,
+    monitored: parts.monitored?.(asking.person, asking.place),
     records: views.records(asking.person, asking.place),
     github: { keys: (login, options) => github.keys(login, options) },
     factor: parts.factor,

@@ -1,4 +1,5 @@
 import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 
@@ -15,10 +16,13 @@ export async function withUnseenPools(
     plan.guests?.filter(({ cluster, pool, isNew }) => cluster === plan.cluster && !pool && !isNew),
   );
   if (policyPools.length === 0 || withoutPool.size === 0) return plan;
-  const rights = await reader.permissions();
-  const mayBeIn = policyPools.filter((pool) => !hasPrivilegeOnPath(rights, `/pool/${pool}`, 'Pool.Audit'));
+  // A silence must be possible while the cluster does not answer. The rules of every pool then hold.
+  const read = () => reader.permissions();
+  const rights = await ([...withoutPool].every(({ isUnchanged }) => isUnchanged) ? unlessFailed(read) : read());
+  const mayBeIn = policyPools.filter((pool) => !rights || !hasPrivilegeOnPath(rights, `/pool/${pool}`, 'Pool.Audit'));
   if (mayBeIn.length === 0) return plan;
-  const value = `the bot’s token lacks Pool.Audit, so the rules of ${mayBeIn.join(', ')} hold for every guest`;
+  const why = rights ? 'the bot’s token lacks Pool.Audit' : 'the cluster does not answer';
+  const value = `${why}, so the rules of ${mayBeIn.join(', ')} hold for every guest`;
   return {
     ...plan,
     guests: plan.guests?.map((guest) => (withoutPool.has(guest) ? { ...guest, mayBeIn } : guest)),

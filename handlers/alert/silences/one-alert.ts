@@ -1,0 +1,82 @@
+import { acceptedStates, isAboutPastEvent, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
+import { type Incident, withoutAges } from '../../../src/core/alerts/incident.ts';
+import type { News } from '../../../src/core/alerts/news.ts';
+import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { clusterFacts, clustersWithRight } from './all-clusters.ts';
+import { type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './cover.ts';
+import { silenceId } from './id.ts';
+
+/** Covers an alert and those that share its card. What lasts is silenced, and what happened once is closed. */
+export async function coverAlert(alertId: string, wanted: SilenceOptions, context: PlanContext): Promise<Cover> {
+  const { monitored, reader } = context;
+  if (!monitored) return refuse('Alerts cannot be read here', 'name a node:, vmid: or storage: instead');
+  const named = await monitored.alerts.get(alertId);
+  if (named.cluster !== reader.name)
+    refuse(`Alert ${named.id} belongs to cluster ${named.cluster}`, `ask with cluster:${named.cluster}`);
+  const { denied } = clustersWithRight('alert.silence', context);
+  const onCard = [named, ...(await monitored.othersOnCard(named))];
+  const alerts = onCard.filter(({ cluster }) => !denied.includes(cluster));
+  const found: { cluster: string; scope: Scope }[] = [];
+  for (const alert of alerts) {
+    if (await monitored.coversHiddenGuests(alert.id))
+      fail('forbidden', {
+        what: NOT_SILENCED,
+        why: 'This alert is not only about your guests',
+        next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
+      });
+    const nodes = (await monitored.lastSeen(alert.cluster))?.nodes.map(({ name }) => name) ?? [];
+    found.push(...scopesOf(alert, nodes).map((scope) => ({ cluster: alert.cluster, scope })));
+  }
+  if (found.length === 0) refuse(`Alert ${named.id} has already ended`, 'nothing to do');
+  if (wanted.for !== undefined && found.every(({ scope }) => scope.closes))
+    refuse('This alert is about a past event, so it can only be closed', 'leave out for: and give a reason:');
+
+  const subjects = found.map(({ cluster, scope: { accepted: _, ...subject } }) => ({ cluster, ...subject }));
+  const id = silenceId({ subjects, seconds: wanted.for ?? null });
+  const clustersOf = (some: readonly Incident[]) => [...new Set(some.map(({ cluster }) => cluster))];
+  const leftOut = clustersOf(onCard).filter((name) => denied.includes(name));
+  return {
+    id,
+    what: `“${(await monitored.alerts.card(withoutAges(named))).title}”`,
+    records: found.map((record, index) => ({ ...record, key: index === 0 ? id : `${id}/${index}` })),
+    facts: clustersOf(onCard).length > 1 ? clusterFacts(clustersOf(alerts), leftOut) : [],
+    guests: alerts.flatMap((alert) =>
+      problemsOfAlert(alert, []).flatMap(({ vmid, isOfGuest }) =>
+        vmid && isOfGuest ? { cluster: alert.cluster, vmid } : [],
+      ),
+    ),
+  };
+}
+
+const isPast = (news: News): boolean => isAboutPastEvent({ news: [news] });
+const membersOf = (alert: Incident): News[] => [
+  ...new Set(problemsOfAlert(alert, []).flatMap(({ news }) => news ?? [])),
+];
+const keysOf = (members: readonly News[]): string[] => [...new Set(members.map(({ incident }) => incident))].sort();
+
+/** It changes when something happens again, which whoever agreed to close the alert has not seen. */
+export const pastEventsOf = (alert: Incident): string[] =>
+  membersOf(alert)
+    .filter(isPast)
+    .map(({ incident, startedAt, at }) => `${incident}@${startedAt ?? at ?? 0}`);
+
+/** Each member gets its own subject, since a habit does not bring the same ones together every time. */
+function scopesOf(alert: Incident, nodes: readonly string[]): Scope[] {
+  const members = membersOf(alert);
+  const subjects = keysOf(members.filter((news) => !isPast(news))).map((key) =>
+    subjectOfAlert({ news: alert.news.filter(({ incident }) => incident === key) }, nodes),
+  );
+  const lasting = [...new Map(subjects.filter(({ alerts }) => !alerts).map((one) => [silenceId(one), one])).values()];
+  const keys = subjects.flatMap(({ alerts = [] }) => alerts);
+  if (keys.length > 0) lasting.push({ alerts: keys });
+  const scopes = lasting.map((subject): Scope => ({ ...subject, accepted: acceptedStates(subject, [alert]) }));
+  const past = keysOf(members.filter(isPast));
+  return past.length > 0 && alert.state === 'open' ? [...scopes, { alerts: past, closes: alert.id }] : scopes;
+}
+
+function refuse(why: string, next: string): never {
+  return fail('bad-input', { what: NOT_SILENCED, why, next });
+}
