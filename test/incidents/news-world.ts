@@ -10,16 +10,17 @@ export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
 
 /** A bot whose monitoring has just started. */
-export const openNew = async (cluster: Record<string, unknown> = {}) => {
+export const openNew = async (cluster: Record<string, unknown> = {}, config = {}) => {
   world = await openWorld({
+    config,
     automations: [],
     simulator: { speed: 0 },
     cluster: { alerts: [{ slack: OPS }], ...cluster },
   });
 };
 /** One that has posted already what existed before. */
-export const open = async (cluster: Record<string, unknown> = {}) => {
-  await openNew(cluster);
+export const open = async (cluster: Record<string, unknown> = {}, config = {}) => {
+  await openNew(cluster, config);
   await world.bot.incidents.take('off', []);
   world.clock.passes(3 * MINUTE);
 };

@@ -107,3 +107,19 @@ test('a guest that is recovered from its replica does not fail back onto its new
   await goesOn(240);
   expect(world.guest(103)).toMatchObject({ node: 'ovh4', running: true });
 });
+
+test('a node with lost changes must stay off even when its alert is called expected', async () => {
+  await open(demoWorld('9.2'), '9.2');
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  const keptOff = async () => (await world.bot.incidents.orders('off')).keepOff.map(({ node }) => node);
+  expect(await keptOff()).toEqual(['ovh2']);
+  const { id } = (await world.store.incidents({ states: ['open'] })).find(({ key }) => key === 'node/ovh2')!;
+  await world.oscar.says(`alert silence id:${id} reason:retired`);
+  await world.oscar.runsIt();
+  await world.becomes('done', 'alert silence');
+  await goesOn(60);
+  await world.bot.incidents.tick();
+  expect(await world.store.incident(id)).toMatchObject({ heldFor: 'silenced' });
+  expect(await keptOff()).toEqual(['ovh2']);
+});

@@ -32,6 +32,13 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   for (const vmid of [ledger, mail]) simulator.world.guest(vmid)!.running = false;
   await botLooks();
 
+  // Accepting the alerts lifts none of the checks below.
+  const alerts = await world.store.incidents({ states: ['open'] });
+  expect(alerts).not.toEqual([]);
+  for (const subject of [...alerts.map(({ id }) => `id:${id}`), `storage:${DATASTORE}`, 'job:nightly-0'])
+    expect((await keyboard.types(`alert silence ${subject} reason:known`)).request?.state, subject).toBe('done');
+  await world.pollsAfter(MINUTE);
+
   const { card: list } = await keyboard.types(`backup list ${ledger}`);
   expect(claimsOn(list).filter(({ claim }) => 'storage' in claim && claim.storage === STORAGES.server)).toEqual([]);
   for (const vmid of [ledger, mail]) {
