@@ -31,7 +31,7 @@ import { guestsWithProblem } from './kinds.ts';
 import { readExceptions } from './muting/exception-sources.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
-import { endSilencesOfRemovedGuests } from './muting/silences.ts';
+import { deleteSpentSilences, newsOfClosings } from './muting/silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up.ts';
@@ -165,7 +165,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Handles what depends on time: the end of silences, snoozes, quiet hours and mutes, reminders and daily reports. */
   async tick(): Promise<void> {
-    await this.#runIsolated('the silences', () => endSilencesOfRemovedGuests(this.#parts));
+    await this.#runIsolated('the silences', () => deleteSpentSilences(this.#parts));
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
       await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
     }
@@ -179,13 +179,13 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const open = await store.incidents({ cluster, states: ['open'] });
     this.#orders.update(cluster, open);
     const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
-    const overdue = overdueRebootNews(cluster, open, downtimes, at);
-    const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
+    const due = [...overdueRebootNews(cluster, open, downtimes, at), ...newsOfClosings(open, exceptions, this.#parts)];
+    const others = open.filter(({ key }) => !due.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {
       if (this.isStale(incident)) continue;
       await this.#runIsolated(incident.id, () => this.#tickIncident(incident, exceptions, at));
     }
-    if (overdue.length > 0) await this.#handleNews(cluster, overdue, at);
+    if (due.length > 0) await this.#handleNews(cluster, due, at);
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
       await this.#runIsolated(id, () => this.#showResolved(id, cluster));
     }

@@ -97,6 +97,7 @@ function followsFromNode(exception: Exception, { kind, news, needs, isNodeAbsenc
 function followsFromStorage(exception: Exception, problem: Problem): boolean {
   if (!allowsAbsentStorage(exception) || exception.node !== undefined) return false;
   const { storage, datastore, kind, until, awayWith = [] } = exception;
+  if (problem.needsStorage) return [exception, ...awayWith].some((one) => one.storage === problem.needsStorage);
   if (problem.kind === 'storage-offline')
     return (
       !problem.isRefusal && awayWith.some((other) => other.datastore === problem.datastore && isAbout(other, problem))

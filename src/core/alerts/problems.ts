@@ -3,6 +3,7 @@ import type { AcceptedState } from './exception-record.ts';
 import { type Incident, serverAsStorage } from './incident.ts';
 import { guestsWithProblem, newestPerMember, openMembers } from './members.ts';
 import type { News } from './news.ts';
+import type { NewsFacts } from './news-facts.ts';
 import { hasTrait, isKind, KINDS, type NewsKind } from './news-kinds.ts';
 import { type Outcome, outcomeId } from './outcome.ts';
 
@@ -24,6 +25,7 @@ export interface Problem {
   readonly job?: string;
   /** The absence of any of these nodes would explain it. */
   readonly needs: Names;
+  readonly needsStorage?: string;
   /** The storages that a failed backup blames. */
   readonly failedOn: Names;
   /** The storages on which backups are too old. */
@@ -37,8 +39,13 @@ export interface Problem {
   readonly history: readonly News[];
 }
 
+/** A backup that was never made is worse than one that has left with a rotated disk. */
+const oldOn = (backups: NewsFacts['oldBackups'] = []): string[] => [
+  ...new Set(backups.flatMap(({ storage, wasMade }) => (wasMade ? storage : [storage, `${storage} not made`]))),
+];
+
 export function stateOf(news: News): AcceptedState {
-  const { incident: key, kind, severity, parts = news.facts?.oldOn ?? [] } = news;
+  const { incident: key, kind, severity, parts = oldOn(news.facts?.oldBackups) } = news;
   return { key, kind, severity, parts, guests: guestsWithProblem(news).map(({ vmid }) => ({ vmid })) };
 }
 
@@ -51,6 +58,9 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
   const histories = Map.groupBy(wrong, ({ incident }) => incident);
   return members.flatMap((news) => {
     const problem = problemOfNews(news, members, histories.get(news.incident) ?? []);
+    // The check after a reboot names each storage that it misses by the key of that storage's alert.
+    const missed = news.parts?.map((part) => ALERT_KEYS.nodeStorage.read(part)?.storage) ?? [];
+    if (missed.length > 0 && missed.every(Boolean)) return missed.map((needsStorage) => ({ ...problem, needsStorage }));
     let missing = news.kind === 'quorum-lost' ? (news.facts?.missingNodes ?? news.nodes) : undefined;
     if (news.incident === 'blind' && !problem.isRefusal) missing = allNodes;
     if (missing?.length) return missing.map((node) => ({ ...problem, needs: [node] }));
@@ -58,7 +68,7 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
     const guests = guestsWithProblem(news);
     return guests.length === 0
       ? problem
-      : guests.map(({ vmid }) => ({ ...problem, vmid, oldOn: old.get(vmid)?.map(({ storage }) => storage) }));
+      : guests.map(({ vmid }) => ({ ...problem, vmid, oldOn: oldOn(old.get(vmid)) }));
   });
 }
 

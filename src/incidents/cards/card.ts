@@ -74,6 +74,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
   return {
     ...body,
     tone: hasWorkLeft ? 'warning' : incidentTone(incident),
+    ...(isExpected(incident) && { tone: 'plain' }),
     lines: uniqueLines([
       ...lines.slice(0, meaningEnd),
       ...ALERT_SUBJECTS.flatMap((subject) => subject.linesBeforeAdvice?.(incident, scene) ?? []),

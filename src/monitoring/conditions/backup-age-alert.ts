@@ -56,9 +56,16 @@ export function assessBackupAges(
   const vmids = oldGuests.map(({ vmid }) => vmid);
   const tasks = findHoldingTasks(bad, world);
   const hasSeveralStorages = new Set(outcomes.map(({ subject }) => subject)).size > 1;
+  const made = new Set(
+    bad.filter(
+      ({ guest, subject, promisedAge = 0, flaw }) =>
+        !flaw && at - (world.lastGoodRun?.(guest.vmid, subject) ?? 0) <= promisedAge,
+    ),
+  );
   const state = JSON.stringify([
     bad.slice(0, MAX_LINES).map(({ lastSuccessAt, flaw }) => [lastSuccessAt, flaw]),
     tasks,
+    ...(made.size > 0 ? [made.size] : []),
   ]);
   const trouble: Trouble<ToldGuests> = {
     key: BACKUP_AGE_KEY,
@@ -71,7 +78,11 @@ export function assessBackupAges(
       count: vmids.length,
       lastGood: Object.fromEntries(vmids.map((vmid) => [vmid, memory.good[vmid] ?? null])),
       oldOn: storagesOf(bad),
-      oldBackups: bad.map(({ guest, subject }) => ({ vmid: guest.vmid, storage: subject })),
+      oldBackups: bad.map((one) => ({
+        vmid: one.guest.vmid,
+        storage: one.subject,
+        ...(made.has(one) && { wasMade: true as const }),
+      })),
       isFromBefore,
     },
   };
