@@ -12,7 +12,7 @@ import { nodePart } from '../src/core/text/parts.ts';
 import { outsideDeadline } from '../src/core/waiting/bystanders.ts';
 import { within } from '../src/core/waiting/within.ts';
 import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './cluster/quorum/corosync-links.ts';
-import { forecastLinkCut, nodesThatMayFail } from './cluster/quorum/votes.ts';
+import { forecastLinkCut, NODES_RESET, nodesThatMayFail } from './cluster/quorum/votes.ts';
 import { answerOf, attempt } from './cluster/reading/attempt.ts';
 import { clusterOption, optional, yesNoOption } from './options/index.ts';
 
@@ -117,9 +117,10 @@ interface QuorumState {
   readonly down: readonly DownLink[];
 }
 
-function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone }: ReadContext): Card {
+function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone, usesHa }: ReadContext): Card {
   const { membership, votes } = state;
-  const cut = forecastLinkCut(membership, sites);
+  const mayReset = (!membership.quorate || sites.length > 1) && usesHa?.() !== false;
+  const cut = forecastLinkCut(membership, sites, mayReset);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
   const next = blocked ? CHECK_NETWORK : adviceFor(state);
@@ -127,7 +128,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
   const lines: CardText[] = [
     summary.filter((text) => text !== '').join(' '),
     ...linkLines(state),
-    ...reliabilityLines(membership),
+    ...reliabilityLines(membership, mayReset),
     ...disagreementLines(membership, votes),
   ];
   if (mayHaveTwoNodeRule(state))
@@ -264,11 +265,11 @@ function toneOf({ membership, down }: QuorumState): Card['tone'] {
 }
 
 /** The lines say whether the answer can be believed, and what follows without quorum (measured on Proxmox VE 9.1). */
-function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership): readonly string[] {
+function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership, mayReset: boolean): readonly string[] {
   const lines: string[] = [];
   if (!quorate) {
     lines.push(
-      'Nothing can be changed. Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.',
+      `Nothing can be changed. Guests on nodes that are up keep running${mayReset ? `, but ${NODES_RESET}` : ''}.`,
     );
     lines.push(`Only ${asked} says so: no node with quorum answered.`);
   }

@@ -3,8 +3,8 @@ import type { LastSeenCluster, LastSeenGuest } from '../core/cluster/last-seen.t
 import { backupRunsDetector } from './detectors/backups/index.ts';
 import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups.ts';
 import { memoryOf } from './detectors/detector-list.ts';
-import { haDetector, nodeTables } from './detectors/ha/index.ts';
-import type { DetectorMemory } from './detectors/index.ts';
+import { haDetector } from './detectors/ha/index.ts';
+import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
 import { nodePresence } from './detectors/nodes/shutdowns.ts';
 import { quorumDetector } from './detectors/quorum.ts';
 import { wouldBeListed } from './detectors/rights/sight.ts';
@@ -27,7 +27,7 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     const backupAt = lastBackupTime(memory, vmid);
     return [{ vmid, type, name, node, status, tags, pool, lock, hastate, template: false, backupAt }];
   });
-  const { nodes } = nodeTables(memoryOf(parts, haDetector));
+  const { nodes, usesHa } = worldOf(memory, DEFAULT_MONITORING_LIMITS);
   return {
     name: cluster,
     at: memory.world.listedAt,
@@ -35,6 +35,7 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     seesAllGuests: wouldBeListed(world, 'pve', '/vms/any'),
     destroyedAt: [world.destroyedAt ?? {}, memoryOf(parts, backupRunsDetector).destroyed ?? {}],
     nodes: Object.entries(nodes).map(([name, { online }]) => ({ name, online })),
+    usesHa,
     replicas: Object.values(world.syncs).map(({ guest, target, lastSync }) => ({ vmid: guest, target, at: lastSync })),
     // The datastores of a Backup Server have gauges too, and are no storages of the cluster.
     storages: storageGauges(parts)

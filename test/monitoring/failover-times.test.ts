@@ -287,6 +287,23 @@ test('a node that was seen to fail gets no second alert, although it returns wit
   ]);
 });
 
+test.each([
+  ['has not crashed when its fresh uptime follows the old one', 330, 0],
+  ['has crashed if it boots once more', 420, 1],
+])('a node that returns from an outage soon after a boot %s', (_, freshAt, crashes) => {
+  const line = cluster();
+  const listAt = (t: number, status: string, uptime: number) =>
+    line.until(t).see('ovh1', '/cluster/resources', 200, [{ type: 'node', node: 'ovh3', status, uptime }]);
+  listAt(40, 'online', 100);
+  die(line.until(60), 'ovh3');
+  listAt(120, 'offline', 110);
+  task(line.until(300).node('ovh3', { up: true, state: 'online' }), 'startall', 'ovh3', 300, 305);
+  listAt(320, 'online', 110);
+  listAt(freshAt, 'online', 40);
+  line.see('ovh1', '/nodes/ovh3/tasks?typefilter=stopall&source=all&limit=10', 200, []);
+  expect(replayed(line.until(500).observations).filter(({ kind }) => kind === 'node-crashed')).toHaveLength(crashes);
+});
+
 describe('a node that has left the cluster, and that HA still lists,', () => {
   function removedAt(line: Timeline, t: number): News[] {
     die(line, 'ovh3');

@@ -34,23 +34,29 @@ export interface LinkCutForecast {
   readonly fatal: boolean;
 }
 
-const NODES_RESET = 'nodes with active HA guests reset within 60 s';
+export const NODES_RESET = 'nodes with active HA guests reset within 60 s';
 
 /**
  * Forecasts what happens when every site is alone. It returns undefined with fewer than two sites in this cluster, or
  * without quorum. Proxmox does not say where a QDevice stands, so its vote is not given to any side.
  */
-export function forecastLinkCut(membership: Membership, sites: readonly ClusterSite[]): LinkCutForecast | undefined {
+export function forecastLinkCut(
+  membership: Membership,
+  sites: readonly ClusterSite[],
+  mayReset = true,
+): LinkCutForecast | undefined {
   const sides = sidesOf(membership, sites);
   if (sides.length < 2 || membership.present < membership.needed) return undefined;
-  return { sides, ...forecastOutcome(membership, sides) };
+  return { sides, ...forecastOutcome(membership, sides, mayReset) };
 }
 
 function forecastOutcome(
   membership: Membership,
   sides: readonly LinkCutSide[],
+  mayReset: boolean,
 ): Pick<LinkCutForecast, 'says' | 'fatal'> {
   const { needed } = membership;
+  const effect = mayReset ? NODES_RESET : 'nothing can be changed';
   const ifLinkFails = describeCut(sides);
   const sidesUp = sides.filter((side) => side.votes > 0);
   if (sidesUp.length < 2)
@@ -61,7 +67,7 @@ function forecastOutcome(
     const others = sidesUp.filter((side) => side !== survivor).map(({ name }) => name);
     const lose = others.length === 1 ? 'loses' : 'lose';
     return {
-      says: `${ifLinkFails}, ${survivor.name} keeps quorum. ${others.join(' and ')} ${lose} it, and ${NODES_RESET} there.`,
+      says: `${ifLinkFails}, ${survivor.name} keeps quorum. ${others.join(' and ')} ${lose} it, and ${effect} there.`,
       fatal: false,
     };
   }
@@ -70,12 +76,12 @@ function forecastOutcome(
   if (withDevice.length > 0) {
     const candidates = withDevice.map(({ name }) => name).join(' or ');
     return {
-      says: `${ifLinkFails}, only the side that the QDevice can reach keeps quorum: ${candidates}. On the other side, ${NODES_RESET}.`,
+      says: `${ifLinkFails}, only the side that the QDevice can reach keeps quorum: ${candidates}. On the other side, ${effect}.`,
       fatal: true,
     };
   }
   const all = sidesUp.length === 2 ? 'both' : 'all';
-  return { says: `${ifLinkFails}, ${all} sides lose quorum, and ${NODES_RESET}.`, fatal: true };
+  return { says: `${ifLinkFails}, ${all} sides lose quorum, and ${effect}.`, fatal: true };
 }
 
 function describeCut(sides: readonly LinkCutSide[]): string {

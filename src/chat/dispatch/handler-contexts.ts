@@ -219,6 +219,7 @@ export class HandlerContexts {
       factor: this.#parts.factor,
       kept,
       alerts: this.alerts(person, place),
+      usesHa: () => this.#parts.memories.lastSeen(cluster ?? '')?.usesHa,
       monitoring: monitoringSettingsOf(config.clusters[cluster ?? '']),
       get readOnlyHolds() {
         return [...readOnly.holds, ...changeHold.holds].filter(

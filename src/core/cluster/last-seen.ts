@@ -11,6 +11,7 @@ export interface LastSeenCluster {
   /** When each vmid last became free, in epoch seconds: once by the list of guests, and once by the tasks. */
   readonly destroyedAt?: readonly Readonly<Record<number, number>>[];
   readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
+  readonly usesHa?: boolean;
   /** The last successful run of each replication job, in epoch seconds. */
   readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];
   readonly storages: readonly LastSeenStorage[];

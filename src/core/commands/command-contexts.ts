@@ -82,6 +82,8 @@ export interface ReadContext extends CommandContext {
   readonly alerts: AlertReader;
   /** It is undefined if monitoring is off for this cluster. */
   readonly monitoring?: MonitoringSetup;
+  /** Whether HA can reset a node of this cluster, as far as monitoring has seen. */
+  readonly usesHa?: () => boolean | undefined;
   /** Where read-only mode is on, as far as the asker may see it. */
   readonly readOnlyHolds: readonly DescribedReadOnlyHold[];
   findPerson: FindPerson;

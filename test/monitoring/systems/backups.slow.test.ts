@@ -55,9 +55,9 @@ const group = (id: string, ...archives: string[]) => ({
   files: [...archives.map((name) => `${name}.pxar.didx`), 'index.json.blob'],
 });
 
-function onPbs(groups: unknown) {
+function onPbs(groups: unknown, mountStatus = 'mounted') {
   const answers: Record<string, unknown> = {
-    '/status/datastore-usage': [{ store: 'main' }],
+    '/status/datastore-usage': [{ store: 'main', 'mount-status': mountStatus }],
     '/admin/datastore/main/namespace': [{ ns: '' }, { ns: 'off/hosts' }],
     '/admin/datastore/main/groups': [],
     '/admin/datastore/main/groups?ns=off%2Fhosts': groups,
@@ -82,6 +82,13 @@ test.each([
   seen.see('pbs:hosts', await onPbs(groups));
   expect(seen.missing(7)).toEqual(missing);
   expect(seen.missing(9)).toEqual(['etc-pve', 'etc']);
+});
+
+test('host backups on an unmounted datastore count until they are too old', async () => {
+  const seen = watched({ ignore: ['backups/key'] });
+  seen.see('pbs:hosts', await onPbs([group('pve1', 'etc', 'pve'), group('pve2', 'etc')]));
+  seen.see('pbs:hosts', await onPbs(undefined, 'notmounted'));
+  expect([seen.missing(7), seen.missing(9)]).toEqual([[], ['etc-pve', 'etc']]);
 });
 
 test.each([[undefined], ['<html>'], [[{ id: 'pve1' }]]])(

@@ -34,7 +34,8 @@ const STATUS_VALID_FOR = HOUR;
 export function reportHangingBackups({ tasks }: BackupTasksMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const task of Object.values(tasks)) {
-    if (task.long || task.node in world.trouble || !runsTooLong(task, at, world)) continue;
+    const isNodeAway = task.node in world.trouble || world.nodes[task.node]?.online === false;
+    if (task.long || isNodeAway || !runsTooLong(task, at, world)) continue;
     task.long = true;
     news.push(hangsNews(task, at, world));
   }
