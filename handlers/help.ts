@@ -7,7 +7,7 @@ import { namesOutsideShortMenu } from '../src/core/commands/short-menu.ts';
 import { fail } from '../src/core/failure.ts';
 import { groupByObstacle, initCommandLine } from '../src/core/site/init-steps.ts';
 import { asCode, cardText } from '../src/core/text/card-text.ts';
-import { countOf, listAtMost } from '../src/core/text/format.ts';
+import { countOf, linesAtMost, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
 import { LOOK_ALIKES, TASKS } from './help/topics/command-groups.ts';
 import { GOALS } from './help/topics/goals.ts';
@@ -92,8 +92,8 @@ async function goalsCard(
 
 /** Whoever asks for help at night most likely has one of these problems. Each title links to the card of its alert. */
 async function openAlertLines({ alerts, clusters }: ReadContext): Promise<readonly CardText[]> {
-  const { open, keepOff } = await readOpenAlerts(alerts, clusters);
-  if (open.length === 0) return ['No open alerts.'];
+  const { open, keepOff, expected } = await readOpenAlerts(alerts, clusters);
+  if (open.length === 0) return ['No open alerts.', ...linesAtMost(expected, MAX_ALERTS)];
   const worst = await Promise.all(
     open.slice(0, MAX_ALERTS).map(async (incident) => {
       const { title } = await alerts.card(withoutAges(incident));

@@ -1,18 +1,13 @@
-import {
-  alertSince,
-  describeSilence,
-  distinctSilences,
-  type Incident,
-  type Silence,
-  withoutAges,
-} from '../../src/core/alerts/incident.ts';
+import { exceptionLines } from '../../src/core/alerts/exception-text.ts';
+import { expectedOffersInAnswer, offersForEach } from '../../src/core/alerts/expected-offer.ts';
+import { alertSince, type Incident, withoutAges } from '../../src/core/alerts/incident.ts';
 import { keepOffText } from '../../src/core/alerts/keep-off.ts';
 import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
-import { asCode, cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { inQuotes, quoted } from '../../src/core/text/parts.ts';
+import { inQuotes } from '../../src/core/text/parts.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
 import { readOpenAlerts, SEVERITIES_WORST_FIRST } from './open/worst-first.ts';
 
@@ -33,16 +28,15 @@ export const alertList = defineCommand({
   action: 'alert.list',
   risk: 'read',
   needsCluster: false,
-  async answer(options, { alerts, clock, clusters: configured, people, root, zone }) {
+  async answer(options, { alerts, clock, clusters: configured, mayRun, people, root, zone }) {
     const typed = options.cluster?.toLowerCase();
     const named = typed === ALL_CLUSTERS && !configured.includes(typed) ? undefined : typed;
     const filter = named === undefined ? {} : { cluster: named };
     const clusters = configured.filter((name) => named === undefined || name === named);
-    const { open, keepOff } = await readOpenAlerts(alerts, clusters, filter);
+    const { open, keepOff, expected, exceptions } = await readOpenAlerts(alerts, clusters, filter);
     const resolved =
       options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED + 1 }) : [];
     const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
-    const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
     const titled = await Promise.all(
       incidents.map(async (incident) => ({ incident, title: (await alerts.card(withoutAges(incident))).title })),
     );
@@ -71,10 +65,16 @@ export const alertList = defineCommand({
     if (resolved.some((one) => !incidents.includes(one))) lines.push('Older resolved alerts are not shown.');
     lines.push(...(showsAllClusters ? clusterSummaryLines(judged, open) : judged.flatMap(({ doubts }) => doubts)));
     lines.push(...checkedLines(judged.map(({ counts }) => counts)));
-    for (const silence of distinctSilences(silences)) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
+    lines.push(...expected, ...exceptionLines(exceptions, { now: clock.now(), zone, nameOf }));
     if (!isLong) lines.push(...next);
 
-    const card = { title: titleOf(open, judged), tone: toneOf(open, judged), lines };
+    const offers = mayRun('alert silence') ? offersForEach(open, expectedOffersInAnswer) : [];
+    const card = {
+      title: titleOf(open, judged),
+      tone: toneOf(open, judged),
+      lines,
+      ...(offers.length > 0 && { offers }),
+    };
     if (!showsAllClusters) return card;
     return {
       ...card,
@@ -144,15 +144,4 @@ function describeState({ state, held, acknowledged, snoozed }: Incident, now: nu
   if (snoozed && snoozed.until > now)
     return `snoozed by ${nameOf(snoozed.by)}${snoozed.reason ? `: ${inQuotes(snoozed.reason)}` : ''}`;
   return acknowledged ? `acknowledged by ${nameOf(acknowledged.by)}` : 'open';
-}
-
-function silenceLine(
-  silence: Silence & { readonly clusters: readonly string[] },
-  now: number,
-  zone: string,
-  nameOf: NameOf,
-): CardText {
-  const { id, until, reason, by, clusters } = silence;
-  const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, now, zone)}`;
-  return cardText`Silenced ${end} on ${clusters.join(', ')}: ${describeSilence(silence)} by ${nameOf(by)}: ${quoted(reason)} (${id})`;
 }

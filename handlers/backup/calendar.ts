@@ -43,10 +43,15 @@ export const backupCalendar = defineCommand({
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
     const { last, guests } = lastBackupNights(nights, visible);
-    const { says, tone: toneOfNight } = summarizeLastNight(guests);
+    const exempt = new Set(
+      outcomes.flatMap(({ question, subject, isAccepted, guest }) =>
+        question === 'backup' && !subject && isAccepted ? guest?.vmid : [],
+      ),
+    );
+    const { says, tone: toneOfNight } = summarizeLastNight(guests.filter(({ vmid }) => !exempt.has(vmid)));
     // A backup that was made last night may have been deleted or damaged since.
     const isAnyLacking = outcomes.some(
-      ({ question, state, subject }) => question === 'backup' && state === 'bad' && subject,
+      ({ question, state, subject, isAccepted }) => question === 'backup' && state === 'bad' && subject && !isAccepted,
     );
     const tone = toneOfNight === 'good' && isAnyLacking ? 'warning' : toneOfNight;
     const outside = await readBindMountWarning(visible, 'backup', reader);

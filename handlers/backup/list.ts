@@ -1,4 +1,9 @@
-import { describePromisedAge } from '../../src/core/alerts/outcome-text.ts';
+import {
+  describeExempt,
+  describePromisedAge,
+  lastListingLines,
+  summarizeOutcomes,
+} from '../../src/core/alerts/outcome-text.ts';
 import { notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import {
   backupClaim,
@@ -44,9 +49,10 @@ export const backupList = defineCommand({
   everyCluster: true,
   findsDestroyed: true,
   async answer({ vmid }, context) {
-    if (vmid === undefined) return overviewCard(await readBackupInventory(context), context);
+    const exceptions = await context.alerts.exceptions(context.reader.name);
+    if (vmid === undefined) return overviewCard(await readBackupInventory(context, exceptions), context);
     const { guest, gone } = await findGuestOrDestroyed(context, vmid);
-    const inventory = await readBackupInventory(context);
+    const inventory = await readBackupInventory(context, exceptions);
     if (gone) return destroyedGuestCard(guest, inventory, context);
     return guestCard(guest, inventory, context);
   },
@@ -63,13 +69,17 @@ function toneOf(rows: readonly GuestBackupState[], { unread }: BackupInventory):
   return rows.some(({ excuse }) => excuse) ? 'plain' : 'good';
 }
 
-function excuseLines(rows: readonly GuestBackupState[], { clock, zone }: ReadContext): string[] {
+function excuseLines(rows: readonly GuestBackupState[], { clock, zone }: ReadContext): CardText[] {
   const describe = ({ excuse }: GuestBackupState) =>
     excuse && `Waiting for ${excuse.by} until ${formatDayNear(toMs(excuse.until), clock.now(), zone)}`;
   const lines = [...Map.groupBy(rows, describe)].flatMap(([says, some]) =>
     says ? `${says}: ${nameGuests(some)}` : [],
   );
-  return linesAtMost(lines, MAX_NAMED);
+  const accepted = rows.flatMap((row) => row.accepted);
+  const { exempt, expected } = summarizeOutcomes(accepted, { now: clock.now(), zone }).counts;
+  if (exempt.length > 0) lines.unshift(`Not every guest has a backup job${describeExempt(exempt)}.`);
+  const away = [...new Set(rows.flatMap((row) => row.away))];
+  return [...linesAtMost(lines, MAX_NAMED), ...expected, ...lastListingLines(away)];
 }
 
 function lostChunksLines(rows: readonly GuestBackupState[], { backups }: BackupInventory): string[] {
@@ -129,7 +139,7 @@ function overviewLines(
   };
   name(
     'No backup found',
-    overdue.filter(({ last, flaw }) => !last && !flaw),
+    overdue.filter(({ last, flaw, away }) => !last && !flaw && away.length === 0),
   );
   name(
     'The newest backup is damaged',
@@ -141,7 +151,7 @@ function overviewLines(
   );
   name(
     'Last successful backup too old',
-    overdue.filter(({ last, lacksOn }) => last && lacksOn.length === 0),
+    overdue.filter(({ last, lacksOn, away }) => (last || away.length > 0) && lacksOn.length === 0),
   );
   for (const storage of new Set(overdue.flatMap(({ lacksOn }) => lacksOn)))
     name(
@@ -149,9 +159,10 @@ function overviewLines(
       overdue.filter(({ lacksOn }) => lacksOn.includes(storage)),
     );
   lines.push(...excuseLines(rows, context));
-  if (toneOf(rows, inventory) === 'good') {
+  const checked = rows.filter(({ accepted }) => accepted.length === 0).length;
+  if (toneOf(rows, inventory) === 'good' && checked > 0) {
     const oldest = rows.reduce((most, { promisedAge }) => Math.max(most, promisedAge), 0);
-    lines.push(`All have a usable backup ${describePromisedAge(oldest)}.`);
+    lines.push(`All ${checked < rows.length ? 'others ' : ''}have a usable backup ${describePromisedAge(oldest)}.`);
   }
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   name('Unknown if there is a recent backup', unknown);
@@ -181,6 +192,8 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
   else if (isUnknown && last) notes.push('a newer one may exist');
   if (flaw) notes.push(flaw === 'damaged' ? 'newest: damaged' : 'newest: not verified');
+  if (row.accepted.length > 0) notes.push('as expected');
+  for (const storage of row.away) notes.push(`${storage} is away`);
   if (excuse) notes.push('waiting');
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
@@ -189,6 +202,7 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   const activeJob = row.uncovered ? '' : job;
   if (last)
     return [name, stated.backupAge(backupClaim(last), now).says, note, last.storage, formatBackupSize(last), activeJob];
+  if (row.away.length > 0) return [name, 'not listed now', note, '', '', activeJob];
   const none = flaw ? 'none usable' : 'none found';
   return [name, isUnknown ? 'unknown' : none, note, '', '', activeJob];
 }
@@ -282,12 +296,14 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
 }
 
 function guestTitle(
-  { last, excuse, overdue, lacksOn, isUnknown, flaw }: GuestBackupState,
+  { last, excuse, overdue, lacksOn, isUnknown, flaw, away, accepted }: GuestBackupState,
   backups: number,
   { tokenCannotSee }: BackupInventory,
 ): string {
   if (tokenCannotSee) return 'Backups cannot be read';
   if (isUnknown) return 'Last backup UNKNOWN';
+  if (backups === 0 && away.length > 0) return `Backup ${overdue ? 'OVERDUE' : 'OK'} by the last listing`;
+  if (backups === 0 && accepted.length > 0 && !overdue) return 'No backup, as expected';
   if (backups === 0) return excuse ? 'No backup due yet' : 'NO backup found';
   if (!last) return `${countOf(backups, 'backup')}, but NO usable one`;
   if (flaw && !overdue)
@@ -347,6 +363,7 @@ function backupNote(backup: Backup): string {
 
 function sourceFacts(inventory: BackupInventory): readonly Fact[] {
   const facts = [...backupSourceFacts(inventory)];
+  if (inventory.away.length > 0) facts.push({ label: 'Away, as expected', value: inventory.away.join(', ') });
   if (inventory.unread.length > 0) facts.push({ label: 'Not read', value: inventory.unread.join('; ') });
   return facts;
 }

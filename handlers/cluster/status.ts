@@ -1,3 +1,5 @@
+import { mayNodeBeOff } from '../../src/core/alerts/accepted.ts';
+import { ALERT_KEYS } from '../../src/core/alerts/alert-keys.ts';
 import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Fact, Tone } from '../../src/core/chat/card.ts';
@@ -8,8 +10,10 @@ import { describeUnknownHaState } from '../../src/core/ha/ha.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal, listFirstNames } from '../../src/core/text/format.ts';
+import { readOpenAlerts } from '../alert/open/worst-first.ts';
 import { clusterOption } from '../options/index.ts';
 import {
+  acceptedJobIds,
   describeJobState,
   type ReplicationJobStates,
   readReplicationJobStates,
@@ -44,7 +48,13 @@ export const clusterStatus = defineCommand({
     const states = await readReplicationJobStates(nodes, context);
     const down = nodes.filter((node) => !node.online);
     const unreachable = new Set(down.map((node) => node.name));
-    const known = jobsWithKnownState(answerOf(jobs) ?? [], states);
+    const { expected, exceptions, open } = await readOpenAlerts(alerts, [reader.name], { cluster: reader.name });
+    // A node may be off, but not take guests with it: its alert then stays a problem.
+    const hasAlert = (node: string) => open.some(({ key }) => key === ALERT_KEYS.node.of({ node }));
+    const off = down.filter(({ name }) => mayNodeBeOff(exceptions, name) && !hasAlert(name));
+    const judged = await alerts.outcomes(reader.name);
+    const accepted = acceptedJobIds(answerOf(jobs) ?? [], judged);
+    const known = jobsWithKnownState(answerOf(jobs) ?? [], states).filter(({ id }) => !accepted.has(id));
     const now = toSeconds(clock.now());
     const jobsOfNewGuests = await findJobsOfNewGuests(known, states, now, context);
     const jobsNotOk = describeJobsNotOk(
@@ -54,7 +64,9 @@ export const clusterStatus = defineCommand({
       zone,
     );
     const waiting = jobsOfNewGuests.map(({ id }) => `${id} is new, and waits for its first run`);
-    const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
+    const behind = [...accepted].map((id) => `${id} behind as expected`);
+    const unaccepted = [...states.byJob.values()].filter(({ id }) => !accepted.has(id));
+    const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines(unaccepted)];
     troubles.push(...nodes.flatMap(describeUnknownNodeStatus), ...nodes.flatMap(describeUnknownGuests));
     const unreported = nodes.filter((node) => node.isUnreported && !node.unknownStatus).map(({ name }) => name);
     const unknown = unreported.length > 0 ? `, ${unreported.length} NOT REPORTING` : '';
@@ -64,14 +76,14 @@ export const clusterStatus = defineCommand({
       );
 
     const isPartlyUnread = 'failed' in services || 'failed' in jobs || states.unreachable.length > 0;
-    const outcomes = summarizeOutcomes(await alerts.outcomes(reader.name), { now: clock.now(), zone });
-    const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts])];
+    const outcomes = summarizeOutcomes(judged, { now: clock.now(), zone });
+    const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts]), ...expected];
     const bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
     const disabled = known.filter((job) => job.disabled);
     const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
     let tone: Tone = outcomes.tone === 'good' && disabled.length > 0 ? 'plain' : outcomes.tone;
     if (!membership.quorate) tone = 'bad';
-    else if (down.length > 0 || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
+    else if (down.length > off.length || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
     const haFact = { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) };
     const versionFact = { label: 'Version', value: describeAttempt(version, ({ text }) => text) };
@@ -96,12 +108,16 @@ export const clusterStatus = defineCommand({
     if (membership.quorate)
       facts.push({ label: 'Can lose', value: countOf(nodesThatMayFail(membership), 'more node') });
     facts.push(
-      ...nodes.map(nodeFact),
+      ...nodes.map((node) =>
+        off.includes(node) ? { label: node.name, value: 'unreachable, as expected' } : nodeFact(node),
+      ),
       guestsFact,
       haFact,
       {
         label: 'Replication',
-        value: describeAttempt(jobs, () => replicationText(known.length, [...jobsNotOk, ...waiting], states)),
+        value: describeAttempt(jobs, () =>
+          replicationText(known.length + behind.length, [...jobsNotOk, ...waiting, ...behind], states),
+        ),
       },
       versionFact,
     );

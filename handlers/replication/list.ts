@@ -7,7 +7,7 @@ import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { lastSeenReplicas } from '../cluster/last-seen/cards.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { describeJobState, readReplicationJobStates } from './status/job-states.ts';
+import { acceptedJobIds, describeJobState, readReplicationJobStates } from './status/job-states.ts';
 
 export const replicationList = defineCommand({
   name: 'replication list',
@@ -44,16 +44,22 @@ export const replicationList = defineCommand({
     ]);
     const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
     const now = toSeconds(clock.now());
-    const rows = jobs.map((job) => ({ job, state: describeJobState(job, states.get(job.id), now, context.zone) }));
+    const accepted = acceptedJobIds(jobs, await context.alerts.outcomes(reader.name));
+    const rows = jobs.map((job) => {
+      const state = describeJobState(job, states.get(job.id), now, context.zone);
+      const isExpected = !state.well && !job.disabled && accepted.has(job.id);
+      return { job, isExpected, state: isExpected ? { ...state, text: `expected: ${state.text}`, well: true } : state };
+    });
+    const expected = rows.filter(({ isExpected }) => isExpected).length;
     // Like a stopped guest, a disabled job promises nothing. It is named, and gets neither a warning nor a tick.
     const disabled = jobs.filter((job) => job.disabled).length;
     const badCount = rows.filter(({ job, state }) => !state.well && !job.disabled).length;
     const total = countOf(jobs.length, 'replication job');
-    const okCount = disabled > 0 ? `${jobs.length - disabled} of ` : '';
+    const okCount = disabled + expected > 0 ? `${jobs.length - disabled - expected} of ` : '';
     const summary = badCount === 0 ? `${okCount}${total} OK` : `${badCount} of ${total} NOT OK`;
     const calm = disabled > 0 ? 'plain' : 'good';
     return {
-      title: `${summary}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
+      title: `${summary}${expected > 0 ? `, ${expected} behind as expected` : ''}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
       tone: badCount === 0 ? calm : 'warning',
       nodes: badCount === 0 ? undefined : 'any',
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),

@@ -31,7 +31,7 @@ export const rulesExcept = defineCommand({
   },
   preview: (plan) =>
     previewCard(plan, [
-      cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it. The guest itself is not changed.`,
+      cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it${plan.intent.rule === 'backup' ? ', and neither do alerts' : ''}. The guest itself is not changed.`,
       cardText`The reason is saved in the guest’s notes: ${quoted(plan.intent.reason ?? 'no reason given')}`,
     ]),
   result: (plan, run) =>

@@ -58,7 +58,7 @@ export const systemList = defineCommand({
 function titleOf(all: readonly SystemStatus[], notOk: readonly SystemStatus[]): string {
   if (all.length === 0) return 'No system found so far';
   if (notOk.length === 0) return `${countOf(all.length, 'system')} OK`;
-  const troubled = notOk.filter(({ report }) => report.troubles.length > 0);
+  const troubled = notOk.filter(({ grade }) => grade === 'broken' || grade === 'limps');
   const unknown = notOk.filter(({ grade }) => grade === 'unknown');
   if (troubled.length > 0) return `${nameSystems(troubled, all.length)} NOT OK`;
   if (unknown.length > 0) return `${nameSystems(unknown, all.length)} UNKNOWN`;

@@ -194,7 +194,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     // Monitoring has yet to see the backups of a night in which the bot was down.
     if (this.#catchUp.awaitsCheck(cluster)) return;
     await this.#runIsolated('the outcomes', async () => {
-      const news = this.#uncovered.findNews(cluster, open, at);
+      const news = this.#uncovered.findNews(cluster, open, at, await this.exceptions(cluster));
       if (news.length > 0) await this.#handleNews(cluster, news, at);
     });
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
@@ -349,7 +349,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   }
 
   async outcomes(cluster: string) {
-    return currentOutcomes(this.#parts, cluster, await this.list({ cluster, states: ['open'] }));
+    const open = await this.list({ cluster, states: ['open'] });
+    return currentOutcomes(this.#parts, cluster, open, await this.exceptions(cluster));
   }
 
   backupNights(cluster: string) {
@@ -358,7 +359,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Whether the button belongs to an alert, and a message still shows it. */
   async showsOffer(offer: StoredOffer): Promise<boolean> {
-    return offer.notice.startsWith(incidentKeyPrefix('')) && (await this.#messages.showsOffer(offer));
+    return (offer.notice.startsWith(incidentKeyPrefix('')) ? this.#messages : this.#monitoringStarted).showsOffer(
+      offer,
+    );
   }
 
   /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */

@@ -18,6 +18,7 @@ export type MonitoringFacts = ClusterMemories &
       | 'guests'
       | 'vitals'
       | 'outcomes'
+      | 'exceptions'
       | 'systems'
       | 'nodesUp'
       | 'presence'
@@ -38,6 +39,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),
   outcomes: (cluster) => poller.outcomes(cluster),
+  exceptions: (cluster) => poller.exceptions(cluster),
   systems: (cluster) => poller.systems(cluster),
   presence: (cluster) => nodePresenceIn(poller.memory(cluster)),
   nodesUp: (cluster) => poller.nodesUp(cluster),

@@ -1,5 +1,5 @@
 import type { Config } from '../config/schema.ts';
-import type { NodePresence } from '../core/alerts/exception-record.ts';
+import type { Exception, NodePresence } from '../core/alerts/exception-record.ts';
 import type { Outcome } from '../core/alerts/outcome.ts';
 import type { ChatService } from '../core/chat/platforms.ts';
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
@@ -47,6 +47,7 @@ export interface IncidentParts
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
   /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
   readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;
+  readonly exceptions?: (cluster: string) => readonly Exception[];
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly presence?: (cluster: string) => readonly NodePresence[] | undefined;
   /** Returns the nodes that monitoring has seen online within the last minute. */

@@ -32,6 +32,6 @@ function asOf(at: number, outcome: Outcome): Outcome {
   if (outcome.state === 'excused' && outcome.until < Math.floor(at))
     return { ...outcome, state: 'unknown', why: `the wait for ${outcome.by} has passed` };
   const { lastSuccessAt = at, promisedAge } = outcome;
-  if (promisedAge === undefined || at - lastSuccessAt <= promisedAge) return outcome;
+  if (promisedAge === undefined || outcome.ifAway || at - lastSuccessAt <= promisedAge) return outcome;
   return { ...outcome, promisedAge: Math.ceil((at - lastSuccessAt) / HOUR) * HOUR };
 }

@@ -6,6 +6,7 @@ import { ClusterPoller } from './cluster-poller.ts';
 import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodesOnlineSince } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
+import { exceptionsIn } from './exceptions.ts';
 import { monitoringLimitsOf } from './from-config.ts';
 import { POLL_PATIENCE_MS } from './late-answers.ts';
 import { outcomesIn } from './outcomes.ts';
@@ -89,6 +90,11 @@ export class Poller {
       );
       return { checkedAt, all: allUnknown('Bascule met an error, which is in its log') };
     }
+  }
+
+  exceptions(cluster: string) {
+    const memory = this.memory(cluster);
+    return memory ? exceptionsIn(memory, monitoringLimitsOf(this.#parts.config, cluster)) : [];
   }
 
   /** Returns a guest as it was last seen. */

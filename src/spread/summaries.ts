@@ -27,6 +27,7 @@ interface Pulse {
   readonly incompleteBackups?: ReturnType<MonitoringFacts['incompleteBackups']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
+  readonly exceptions?: ReturnType<MonitoringFacts['exceptions']>;
   readonly isSilent?: boolean;
   /** The good outcomes of guests are many and seldom change, so they are with the guests instead. */
   readonly outcomes?: ReturnType<MonitoringFacts['outcomes']>;
@@ -82,6 +83,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
     lastSeen: seen && withoutGuests(seen),
+    exceptions: facts.exceptions(cluster),
     isSilent: facts.isSilent(cluster),
     outcomes: outcomes && { ...outcomes, all: byGuest.get(undefined) ?? [] },
   };
@@ -121,6 +123,7 @@ export class ClusterSummaries {
     incompleteBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.incompleteBackups ?? {},
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
     outcomes: (cluster) => outcomesOf(this.#byCluster.get(cluster)),
+    exceptions: (cluster) => this.#byCluster.get(cluster)?.pulse.exceptions ?? [],
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,
   };

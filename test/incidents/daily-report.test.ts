@@ -18,7 +18,6 @@ test('updates are posted on Mondays alone, and kept until then', () => {
     now: Date.UTC(2026, 10, day, 8),
     notes,
     incidents: [],
-    silences: [],
     nameOf: String,
   });
   expect(dailyReportCard(on(22)).lines).not.toContain('ovh1: 14 updates');
@@ -37,7 +36,7 @@ test('the report counts the backups since the one before: those that failed once
     { vmid: 104, result: 'ok' },
   ];
   const open = of(news({ kind: 'backup-partial', guests, endedAt: T }));
-  const scene = { cluster: 'off', zone: 'UTC', incidents: [open], silences: [], nameOf: String };
+  const scene = { cluster: 'off', zone: 'UTC', incidents: [open], nameOf: String };
   const on = (day: number) => {
     const now = (T + day * 86_400) * 1000;
     const { lines = [] } = dailyReportCard({ ...scene, now, notes: emptyDailyNotes(now - 86_400_000) });
@@ -59,7 +58,7 @@ test('the report says once that backups have warnings, and what they say, and co
     guests,
     text: `Backup done with warnings: 2 guests on pve1, in 1 min\n${efi}`,
   });
-  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
+  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
   const report = (...said: readonly News[]) =>
     dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), said) });
   expect(report(warned, warned)).toMatchObject({
@@ -83,7 +82,6 @@ test('the report names the oldest copies: what would be lost if everything faile
     now,
     notes: emptyDailyNotes(0),
     incidents: [],
-    silences: [],
     nameOf: String,
   };
   expect(dailyReportCard({ ...scene, vitals })).toMatchObject({
@@ -96,7 +94,7 @@ test('the report names the oldest copies: what would be lost if everything faile
 test('open problems stand first, each with its title, and one next step', () => {
   const open = of({ ...news({}), title: cardText`Node UNREACHABLE: ovh2${agePart(63)}` });
   const now = (T + 3600) * 1000;
-  const scene = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), silences: [], nameOf: String };
+  const scene = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), nameOf: String };
   const { title, lines } = dailyReportCard({ ...scene, incidents: [open] });
   expect(title).toBe('Daily report, cluster off: 1 open problem');
   expect(lines?.map(cardTextAsString)).toEqual([
@@ -109,7 +107,7 @@ test('open problems stand first, each with its title, and one next step', () => 
 test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
   const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
   const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
-  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
+  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
   expect(
     dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
   ).toContainEqual(untyped(missing.text));

@@ -56,3 +56,47 @@ test('each tick says what was checked, and none is left while a guest is down or
   await world.passes(1);
   expect(await answerTo('alert list')).not.toMatch(/guests run/);
 }, 120_000);
+
+async function openSite(cluster: string, at: string) {
+  world = await openFleetWorld({ at, isTidy: true, automations: [], nights: 1, snapshots: 0, clusters: [cluster] });
+  return world.fleet.cluster(cluster);
+}
+
+async function declare(line: string, cluster: string): Promise<void> {
+  const count = async () => (await world.bot.incidents.exceptions(cluster)).length;
+  const before = await count();
+  if ((await answerTo(line)).includes('[Run it')) await world.alice.runsIt();
+  await expect.poll(() => world.passes(0.25, 0.25).then(count), { timeout: 30_000 }).toBeGreaterThan(before);
+}
+
+test('a guest that is exempt from backups allows green and is named, until its exception ends', async () => {
+  const cluster = await openSite('s1', '2027-01-12T19:00');
+  for (const job of cluster.world.state.backupJobs.values()) Object.assign(job, { exclude: '103' });
+  await world.startBot();
+  await world.passes(4, 2);
+  expect(world.alice.sees().find((text) => text.includes(MONITORING_STARTED))).toContain('This is expected…');
+  expect(await answerTo('alert list')).toMatch(/1 open problem.*This is expected…/s);
+
+  await declare('rules except 103 backup reason:scratch expires:2h', 's1');
+  for (const line of ['alert list', 'cluster status', 'backup list'])
+    expect(await answerTo(line)).toMatch(/^✅.*; \S+ needs none\./s);
+  expect(await answerTo('alert list')).toMatch(/guest 103.*scratch.*rules enforce/);
+
+  await world.passes(360, 180);
+  expect(await answerTo('cluster status')).toContain('1 backup MISSING');
+}, 120_000);
+
+test('the last listing of a sleeping Backup Server counts until its job is due again', async () => {
+  await openSite('s1', '2027-01-12T09:00');
+  await world.startBot();
+  await world.passes(8, 4);
+  await declare('alert silence storage:pbs reason:sleeps', 's1');
+  await world.fleet.switchBackupServer(false);
+  await world.passes(8 * 60, 120);
+  for (const line of ['alert list', 'cluster status', 'backup list'])
+    expect(await answerTo(line)).toMatch(/^✅.*the last listing counts: .*pbs/s);
+
+  await world.passes(8 * 60, 120);
+  expect(await answerTo('cluster status')).toMatch(/backups MISSING/);
+  expect(await answerTo('backup list')).toMatch(/Backup OVERDUE/);
+}, 120_000);

@@ -27,6 +27,7 @@ test('failed jobs are listed on the first card although their alert ends with an
     since: 0,
     existing,
     outcomes,
+    accepted: [],
     hasGap: false,
     hasNewAlerts: false,
     size: undefined,

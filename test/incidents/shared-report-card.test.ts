@@ -24,7 +24,7 @@ function scene(cluster: string, problems: readonly (readonly [Severity, string])
     };
     return groupNews([], [news], NOW).changed;
   });
-  return { cluster, zone: 'UTC', now: NOW, notes: emptyDailyNotes(NOW), incidents, silences: [], nameOf: String };
+  return { cluster, zone: 'UTC', now: NOW, notes: emptyDailyNotes(NOW), incidents, nameOf: String };
 }
 
 test('the worst comes first, clusters with the same problem share a line, and so do the healthy ones', () => {

@@ -1,17 +1,38 @@
+import { isAccepted } from '../../../src/core/alerts/accepted.ts';
 import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts';
-import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
+import { withoutAges } from '../../../src/core/alerts/incident.ts';
 import type { Severity } from '../../../src/core/alerts/news.ts';
+import { expectedLine } from '../../../src/core/alerts/outcome-text.ts';
+import { linesAtMost } from '../../../src/core/text/format.ts';
 
-/** Reads the open alerts that the asker may see, the worst first, and the orders to keep a node of `clusters` off. */
+const MAX_EXPECTED = 10;
+
+/**
+ * Reads the open alerts that the asker may see, the worst first, and the orders to keep a node of `clusters` off. An
+ * alert whose state is accepted is no problem, and gets a line in `expected` instead.
+ */
 export async function readOpenAlerts(
   alerts: AlertReader,
   clusters: readonly string[],
   filter: { readonly cluster?: string } = {},
-): Promise<{ readonly open: readonly Incident[]; readonly keepOff: readonly KeepOffOrder[] }> {
+) {
   const unsorted = await alerts.list({ ...filter, states: ['open'] });
   const orders = await Promise.all(clusters.map((name) => alerts.orders(name)));
   const keepOff = orders.flatMap((ofCluster) => ofCluster.keepOff);
-  return { open: worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert))), keepOff };
+  const ordering = new Set(keepOff.map(({ alert }) => alert));
+  const byCluster = await Promise.all(clusters.map((name) => alerts.exceptions(name)));
+  const accepted = unsorted.filter(
+    (alert) => !ordering.has(alert.id) && isAccepted(byCluster[clusters.indexOf(alert.cluster)] ?? [], alert),
+  );
+  const expected = await Promise.all(
+    accepted.map(async (alert) => {
+      const { title } = await alerts.card(withoutAges(alert));
+      return expectedLine(`${title}${clusters.length > 1 ? `, cluster ${alert.cluster}` : ''} · ${alert.id}`);
+    }),
+  );
+  const open = unsorted.filter((alert) => !accepted.includes(alert));
+  const exceptions = byCluster.flatMap((some, index) => some.map((one) => ({ ...one, cluster: clusters[index] })));
+  return { open: worstFirst(open, ordering), keepOff, expected: linesAtMost(expected, MAX_EXPECTED), exceptions };
 }
 
 export const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];

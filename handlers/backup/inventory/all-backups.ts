@@ -1,3 +1,5 @@
+import { mayStorageBeAway } from '../../../src/core/alerts/accepted.ts';
+import type { Exception } from '../../../src/core/alerts/exception-record.ts';
 import type { KnownBackups } from '../../../src/core/backups/backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, BackupJob, ClusterReader, Storage } from '../../../src/core/cluster/cluster.ts';
@@ -21,6 +23,8 @@ export interface BackupInventory {
   readonly places: ReadonlyMap<string, StorageOnNode>;
   /** Storages that could not be read, with the reason. */
   readonly unread: readonly string[];
+  /** The ids of storages that do not answer, as expected. They are not among `unread`. */
+  readonly away: readonly string[];
   /** The ids of storages on which even a recent backup may have gone unseen. */
   readonly withGaps: ReadonlySet<string>;
   /** The ids of storages that are known only from task logs. */
@@ -36,7 +40,11 @@ interface StorageOnNode {
   readonly storage: Storage;
 }
 
-export async function readBackupInventory({ reader }: Pick<ReadContext, 'reader'>): Promise<BackupInventory> {
+export async function readBackupInventory(
+  { reader }: Pick<ReadContext, 'reader'>,
+  exceptions: readonly Exception[] = [],
+): Promise<BackupInventory> {
+  const away = new Set<string>();
   const unread: string[] = [];
   const [places, jobs] = await Promise.all([
     findBackupStorages(reader, unread),
@@ -47,7 +55,9 @@ export async function readBackupInventory({ reader }: Pick<ReadContext, 'reader'
       let list: Attempt<KnownBackups> = { failed: 'it does not answer' };
       if (storage.active) list = await attempt(() => readKnownBackups(reader, node, storage.id));
       const trouble = 'failed' in list ? list.failed : list.value.gap;
-      if (trouble !== undefined) unread.push(`${name}: ${trouble}`);
+      const place = { storage: storage.id, node: storage.shared ? undefined : node };
+      if (!storage.active && mayStorageBeAway(exceptions, place)) away.add(storage.id);
+      else if (trouble !== undefined) unread.push(`${name}: ${trouble}`);
       return { id: storage.id, known: answerOf(list), hasGap: trouble !== undefined };
     }),
   );
@@ -64,6 +74,7 @@ export async function readBackupInventory({ reader }: Pick<ReadContext, 'reader'
     jobs,
     places,
     unread,
+    away: [...away],
     withGaps: idsOf(lists.filter(({ hasGap }) => hasGap)),
     onlyLogged: idsOf(lists.filter(({ known }) => known?.source === 'logs')),
     sources: [...new Set(sources)],

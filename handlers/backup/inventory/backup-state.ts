@@ -1,4 +1,4 @@
-import type { Outcome, Verdict } from '../../../src/core/alerts/outcome.ts';
+import type { ShownOutcome, Verdict } from '../../../src/core/alerts/outcome.ts';
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import {
   type BackupExcuse,
@@ -41,6 +41,10 @@ export interface GuestBackupState {
   readonly flaw: BackupFlaw | undefined;
   /** No enabled job backs it up. */
   readonly uncovered: boolean;
+  /** What it lacks on purpose. That makes it neither overdue nor uncovered. */
+  readonly accepted: readonly ShownOutcome[];
+  /** On these storages it is judged by monitoring's last listing. */
+  readonly away: readonly string[];
   /** It has no recent backup, and why it need not have one yet. */
   readonly excuse: BackupExcuse | undefined;
 }
@@ -70,7 +74,7 @@ export async function readBackupStates(
 function stateOf(
   guest: Guest,
   inventory: BackupInventory,
-  monitored: readonly Outcome[],
+  monitored: readonly ShownOutcome[],
   createdAt: number | undefined,
   { clock, zone }: ReadContext,
 ): GuestBackupState {
@@ -98,10 +102,15 @@ function stateOf(
     const isOwnerUnknown = now - (findNewerOfUnknownOwner(backups)?.at ?? 0) <= promisedAge;
     const doubt =
       isOwnerUnknown || mayHaveUnseenBackup(storage, lastAt, inventory) ? 'a newer one may exist' : undefined;
-    const verdict = judgeBackup({ lastAt, promisedAge, doubt, excuses }, now);
-    return { storage, lastAt, promisedAge, isOwnerUnknown, flaw: flawOfNewestBackup(backups), verdict };
+    const listed = judgeBackup({ lastAt, promisedAge, doubt, excuses }, now);
+    const isAway = listed.state !== 'good' && storage && (seen?.lastListingOf || inventory.away.includes(storage));
+    const accepted = seen?.isAccepted && (listed.state !== 'good' || !storage) ? [seen] : [];
+    const verdict: Verdict = accepted.length > 0 ? { state: 'good' } : (isAway && seen) || listed;
+    const away = isAway ? [storage] : [];
+    return { storage, lastAt, promisedAge, isOwnerUnknown, flaw: flawOfNewestBackup(backups), verdict, accepted, away };
   });
   const inState = (state: Verdict['state']) => judged.filter(({ verdict }) => verdict.state === state);
+  const accepted = judged.flatMap((one) => one.accepted);
   const overdue = inState('bad').length > 0;
   const verdicts = overdue ? [] : judged.map(({ verdict }) => verdict);
   return {
@@ -114,7 +123,9 @@ function stateOf(
     isUnknown: verdicts.some(({ state }) => state === 'unknown'),
     isOwnerUnknown: inState('unknown').some(({ isOwnerUnknown }) => isOwnerUnknown),
     flaw: flawOfNewestBackup(all) ?? judged.find(({ flaw }) => flaw)?.flaw,
-    uncovered: inventory.jobs !== undefined && enabled.length === 0,
+    uncovered: inventory.jobs !== undefined && enabled.length === 0 && accepted.length === 0,
+    accepted,
+    away: judged.flatMap(({ away }) => away),
     excuse: verdicts.find((verdict) => verdict.state === 'excused'),
   };
 }

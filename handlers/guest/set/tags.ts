@@ -2,10 +2,10 @@ import type { TagRules } from '../../../src/core/cluster/guests.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { GUEST_RULES } from '../../../src/core/site/house-rules.ts';
+import { exceptionTag } from '../../../src/core/site/rule-exceptions.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { TagEdit } from '../../options/index.ts';
-import { exceptionTag } from '../../rules/exceptions/tag-and-notes.ts';
 import type { SetPart, SetScene } from './part.ts';
 
 const ruleOfTag = (tag: string) => GUEST_RULES.find((rule) => exceptionTag(rule) === tag.toLowerCase());

@@ -1,3 +1,4 @@
+import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
@@ -84,3 +85,10 @@ export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id
 /** A job may be disabled to keep what a failover has left on its target, so no advice enables it without saying so. */
 export const adviceToEnableJob = (job: string, target: string): CardText =>
   cardText`copy any lost changes that only ${target} may still have, since this deletes them: ${commandText('replication enable', { job })}`;
+
+/** Returns the ids of the jobs whose replica may be old, such as those to a node that is off on purpose. */
+export function acceptedJobIds(jobs: readonly ReplicationJob[], outcomes: readonly ShownOutcome[]): Set<string> {
+  const accepted = outcomes.filter(({ question, isAccepted }) => question === 'replica' && isAccepted);
+  const replicas = new Set(accepted.map(({ guest, subject }) => `${guest?.vmid} ${subject}`));
+  return new Set(jobs.filter(({ guest, target }) => replicas.has(`${guest} ${target}`)).map(({ id }) => id));
+}

@@ -3,10 +3,10 @@ import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import type { Defaults, GuestRule } from '../../../src/core/site/house-rules.ts';
+import { type RuleException, readRuleException } from '../../../src/core/site/rule-exceptions.ts';
 import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
 import { describeAddressMismatch } from '../../guest/address.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
-import { type RuleException, readRuleException } from '../exceptions/tag-and-notes.ts';
 import type { RuleFacts } from './facts.ts';
 
 export interface Breach {

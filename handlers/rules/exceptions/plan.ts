@@ -4,10 +4,10 @@ import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts
 import { fillPlaceholders, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { GuestRule } from '../../../src/core/site/house-rules.ts';
+import { exceptionTag, notesWithException, type RuleException } from '../../../src/core/site/rule-exceptions.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { unchosenRulesFacts } from '../breaches/unchosen-rules.ts';
-import { exceptionTag, notesWithException, type RuleException } from './tag-and-notes.ts';
 
 /** `reason` is null where an exception ends, and `until` also where it has no last day. */
 export type ExceptionIntent = {

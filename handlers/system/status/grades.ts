@@ -1,3 +1,5 @@
+import { isAccepted, mayNodeBeOff, mayStorageBeAway } from '../../../src/core/alerts/accepted.ts';
+import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { severityRank } from '../../../src/core/alerts/severity.ts';
 import { MINUTE, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
@@ -7,6 +9,7 @@ import {
   SITE_LINK_CUT,
   SYSTEM_NAMES,
   type SystemReport,
+  type SystemTrouble,
 } from '../../../src/core/systems/systems.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
@@ -41,14 +44,33 @@ export async function readSystemStatuses(context: ReadContext): Promise<readonly
   const { alerts, clock, monitoring, reader } = context;
   if (!monitoring) return undefined;
   const reports = await alerts.systems(reader.name);
+  const isExpected = await readExpectedTroubles(context);
   return reports
     ?.map((report) => {
       const age = Math.max(0, toSeconds(clock.now()) - report.seenAt);
       const isOld = age > Math.max(5 * MINUTE, 3 * monitoring.every[report.system]);
       const says = isOld ? describeOldState(report, age) : describeState(report);
-      return { report, age, isOld, grade: gradeOf(report, isOld), says };
+      const troubles = report.troubles.filter((trouble) => !isExpected(trouble));
+      const note = troubles.length === 0 && report.troubles.length > 0 ? ', as expected' : '';
+      return { report, age, isOld, grade: gradeOf({ ...report, troubles }, isOld), says: `${says}${note}` };
     })
     .sort((a, b) => GRADES.indexOf(a.grade) - GRADES.indexOf(b.grade) || rankAmongEquals(a) - rankAmongEquals(b));
+}
+
+/** A trouble is judged by the news of its alert. Absent nodes and shares have theirs under another key, or none. */
+async function readExpectedTroubles({ alerts, reader }: ReadContext): Promise<(trouble: SystemTrouble) => boolean> {
+  const exceptions = await alerts.exceptions(reader.name);
+  if (exceptions.length === 0) return () => false;
+  const told = (await alerts.list({ cluster: reader.name, states: ['open'] })).flatMap(({ news }) => news);
+  return ({ key, next, severity }) => {
+    if (key === NODES_UNREACHABLE)
+      return next.needs !== 'any' && next.needs.every((node) => mayNodeBeOff(exceptions, node));
+    const full = ALERT_KEYS.storageSpace.read(key);
+    const news = told.filter(({ incident }) => incident === (full ? `storage/${full.id}` : key));
+    if (news.length > 0) return isAccepted(exceptions, { news });
+    const storage = ALERT_KEYS.share.read(key)?.name;
+    return storage !== undefined && severity !== 'critical' && mayStorageBeAway(exceptions, { storage });
+  };
 }
 
 const CAUSES = [SITE_LINK_CUT, NODES_UNREACHABLE];

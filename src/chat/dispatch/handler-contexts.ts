@@ -116,7 +116,10 @@ export class HandlerContexts {
       async exceptions(cluster) {
         const exceptions = await incidents.exceptions(cluster);
         if (exceptions.length === 0) return exceptions;
-        return redactHiddenGuestsInJson(exceptions, await viewer.sight(cluster));
+        const sight = await viewer.sight(cluster);
+        // An entry of the config may name the site or the disk of any guest.
+        const visible = exceptions.filter(({ source }) => source !== 'config' || !sight.isLimited);
+        return redactHiddenGuestsInJson(visible, sight);
       },
       async systems(cluster) {
         const sight = await viewer.sight(cluster);

@@ -31,6 +31,7 @@ export function subjectOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonly
 function subjectOf(problem: Problem): ExceptionSubject | undefined {
   const { kind, vmid, needs, storages, server, datastore, news } = problem;
   if (problem.isRefusal) return undefined;
+  if (problem.swappedOutOf) return { storage: problem.swappedOutOf, kind: 'storage-offline' };
   if (needs[0] && (problem.isNodeAbsence || isKind(kind, 'cluster-blind', 'quorum-lost')))
     return { node: needs[0], kind: 'node-lost' };
   const storage = server ?? storages[0];

@@ -41,6 +41,8 @@ export interface Exception extends ExceptionSubject {
   readonly source: 'silence' | 'run' | 'shutdown' | 'usual-absence' | 'rule' | 'tag' | 'config';
   /** The id of the silence or the run. */
   readonly id?: string;
+  /** The entry of `systems.ignore`. */
+  readonly ignored?: string;
   readonly reason: string;
   readonly by?: string;
   readonly since?: number;

@@ -95,6 +95,7 @@ function followsFromNode(exception: Exception, { kind, news, needs, isNodeAbsenc
 }
 
 function followsFromStorage(exception: Exception, problem: Problem): boolean {
+  if (problem.swappedOutOf && problem.swappedOutOf === exception.storage) return allowsAbsentStorage(exception);
   if (!allowsAbsentStorage(exception) || exception.node !== undefined) return false;
   const { storage, datastore, kind, until, awayWith = [] } = exception;
   if (problem.needsStorage) return [exception, ...awayWith].some((one) => one.storage === problem.needsStorage);

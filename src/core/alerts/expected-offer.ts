@@ -16,3 +16,14 @@ export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonl
 /** An answer may belong to no cluster, so its buttons name theirs. */
 export const expectedOffersInAnswer = (alert: Incident, label?: string): readonly CommandOffer[] =>
   expectedOffers(alert, label).map((offer) => ({ ...offer, options: { ...offer.options, cluster: alert.cluster } }));
+
+const MAX_BUTTONS = 10;
+
+/** On a card that lists several alerts, each button begins with the id of its own. */
+export const offersForEach = <Offer>(
+  alerts: readonly Incident[],
+  offersOf: (alert: Incident, label?: string) => readonly Offer[],
+): Offer[] =>
+  alerts
+    .flatMap((alert) => offersOf(alert, alerts.length > 1 ? `${alert.id}: ${EXPECTED_LABEL}` : undefined))
+    .slice(0, MAX_BUTTONS);

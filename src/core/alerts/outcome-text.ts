@@ -1,14 +1,14 @@
 import { DAY, HOUR, toMs } from '../basics/time-units.ts';
 import type { CardText, Tone } from '../chat/card.ts';
 import { cardText, cardTimeNear } from '../text/card-text.ts';
-import { capitalize, countOf, listFirstNames } from '../text/format.ts';
+import { capitalize, countOf, linesAtMost, listFirstNames } from '../text/format.ts';
 import { guestsPart, timePart, vmidAndName } from '../text/parts.ts';
 import { isAboutWholeQuestion, type Outcome, QUESTIONS, type Question, type ShownOutcome } from './outcome.ts';
 
 /** Every card that may be green words the outcomes here, so that no two disagree. */
 
 export interface OutcomeSummary {
-  /** It is `good` only if every outcome is. */
+  /** It is `good` only if every outcome is good or accepted. */
   readonly tone: Extract<Tone, 'good' | 'plain' | 'warning'>;
   /** A few words for a title, such as `1 guest DOWN`. There are none if all is good. */
   readonly headline: string | undefined;
@@ -26,6 +26,10 @@ interface GoodCounts {
   readonly backupAge: number;
   readonly replicas: number;
   readonly jobs: number;
+  /** The names of the guests that may be without a backup job. */
+  readonly exempt: readonly string[];
+  /** These lines name all else that is accepted. */
+  readonly expected: readonly CardText[];
 }
 
 type Doubt = Exclude<Outcome, { state: 'good' }>;
@@ -45,17 +49,21 @@ const WORDS: Readonly<Record<Question, { noun: string; bad: string; last: string
  * no second line.
  */
 export function summarizeOutcomes(
-  outcomes: readonly ShownOutcome[],
+  all: readonly ShownOutcome[],
   { now, zone }: { readonly now: number; readonly zone: string },
   isListed: (alert: string) => boolean = () => false,
 ): OutcomeSummary {
+  const outcomes = all.filter(({ isAccepted }) => !isAccepted);
   const bad = outcomes.filter((outcome) => outcome.state === 'bad');
   const unknown = outcomes.filter((outcome) => outcome.state === 'unknown');
   const excused = outcomes.filter((outcome) => outcome.state === 'excused');
   const unlisted = bad.filter(({ alert }) => alert === undefined || !isListed(alert));
   const lines = doubtLines([...unlisted, ...unknown, ...excused], now, zone);
   const more = lines.length > MAX_LINES ? [`and ${countOf(lines.length - MAX_LINES, 'more line')} like these`] : [];
-  const words = { doubts: [...lines.slice(0, MAX_LINES), ...more], counts: countGood(outcomes) };
+  const words = {
+    doubts: [...lines.slice(0, MAX_LINES), ...more],
+    counts: { ...countGood(all), ...nameAccepted(all, now, zone) },
+  };
   if (bad.length > 0) return { tone: 'warning', headline: badHeadline(bad), ...words };
   if (unknown.length > 0) {
     const headline = unknown.length === outcomes.length ? 'state UNKNOWN' : 'state partly UNKNOWN';
@@ -119,7 +127,27 @@ export function listOutcomes(group: readonly Outcome[], limit = MAX_NAMED): Card
   return [guestsPart(guests, listFirstNames(names, limit))];
 }
 
-function countGood(outcomes: readonly Outcome[]): GoodCounts {
+function nameAccepted(outcomes: readonly ShownOutcome[], now: number, zone: string) {
+  const accepted = outcomes.filter((outcome) => outcome.state !== 'good').filter(({ isAccepted }) => isAccepted);
+  const hasNoJob = ({ question, subject }: Outcome) => question === 'backup' && subject === undefined;
+  const others = accepted.filter((outcome) => !hasNoJob(outcome));
+  const away = [...new Set(outcomes.flatMap(({ lastListingOf }) => lastListingOf ?? []))];
+  return {
+    exempt: accepted.filter(hasNoJob).map(({ guest }) => guest?.name ?? `${guest?.vmid}`),
+    expected: [...doubtLines(others, now, zone).map(expectedLine), ...lastListingLines(away)],
+  };
+}
+
+export const expectedLine = (what: CardText): CardText => cardText`Expected: ${what}`;
+
+export const lastListingLines = (away: readonly string[]): string[] =>
+  away.length > 0 ? [`Expected to be away, so the last listing counts: ${listFirstNames(away, MAX_NAMED)}.`] : [];
+
+/** Ends a sentence about backups with `; staging needs none`, or with nothing. */
+export const describeExempt = (names: readonly string[]): string =>
+  names.length > 0 ? `; ${listFirstNames(names, MAX_NAMED)} ${names.length === 1 ? 'needs' : 'need'} none` : '';
+
+function countGood(outcomes: readonly Outcome[]) {
   const about = (wanted: Question, isGood: boolean) =>
     outcomes.filter(({ question, state }) => question === wanted && (state === 'good') === isGood);
   const vmidsOf = (some: readonly Outcome[]) => new Set(some.flatMap(({ guest }) => guest?.vmid ?? []));
@@ -137,10 +165,10 @@ function countGood(outcomes: readonly Outcome[]): GoodCounts {
 }
 
 /**
- * Says what was found good on one or more clusters, in one line or none: `18 guests run. All have a backup from the last
+ * Says what was found good on one or more clusters, and what is accepted: `18 guests run. All have a backup from the last
  * 26 hours, and 6 replicas are current.`
  */
-export function checkedLines(clusters: readonly GoodCounts[]): string[] {
+export function checkedLines(clusters: readonly GoodCounts[]): CardText[] {
   const total = (field: 'running' | 'backedUp' | 'replicas' | 'jobs') =>
     clusters.reduce((sum, counts) => sum + counts[field], 0);
   const say = (count: number, noun: string, one: string, several: string) =>
@@ -151,12 +179,15 @@ export function checkedLines(clusters: readonly GoodCounts[]): string[] {
     areAll ? `all have ${backup}` : say(total('backedUp'), 'guest', `has ${backup}`, `have ${backup}`),
     say(total('replicas'), 'replica', 'is current', 'are current'),
   ];
+  const exempt = describeExempt(clusters.flatMap(({ exempt }) => exempt));
+  if (exempt) copies[0] = `${copies[0] || 'no backup is confirmed'}${exempt}`;
   const sentences = [
     say(total('running'), 'guest', 'runs', 'run'),
-    capitalize(copies.filter(Boolean).join(', and ')),
+    capitalize(copies.filter(Boolean).join(exempt ? '. ' : ', and ')),
     say(total('jobs'), 'Backup Server job', 'is on schedule', 'are on schedule'),
   ].filter(Boolean);
-  return sentences.length > 0 ? [`${sentences.join('. ')}.`] : [];
+  const expected = clusters.flatMap((counts) => counts.expected);
+  return [...(sentences.length > 0 ? [`${sentences.join('. ')}.`] : []), ...linesAtMost(expected, MAX_LINES)];
 }
 
 const describeBackup = (age: number): string =>

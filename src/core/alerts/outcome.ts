@@ -15,6 +15,13 @@ export type Verdict =
   | { readonly state: 'excused'; readonly until: number; readonly by: string }
   | { readonly state: 'unknown'; readonly why: string };
 
+/** A storage, with its node if it is local, or a Backup Server. */
+export interface StoragePlace {
+  readonly storage?: string;
+  readonly node?: string;
+  readonly server?: string;
+}
+
 /** The answer for one guest or job. What promises nothing, such as a guest that was stopped on purpose, has none. */
 export type Outcome = Verdict & {
   readonly question: Question;
@@ -31,10 +38,18 @@ export type Outcome = Verdict & {
   readonly alertKey?: string;
   /** The keys of other alerts that make its own needless, such as that of its node. */
   readonly alsoCoveredBy?: readonly string[];
+  /** The verdict by the last listing, which counts while that place is expected to be away. */
+  readonly ifAway?: { readonly place: StoragePlace; readonly verdict: Verdict };
 };
 
 /** An outcome as cards get it. `alert` is the id of the open alert that tells of it. */
-export type ShownOutcome = Outcome & { readonly alert?: string };
+export type ShownOutcome = Outcome & {
+  readonly alert?: string;
+  /** It is not good, but the team has said that this is intended. */
+  readonly isAccepted?: boolean;
+  /** It is judged by the last listing of this storage or server. */
+  readonly lastListingOf?: string;
+};
 
 /** It stays the same while the verdict changes. */
 export const outcomeId = ({ question, guest, subject }: Outcome): string =>

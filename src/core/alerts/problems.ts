@@ -30,6 +30,8 @@ export interface Problem {
   readonly failedOn: Names;
   /** The storages on which backups are too old. */
   readonly oldOn?: readonly string[];
+  /** The guest has a recent backup on a disk that was taken out of this storage. */
+  readonly swappedOutOf?: string;
   /** It says that a node is away, and no more. */
   readonly isNodeAbsence?: boolean;
   /** A token or a certificate is refused, so the other side is not off. */
@@ -64,11 +66,16 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
     let missing = news.kind === 'quorum-lost' ? (news.facts?.missingNodes ?? news.nodes) : undefined;
     if (news.incident === 'blind' && !problem.isRefusal) missing = allNodes;
     if (missing?.length) return missing.map((node) => ({ ...problem, needs: [node] }));
-    const old = Map.groupBy(news.facts?.oldBackups ?? [], ({ vmid }) => vmid);
+    const old = news.facts?.oldBackups;
+    if (old?.length)
+      return old.map((one) => ({
+        ...problem,
+        vmid: one.vmid,
+        oldOn: oldOn([one]),
+        swappedOutOf: one.isSwappedOut ? one.storage : undefined,
+      }));
     const guests = guestsWithProblem(news);
-    return guests.length === 0
-      ? problem
-      : guests.map(({ vmid }) => ({ ...problem, vmid, oldOn: oldOn(old.get(vmid)) }));
+    return guests.length === 0 ? problem : guests.map(({ vmid }) => ({ ...problem, vmid }));
   });
 }
 

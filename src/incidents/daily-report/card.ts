@@ -1,23 +1,19 @@
 import { DateTime } from 'luxon';
-import {
-  alertSince,
-  describeSilence,
-  distinctSilences,
-  type Incident,
-  type Silence,
-  withoutAges,
-} from '../../core/alerts/incident.ts';
+import { isAccepted } from '../../core/alerts/accepted.ts';
+import type { Exception } from '../../core/alerts/exception-record.ts';
+import { exceptionLines } from '../../core/alerts/exception-text.ts';
+import { alertSince, type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { Outcome, ShownOutcome } from '../../core/alerts/outcome.ts';
-import { checkedLines, summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
+import { checkedLines, expectedLine, summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
 import { toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { asCode, cardText, untyped } from '../../core/text/card-text.ts';
-import { countOf, formatDate, formatDayNear, formatWeekdayAndTime } from '../../core/text/format.ts';
-import { quoted, vmidAndName } from '../../core/text/parts.ts';
+import { countOf, formatDate, formatDayNear, formatWeekdayAndTime, linesAtMost } from '../../core/text/format.ts';
+import { vmidAndName } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { incidentCard } from '../cards/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
@@ -30,6 +26,7 @@ import { backupWarningLines, type DailyNotes, dailyNoteLines } from './notes.ts'
 
 const MONDAY = 1;
 const MAX_OPEN_LINES = 5;
+const MAX_EXCEPTION_LINES = 15;
 const MAX_ENDED_LINES = 8;
 
 /** In a backup test, a backup is restored to see whether that works. */
@@ -50,7 +47,7 @@ export interface DailyReportFacts {
   readonly notes: DailyNotes;
   /** The open incidents, and those that were resolved since the last daily report. */
   readonly incidents: readonly Incident[];
-  readonly silences: readonly Silence[];
+  readonly exceptions?: readonly Exception[];
   /** Monitoring has not completed a check of the cluster since the bot started. */
   readonly isUnchecked?: boolean;
   readonly outcomes?: readonly ShownOutcome[];
@@ -66,21 +63,33 @@ export interface DailyReportFacts {
 
 /** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
 export function reportSections(scene: DailyReportFacts) {
-  const { incidents, notes, outcomes = [] } = scene;
-  const open = incidents.filter(({ state }) => state === 'open');
+  const { incidents, notes, outcomes = [], exceptions = [] } = scene;
+  const problems = incidents.filter((incident) => !isAccepted(exceptions, incident));
+  const open = problems.filter(({ state }) => state === 'open');
+  const accepted = incidents.filter((incident) => incident.state === 'open' && !open.includes(incident));
   const listed = open.slice(0, MAX_OPEN_LINES);
-  const ended = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
+  const ended = problems.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
   const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
   return {
     open,
     outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
     unproven: endedLines(ended.filter(hasEndedWithoutProof), 'ended without proof', scene),
-    backups: backupSummary(notes, recentNews, open, outcomes),
+    backups: backupSummary(
+      notes,
+      recentNews,
+      open,
+      outcomes.filter((outcome) => !outcome.isAccepted),
+    ),
     remarks: [
       ...backupWarningLines(notes, recentNews),
       ...testLines(scene),
-      ...silenceLines(scene),
+      ...linesAtMost(
+        accepted.map((incident) => expectedLine(cardTitle(incident, scene))),
+        MAX_OPEN_LINES,
+      ),
+      // An exception is easily forgotten, so every report names it.
+      ...linesAtMost(exceptionLines(exceptions, scene), MAX_EXCEPTION_LINES),
       ...dailyNoteLines(notes, 'lines').map(untyped),
     ],
     history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details')],
@@ -225,16 +234,6 @@ export function oldestCopyLines({ vitals, now, zone }: DailyReportFacts): readon
   if (replication) lines.push(`Oldest replica: ${replication.job}, ${from(replication.lastSync)}`);
   if (backup) lines.push(`Oldest backup: ${vmidAndName(backup)}, ${from(backup.at)}`);
   return lines;
-}
-
-/** A silence with no end is easily forgotten, so every report names it. */
-function silenceLines({ silences, nameOf }: DailyReportFacts): readonly CardText[] {
-  return distinctSilences(silences)
-    .filter(({ until }) => until === undefined)
-    .map((silence) => {
-      const { by, reason, id } = silence;
-      return cardText`Silenced with no end: ${describeSilence(silence)} by ${nameOf(by)}: ${quoted(reason)} (${id})`;
-    });
 }
 
 /** Monday's report also has what is posted only once a week, such as available updates. */

@@ -1,5 +1,4 @@
 import { DateTime } from 'luxon';
-import { readActiveSilences } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { backupCalendarPicture, lastBackupNights } from '../../core/backups/backup-calendar.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
@@ -13,6 +12,7 @@ import { eachInSlices } from '../../core/waiting/slices.ts';
 import { placeKey } from '../../messages/places.ts';
 import type { BackupNightRecorder } from '../backup-nights.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
+import { readExceptions } from '../muting/exception-sources.ts';
 import type { CatchUp } from '../notifying/catch-up.ts';
 import { awaitsOutcomes, currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
@@ -164,17 +164,17 @@ export class DailyReport {
     const notes = await this.#loadNotes(cluster, now);
     const open = await store.incidents({ cluster, states: ['open'] });
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
-    const silences = await readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, now);
+    const exceptions = await readExceptions(this.#parts, cluster);
     return {
       cluster,
       zone,
       now,
       notes,
       incidents: [...open, ...resolved],
-      silences,
+      exceptions,
       nameOf,
       isUnchecked: this.#catchUp.awaitsCheck(cluster),
-      outcomes: currentOutcomes(this.#parts, cluster, open),
+      outcomes: currentOutcomes(this.#parts, cluster, open, exceptions),
       vitals: vitals?.(cluster),
       keepOff: (await this.#orders.of(cluster)).keepOff,
       tests: await this.#backupTests(cluster, notes.since),

@@ -2,7 +2,7 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
-import { checkedLines, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
+import { checkedLines, expectedLine, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
@@ -22,6 +22,7 @@ export interface FirstLook {
   readonly since: number | undefined;
   /** These alerts are not posted, because they are older than monitoring. */
   readonly existing: readonly Incident[];
+  readonly accepted: readonly Incident[];
   readonly hasNewAlerts: boolean;
   readonly outcomes: OutcomeSummary;
   /** The cluster does not answer, or an alert says that something is not monitored. */
@@ -65,25 +66,38 @@ function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[
   return [...others.map((news) => ({ ...news, id })), { ...newest, id, severity: incident.severity }];
 }
 
+const acceptedLines = (accepted: readonly Incident[]) =>
+  linesAtMost(accepted.flatMap(problemsOf).map(titleOf).map(expectedLine), MAX_DOUBTS);
+
 const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
   `The bot sees ${countOf(nodes, 'node')} and ${countOf(guests, 'guest')}.`;
 
 export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
 
-function cardBeforeOrders({ cluster, existing, hasGap, outcomes, size, orders }: FirstLook): Card {
+function cardBeforeOrders({
+  cluster,
+  existing,
+  accepted,
+  hasGap,
+  hasNewAlerts,
+  outcomes,
+  size,
+  orders,
+}: FirstLook): Card {
   const problems = existing.flatMap(problemsOf);
   const intro = [
     ...outcomes.doubts,
     ...(size ? [sizeLine(size)] : []),
     ...checkedLines([outcomes.counts]),
+    ...acceptedLines(accepted),
     ONLY_CHANGES,
   ];
   const [first] = problems;
   if (!first && hasGap)
     return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
   if (!first) {
-    const title = `${MONITORING_STARTED}: ${outcomes.headline ?? 'no problems'} on cluster ${cluster}`;
-    return { title, tone: outcomes.tone, lines: [...intro, commandsToTry(size)] };
+    const title = `${MONITORING_STARTED}: ${outcomes.headline ?? (hasNewAlerts ? 'alerts are open' : 'no problems')} on cluster ${cluster}`;
+    return { title, tone: hasNewAlerts ? 'warning' : outcomes.tone, lines: [...intro, commandsToTry(size)] };
   }
 
   const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
@@ -119,7 +133,9 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
     .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
   const unknown = looks.filter(({ hasGap, size }) => hasGap || !size);
   const known = looks.filter((look) => !unknown.includes(look));
-  const healthy = known.filter(({ existing, outcomes }) => existing.length === 0 && outcomes.tone === 'good');
+  const healthy = known.filter(
+    ({ existing, hasNewAlerts, outcomes }) => existing.length === 0 && !hasNewAlerts && outcomes.tone === 'good',
+  );
   const names = (some: readonly FirstLook[]) => some.map(({ cluster }) => cluster).join(', ');
   const total = (what: 'nodes' | 'guests') => looks.reduce((sum, { size }) => sum + (size?.[what] ?? 0), 0);
   const [first] = problems;
@@ -133,7 +149,11 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
   if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
   lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }));
-  lines.push(...checkedLines(looks.map(({ outcomes }) => outcomes.counts)), ONLY_CHANGES);
+  lines.push(
+    ...checkedLines(looks.map(({ outcomes }) => outcomes.counts)),
+    ...acceptedLines(looks.flatMap(({ accepted }) => accepted)),
+    ONLY_CHANGES,
+  );
   if (first)
     lines.push(
       cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}, or all of them with ${asCode('{root}alert list')}`,

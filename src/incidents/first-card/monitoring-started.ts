@@ -1,14 +1,20 @@
 import { z } from 'zod';
+import { isAccepted } from '../../core/alerts/accepted.ts';
+import { expectedOffers, offersForEach } from '../../core/alerts/expected-offer.ts';
 import { type Incident, isMonitoringGap } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
+import { kindWithAliases } from '../../core/alerts/news-kinds.ts';
 import { summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
+import { storedOffer, withButtons } from '../../messages/notices.ts';
 import { placeKey } from '../../messages/places.ts';
 import { openMembers } from '../grouping/members.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from '../kinds.ts';
+import { readExceptions } from '../muting/exception-sources.ts';
 import { currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes } from '../routes.ts';
@@ -31,7 +37,12 @@ const LATE_FINDINGS_MS = toMs(30 * MINUTE);
 /** An alert that existed when monitoring started is held until it gets worse, changes, or affects another guest. */
 export function isExisting(incident: Incident, before: Incident | undefined, phase: StartUpPhase, at: number): boolean {
   const isStartingUp = at < phase.until;
-  const isInTime = (news: News) => isStartingUp || (news.facts?.isFromBefore && at < phase.since + LATE_FINDINGS_MS);
+  const wasAway = ({ kind, startedAt }: News) =>
+    kindWithAliases(kind).includes('storage-offline') &&
+    startedAt !== undefined &&
+    toMs(startedAt) <= (phase.looked ?? 0);
+  const isInTime = (news: News) =>
+    isStartingUp || ((news.facts?.isFromBefore || wasAway(news)) && at < phase.since + LATE_FINDINGS_MS);
   if (!before) return incident.news.every((news) => isInTime(news) && predatesMonitoring(news, phase));
   if (before.heldFor !== 'existing' || before.severity !== incident.severity) return false;
   const added = incident.news.filter((news) => !before.news.includes(news));
@@ -129,7 +140,7 @@ export class MonitoringStarted {
   }
 
   async #showAt(place: ChatPlace, cluster: string): Promise<void> {
-    const { config, outbox, setups } = this.#parts;
+    const { clock, config, known, outbox, setups, store } = this.#parts;
     const looks: FirstLook[] = [];
     for (const [name, { watch }] of Object.entries(config.clusters)) {
       const isHere = clusterAlertRoutes(config, name).some((route) => placeKey(route.place) === placeKey(place));
@@ -143,7 +154,19 @@ export class MonitoringStarted {
     if (!first) return;
     const written = others.length > 0 ? sharedStartCard([first, ...others]) : startCard(first);
     const card = (await setups?.fit(cluster, written)) ?? written;
-    await outbox.show(await this.#cardKey(place, cluster, together), place, card);
+    const key = await this.#cardKey(place, cluster, together);
+    const existing = known('alert silence') ? together.flatMap((look) => look.existing) : [];
+    const offers = offersForEach(existing, (alert, label) =>
+      expectedOffers(alert, label).map((offer) => ({ ...offer, cluster: alert.cluster })),
+    );
+    const stored = offers.map((offer) => ({ ...storedOffer(offer.cluster, key, offer), at: clock.now() }));
+    if (stored.length > 0) await store.saveOffers(stored);
+    await outbox.show(key, place, withButtons(card, stored, offers));
+  }
+
+  /** The buttons of a first card are stored under the key of its message. */
+  async showsOffer({ notice, ref }: StoredOffer): Promise<boolean> {
+    return (await this.#parts.store.message(notice))?.card.actions?.some((action) => action.ref === ref) ?? false;
   }
 
   /** The card has the key of the cluster that came to post it first. */
@@ -155,7 +178,9 @@ export class MonitoringStarted {
 
   async #readLook(cluster: string): Promise<FirstLook> {
     const { clock, config, isSilent, size, store } = this.#parts;
-    const open = await store.incidents({ cluster, states: ['open'] });
+    const all = await store.incidents({ cluster, states: ['open'] });
+    const exceptions = await readExceptions(this.#parts, cluster);
+    const open = all.filter((alert) => !isAccepted(exceptions, alert));
     const existing = open.filter(({ heldFor }) => heldFor === 'existing');
     const scene = { now: clock.now(), zone: config.clusters[cluster]?.zone ?? 'UTC' };
     const isListed = (alert: string) => existing.some(({ id }) => id === alert);
@@ -163,8 +188,9 @@ export class MonitoringStarted {
       cluster,
       since: (this.#baselines.get(cluster) ?? (await this.#load(cluster)))?.since,
       existing,
+      accepted: all.filter((alert) => !open.includes(alert)),
       hasNewAlerts: existing.length < open.length,
-      outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, open), scene, isListed),
+      outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, all, exceptions), scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       orders: await this.#orders.of(cluster),

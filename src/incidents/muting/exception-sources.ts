@@ -32,6 +32,7 @@ export async function readExceptions(
     nodes
       .filter(({ name }) => !downtimes.some(({ node, isOverdue }) => node === name && isOverdue))
       .flatMap((node) => exceptionOfShutdown(node, now)),
+    parts.exceptions?.(cluster).filter(({ until }) => until === undefined || until > parts.clock.now()) ?? [],
   ];
   return sources
     .flat()

@@ -1,5 +1,14 @@
+import { isAccepted, mayStorageBeAway } from '../../core/alerts/accepted.ts';
+import type { Exception } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
-import { allUnknown, type Outcome, outcomeId, type ShownOutcome } from '../../core/alerts/outcome.ts';
+import { isAboutSilentCluster } from '../../core/alerts/incident.ts';
+import {
+  allUnknown,
+  isAboutWholeQuestion,
+  type Outcome,
+  outcomeId,
+  type ShownOutcome,
+} from '../../core/alerts/outcome.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import { openMembers } from '../grouping/members.ts';
 import type { IncidentParts } from '../parts.ts';
@@ -10,13 +19,40 @@ const LIST_VALID_FOR = 10 * MINUTE;
 export const alertKeyOf = (outcome: Outcome): string => outcome.alertKey ?? `outcome/${outcomeId(outcome)}`;
 
 /** Returns the outcomes of a cluster as far as they can be trusted. Each bad one names the alert in `open` that covers it. */
-export function currentOutcomes(parts: IncidentParts, cluster: string, open: readonly Incident[]): ShownOutcome[] {
-  const alerts = new Map(open.flatMap((alert) => openMembers(alert).map(({ incident }) => [incident, alert.id])));
-  return trustedOutcomes(parts, cluster).map((outcome) => {
-    if (outcome.state !== 'bad') return outcome;
-    const keys = [alertKeyOf(outcome), ...(outcome.alsoCoveredBy ?? [])];
-    return { ...outcome, alert: keys.map((key) => alerts.get(key)).find(Boolean) };
+export function currentOutcomes(
+  parts: IncidentParts,
+  cluster: string,
+  open: readonly Incident[],
+  exceptions: readonly Exception[] = [],
+): ShownOutcome[] {
+  const alerts = new Map(open.flatMap((alert) => openMembers(alert).map(({ incident }) => [incident, alert])));
+  const accepted = new Set(open.filter((alert) => isAccepted(exceptions, alert)));
+  const lastKnown = [...accepted].some(isAboutSilentCluster) && parts.outcomes?.(cluster)?.all.map(whileClusterIsOff);
+  return (lastKnown || trustedOutcomes(parts, cluster)).map((judged) => {
+    const mayBeAway = lastKnown || (judged.ifAway && mayStorageBeAway(exceptions, judged.ifAway.place));
+    const outcome = mayBeAway ? byLastListing(judged) : judged;
+    if (outcome.state === 'good' || isAboutWholeQuestion(outcome)) return outcome;
+    const keys = outcome.state === 'bad' ? [alertKeyOf(outcome), ...(outcome.alsoCoveredBy ?? [])] : [];
+    const alert = keys.map((key) => alerts.get(key)).find(Boolean);
+    // All old backups share one alert, which may be accepted for other guests, or have got worse since.
+    const isByAlert = alert && outcome.question !== 'backup' && accepted.has(alert);
+    const isToldAsOld = alert && !accepted.has(alert) && outcome.question === 'backup' && outcome.subject;
+    const isIntended = isByAlert || (!isToldAsOld && isAccepted(exceptions, outcome));
+    return { ...outcome, ...(alert && { alert: alert.id }), ...(isIntended && { isAccepted: true }) };
   });
+}
+
+/** Nothing runs on a cluster that is off on purpose, but its backups still grow old. */
+function whileClusterIsOff(outcome: Outcome): ShownOutcome {
+  if (outcome.question === 'backup' || (outcome.question === 'backup-server-job' && outcome.state !== 'unknown'))
+    return outcome;
+  return { ...outcome, state: 'unknown', why: 'the cluster is off', ifAway: undefined, isAccepted: true };
+}
+
+function byLastListing({ ifAway, ...outcome }: Outcome): ShownOutcome {
+  return ifAway
+    ? { ...outcome, ...ifAway.verdict, lastListingOf: ifAway.place.server ?? ifAway.place.storage }
+    : outcome;
 }
 
 function trustedOutcomes(parts: IncidentParts, cluster: string): readonly Outcome[] {

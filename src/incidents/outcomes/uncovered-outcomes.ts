@@ -1,4 +1,5 @@
 import { worded } from '../../core/alerts/advice.ts';
+import type { Exception } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { endFields, endsAs, type News, type NewsKind } from '../../core/alerts/news.ts';
 import { KINDS } from '../../core/alerts/news-kinds.ts';
@@ -47,12 +48,12 @@ export class UncoveredOutcomes {
   }
 
   /** Returns the news that open, change and end such alerts. */
-  findNews(cluster: string, open: readonly Incident[], at: number): News[] {
+  findNews(cluster: string, open: readonly Incident[], at: number, exceptions: readonly Exception[] = []): News[] {
     const last = this.#checks.get(cluster);
     if (last && Math.abs(at - last.at) < CHECK_EVERY_MS) return [];
-    const outcomes = currentOutcomes(this.#parts, cluster, open);
+    const outcomes = currentOutcomes(this.#parts, cluster, open, exceptions);
     const bad = outcomes.filter((outcome) => outcome.state === 'bad');
-    const uncovered = bad.filter(({ alert }) => alert === undefined);
+    const uncovered = bad.filter(({ alert, isAccepted }) => alert === undefined && !isAccepted);
     const since = new Map(uncovered.map(outcomeId).map((id) => [id, Math.min(at, last?.since.get(id) ?? at)]));
     this.#checks.set(cluster, { at, since });
 

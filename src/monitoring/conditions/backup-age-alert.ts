@@ -66,6 +66,7 @@ export function assessBackupAges(
     bad.slice(0, MAX_LINES).map(({ lastSuccessAt, flaw }) => [lastSuccessAt, flaw]),
     tasks,
     ...(made.size > 0 ? [made.size] : []),
+    ...bad.filter(isSwappedOut).map(({ guest }) => guest.vmid),
   ]);
   const trouble: Trouble<ToldGuests> = {
     key: BACKUP_AGE_KEY,
@@ -82,12 +83,15 @@ export function assessBackupAges(
         vmid: one.guest.vmid,
         storage: one.subject,
         ...(made.has(one) && { wasMade: true as const }),
+        ...(isSwappedOut(one) && { isSwappedOut: true }),
       })),
       isFromBefore,
     },
   };
   return { troubles: [trouble], endOf };
 }
+
+const isSwappedOut = ({ ifAway }: BackupOutcome): boolean => ifAway?.verdict.state === 'good';
 
 const storagesOf = (outcomes: readonly BackupOutcome[]): string[] => [
   ...new Set(outcomes.map(({ subject }) => subject)),

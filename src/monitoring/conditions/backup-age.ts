@@ -53,6 +53,7 @@ export const BACKUP_AGE_KEY = 'backup-age';
 
 /** An older list of a storage proves nothing about now. */
 const LIST_VALID_FOR = 6 * HOUR;
+const NOT_LISTED = 'its storage was not listed lately';
 /** No task excuses a late backup for longer. */
 const MAX_DELAY = DAY;
 /** After a task has ended, its storage is listed again within this time. */
@@ -138,8 +139,8 @@ function judgeStorage(
     const isListWhole = isListed && isPlaceListed && wouldBackupsBeListed(world, storage, vmid);
 
     let doubt: string | undefined;
-    if (isUnread || world.isSilent) doubt = 'its storage was not listed lately';
-    else if (node in world.trouble) doubt = 'its node is unreachable';
+    if (!goodOn || !Number.isFinite(listedAt)) doubt = NOT_LISTED;
+    else if (node in world.trouble || world.nodes[node]?.online === false) doubt = 'its node is unreachable';
     else if (isGuestOutOfSight(world, vmid)) doubt = 'the bot may not see the guest';
     else if (at - (memory.unconfirmed?.[storage]?.[vmid] ?? 0) <= promisedAge)
       doubt = 'the owner of the newest one is unknown';
@@ -165,10 +166,19 @@ function judgeStorage(
     let flaw: BackupFlaw | undefined = damaged.has(vmid) ? 'damaged' : undefined;
     if (unproven.has(vmid)) flaw = 'unproven';
     const wasBad = backupKey(vmid, storage) in old;
+    const standing = { lastAt, promisedAge, flaw, doubt, excuses, wasBad };
     // Only a list that is recent says that a backup still exists.
-    const standing = { lastAt: isUnread && !wasBad ? undefined : lastAt, promisedAge, flaw, doubt, excuses, wasBad };
+    const unlisted = { ...standing, lastAt: isUnread && !wasBad ? undefined : lastAt, doubt: NOT_LISTED };
+    const verdict = judgeBackup(isUnread || world.isSilent ? unlisted : standing, at);
     const known = { guest, node, subject: storage, lastSuccessAt: lastAt, promisedAge, flaw, isListWhole };
-    return [{ question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...judgeBackup(standing, at) }];
+    const outcome = { question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...verdict } as const;
+    if (verdict.state === 'good' || !Number.isFinite(listedAt)) return [outcome];
+
+    const swappedAt = flaw ? 0 : (memory.swappedOut?.[storage]?.[vmid] ?? 0);
+    const byLastListing = judgeBackup({ ...standing, lastAt: Math.max(swappedAt, lastAt ?? 0) || undefined }, at);
+    if (byLastListing.state === verdict.state) return [outcome];
+    const place = { storage, node: world.storages[storage]?.shared ? undefined : node };
+    return [{ ...outcome, ifAway: { place, verdict: byLastListing } }];
   });
 }
 

@@ -24,11 +24,15 @@ interface LockedGuest extends Pick<GuestRow, 'vmid' | 'type' | 'name' | 'node'> 
   since?: number;
   /** Whole lists have had no such task for long enough. */
   isLeft?: boolean;
+  /** It was there at the first look, and no task has explained it since. */
+  isFromBefore?: true;
   hangingTask?: Upid & { readonly upid: string };
 }
 
 export interface LeftLocksMemory {
   locked: Record<number, LockedGuest>;
+  /** It is set until the guests were listed once. */
+  isNew?: true;
 }
 
 type Told = Pick<LockedGuest, 'vmid' | 'lock' | 'node'> & { readonly hangs: boolean };
@@ -49,7 +53,7 @@ export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
   name: 'locks',
   kinds: { bad: 'guest-locked', ok: 'guest-up' },
   postsAgainOn: ['lock', 'node', 'hangs'],
-  initialMemory: { locked: {} },
+  initialMemory: { locked: {}, isNew: true },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
     return path === '/cluster/resources' || TASK_LIST_PATH.test(path);
@@ -84,7 +88,9 @@ function seeLocks(memory: LeftLocksMemory, rows: readonly GuestRow[], world: Det
     const { vmid, type, name, node, lock } = row;
     if (!lock || lock === HIBERNATED_LOCK || isOutOfSight(row, world)) continue;
     memory.locked[vmid] = { ...(before[vmid]?.lock === lock && before[vmid]), vmid, type, name, node, lock };
+    if (memory.isNew) memory.locked[vmid].isFromBefore = true;
   }
+  delete memory.isNew;
 }
 
 const isOutOfSight = ({ node, status }: Pick<GuestRow, 'node' | 'status'>, { nodes }: DetectorWorld): boolean =>
@@ -115,6 +121,7 @@ function seeTasks(
         task && (at - (task.id ? task.start : seenAt) < hangsAfter(guest.lock) || isMoving(task.upid, world, at)),
     );
     if (!isExplained && (endpoint !== ALL_TASKS || !isWhole)) continue;
+    if (isExplained) delete guest.isFromBefore;
     guest.hangingTask = isExplained ? undefined : holders[0];
     guest.since = isExplained ? undefined : Math.min(guest.since ?? at, guest.hangingTask?.start ?? at);
     guest.isLeft = at - (guest.since ?? at) >= waitFor(guest.lock);
@@ -137,7 +144,7 @@ function leftLock(locked: LockedGuest, world: DetectorWorld): Trouble<Told> {
     node,
     explainedBy: [`guest/${vmid}`],
     ...worded(title, [means], howToLift(locked, world)),
-    facts: { lock },
+    facts: { lock, isFromBefore: locked.isFromBefore },
   };
 }
 

@@ -17,6 +17,7 @@ import { withCompatibleStorageNews } from '../systems/space/earlier-releases.ts'
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 import { zfsDetector, zfsPoolEndpointsDue } from '../systems/zfs-pools/posting/index.ts';
 import { pbsDetector } from './backup-server/index.ts';
+import { exemptGuestsDetector, exemptGuestsToAsk } from './backups/exempt-guests.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { createdContainersDetector } from './created-containers.ts';
@@ -40,6 +41,7 @@ export const allDetectors: readonly Detector[] = [
   haDetector,
   notificationsDetector,
   backupRunsDetector,
+  exemptGuestsDetector,
   backupCoverageDetector,
   replicationDetector,
   votesDetector,
@@ -103,5 +105,6 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
     ...zfsPoolEndpointsDue(memoryOf(memories, zfsDetector)),
     ...packageVersionsToAsk(memoryOf(memories, updatesDetector)),
     ...stoppedGuestsToAsk(memoryOf(memories, stoppedGuestsDetector), at),
+    ...exemptGuestsToAsk(memoryOf(memories, exemptGuestsDetector), at),
   ];
 }

@@ -80,7 +80,11 @@ function readResources(memory: StorageAvailabilityMemory, data: unknown, isWhole
   for (const [key, group] of listed) {
     news.push(...endAlertOfEarlierVersion(memory, key, group, poll), ...checkAvailability(memory, key, group, poll));
   }
-  const isOfThisList = (key: string) => backupServerOf(key) === undefined || poll.world.limits.systems.hasPbs === false;
+  const { hasPbs, pbsServers } = poll.world.limits.systems;
+  const isOfThisList = (key: string) => {
+    const server = backupServerOf(key);
+    return server === undefined || hasPbs === false || pbsServers?.includes(server) === false;
+  };
   if (isWhole) news.push(...endUnlisted(memory, isOfThisList, listed, poll));
   return news;
 }

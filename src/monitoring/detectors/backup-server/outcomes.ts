@@ -165,6 +165,19 @@ function describePbsJob({ server, datastore, work, id, name = id }: NamedPbsJob)
   return work === 'gc' ? `${what} of ${datastore} on ${server}` : `${what} job ${name} on ${server}`;
 }
 
+/** A server that sleeps has nothing to verify or clean up. Only its copies of other servers grow old meanwhile. */
+function judgeIfAway(memory: PbsMemory, key: string, world: DetectorWorld, at: number): Outcome['ifAway'] {
+  const state = memory.jobs?.[key];
+  if (!state?.listing || state.last?.error) return undefined;
+  const { job, listing } = state;
+  const isUnread = at - listing.at > 2 * LIST_PBS_EVERY || world.storageAlert(`pbs:${job.server}`).isOffline;
+  const last = isUnread && judgePbsJob(memory, key, world, listing.at);
+  if (!last || last.state === 'unknown' || last.state === 'bad') return undefined;
+  const isLate = job.work === 'sync' && at > Math.max(lateTimeOf(state) ?? 0, listing.at + world.limits.backupTooOld);
+  const verdict: Verdict = isLate ? { state: 'bad', why: 'its server has not come back for it' } : GOOD;
+  return { place: { server: job.server }, verdict };
+}
+
 export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at: number): Outcome[] {
   const question = 'backup-server-job';
   const outcomes = Object.entries(memory.jobs ?? {}).flatMap(([key, { job, success }]): Outcome | [] => {
@@ -173,7 +186,9 @@ export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at
     const { problem: _, since: __, newestCopyAt: ___, ...verdict } = judgement;
     const backupServer = { server: job.server, datastore: job.datastore, job: jobName(job) ?? undefined };
     const about = { subject: describePbsJob(job), backupServer, lastSuccessAt: success?.endedAt };
-    return { question, alertKey: latePbsJobKey(key), ...about, ...verdict };
+    const ifAway =
+      verdict.state === 'good' || verdict.state === 'bad' ? undefined : judgeIfAway(memory, key, world, at);
+    return { question, alertKey: latePbsJobKey(key), ...about, ...verdict, ...(ifAway && { ifAway }) };
   });
   const unread = (world.limits.systems.pbsServers ?? []).filter((server) =>
     ['sync', 'verify', 'prune', 'gc'].some((work) => memory.jobsListed?.[`${server}/${work}`] === undefined),

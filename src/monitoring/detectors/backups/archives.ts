@@ -23,6 +23,10 @@ export interface ArchiveMemory {
   good: Record<number, number>;
   /** The same for each `node/storage`. The first release stored only `good`. */
   goodOn?: Record<string, Record<number, number>>;
+  /** By storage and vmid, the backups that all vanished at once, as they do when a disk is swapped. */
+  swappedOut?: Record<string, Record<number, number>>;
+  /** These storages have listed snapshots of a Backup Server, where each removable disk is a datastore of its own. */
+  onServer?: Record<string, true>;
   /** For each storage, since when it lists nothing at all, and when it last did so. */
   empty?: Record<string, { since: number; at: number }>;
   /** These storages are known only from task logs. */
@@ -91,6 +95,7 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, world:
   memory.empty ??= {};
   memory.goodOn ??= {};
   if (isWholeList) delete memory.logged?.[storage];
+  if (isWholeList) rememberSwap(memory, listing);
   if (isWholeList) forgetVanishedArchives(memory, listing, new Set(archivesByGuest.map(([vmid]) => vmid)), world);
   if (archivesByGuest.length === 0) {
     if (isWholeList) memory.empty[storage] = { since: memory.empty[storage]?.since ?? at, at };
@@ -144,6 +149,17 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, world:
     memory,
     archivesByGuest.map(([vmid]) => vmid),
   );
+}
+
+function rememberSwap(memory: ArchiveMemory, { node, storage, data }: Listing): void {
+  const rows = archiveRows(data);
+  if (/:backup\/(ct|vm|host)\//.test(rows[0]?.volid ?? '')) memory.onServer = { ...memory.onServer, [storage]: true };
+  const before = memory.goodOn?.[`${node}/${storage}`] ?? {};
+  const isKept = (row: Archive) => row.ctime >= (before[vmidOfBackup(row) ?? 0] ?? Number.POSITIVE_INFINITY);
+  if (memory.onServer?.[storage] || Object.keys(before).length === 0 || rows.some(isKept)) return;
+  const times = { ...memory.swappedOut?.[storage] };
+  for (const [vmid, at] of Object.entries(before)) times[Number(vmid)] = Math.max(at, times[Number(vmid)] ?? 0);
+  memory.swappedOut = { ...memory.swappedOut, [storage]: times };
 }
 
 function refreshNewestTimes({ good, goodOn = {} }: ArchiveMemory, vmids: readonly number[]): void {
@@ -222,7 +238,7 @@ export function newestBackupsOnStorage(memory: ArchiveMemory, storage: string): 
 }
 
 /** A new guest does not inherit the backups of an earlier one with the same vmid. */
-export function forgetArchives({ good, goodOn = {} }: ArchiveMemory, vmid: number): void {
+export function forgetArchives({ good, goodOn = {}, swappedOut = {} }: ArchiveMemory, vmid: number): void {
   delete good[vmid];
-  for (const times of Object.values(goodOn)) delete times[vmid];
+  for (const times of [...Object.values(goodOn), ...Object.values(swappedOut)]) delete times[vmid];
 }

@@ -1,5 +1,5 @@
-import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
-import type { GuestRule } from '../../../src/core/site/house-rules.ts';
+import type { GuestDetail } from '../cluster/cluster.ts';
+import type { GuestRule } from './house-rules.ts';
 
 /**
  * A guest may differ from a rule when it has the tag `except-swap` and a line in its notes that says why:

@@ -1,0 +1,24 @@
+import { worded } from './advice.ts';
+import { ALERT_KEYS } from './alert-keys.ts';
+import type { Exception } from './exception-record.ts';
+import { applyExceptions } from './exceptions.ts';
+import type { News } from './news.ts';
+import type { StoragePlace } from './outcome.ts';
+
+/** These are the questions that a card asks of the exceptions before it shows green. */
+
+export const isAccepted = (...args: Parameters<typeof applyExceptions>): boolean =>
+  applyExceptions(...args)?.verdict === 'accepted';
+
+/** An absence may have no alert, or none yet, so it is judged as the alert that it would raise. */
+function alertOf(about: Pick<News, 'kind' | 'incident' | 'node' | 'facts'>): { news: News[] } {
+  return { news: [{ ...about, cluster: '', severity: 'warning', phase: 'opens', ...worded('') }] };
+}
+
+export const mayNodeBeOff = (exceptions: readonly Exception[], node: string): boolean =>
+  isAccepted(exceptions, alertOf({ kind: 'node-lost', incident: ALERT_KEYS.node.of({ node }), node }));
+
+export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...facts }: StoragePlace): boolean {
+  const incident = ['storage', facts.server ? `pbs:${facts.server}` : node, facts.storage].filter(Boolean).join('/');
+  return applyExceptions(exceptions, alertOf({ kind: 'storage-offline', incident, node, facts })) !== undefined;
+}

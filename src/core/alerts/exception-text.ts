@@ -1,0 +1,45 @@
+import type { CardText } from '../chat/card.ts';
+import { cardEndTime, cardText, commandText } from '../text/card-text.ts';
+import { listAtMost } from '../text/format.ts';
+import { quoted } from '../text/parts.ts';
+import type { Exception } from './exception-record.ts';
+import { describeSilence } from './incident.ts';
+
+type Listed = Exception & { readonly cluster?: string };
+
+interface Scene {
+  readonly now: number;
+  readonly zone: string;
+  readonly nameOf: (person: string) => string;
+}
+
+const MAX_SUBJECTS = 8;
+
+/** Words the exceptions of all sources, each with the way to end it. Records of one declaration share a line. */
+export function exceptionLines(exceptions: readonly Listed[], scene: Scene): CardText[] {
+  const lasting = exceptions.filter(({ closes }) => closes === undefined);
+  const groups = Map.groupBy(lasting, ({ source, id, reason, until, vmid }) =>
+    [source, id ?? [reason, until], source === 'rule' && vmid].join(),
+  );
+  return [...groups.values()].map((records) => {
+    // `groupBy` makes no empty group.
+    const first = records[0]!;
+    const { source, until, by, reason } = first;
+    const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, scene.now, scene.zone)}`;
+    const clusters = [...new Set(records.flatMap(({ cluster }) => cluster ?? []))].join(', ');
+    const subjects = listAtMost([...new Set(records.map(describeSubject))].sort(), MAX_SUBJECTS);
+    const what = `${clusters && ` on ${clusters}`}: ${subjects}${by ? ` by ${scene.nameOf(by)}` : ''}`;
+    return cardText`${source === 'silence' ? 'Silenced' : 'Expected'} ${end}${what}: ${quoted(reason)}${howToEnd(first)}`;
+  });
+}
+
+const describeSubject = (exception: Exception): string =>
+  exception.ignored ??
+  describeSilence(['tag', 'run'].includes(exception.source) ? { ...exception, kind: undefined } : exception);
+
+function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
+  if (source === 'silence') return cardText` (${id}). To undo: ${commandText('alert unsilence', { id })}`;
+  if (source === 'rule') return cardText`. To undo: ${commandText('rules enforce', { vmid, rule: 'backup' })}`;
+  if (source === 'tag') return '. To undo, remove the tag.';
+  return source === 'config' ? '. To undo, remove the entry from the config.' : '. It ends by itself.';
+}

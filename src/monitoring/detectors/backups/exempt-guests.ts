@@ -1,0 +1,61 @@
+import { DateTime } from 'luxon';
+import type { Exception } from '../../../core/alerts/exception-record.ts';
+import type { Detector } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
+import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
+import { exceptionTag, readRuleException } from '../../../core/site/rule-exceptions.ts';
+
+/** Remembers which guests `rules except … backup` exempts. Their tag is in the list of guests, and the rest in their notes. */
+
+interface ExemptGuests {
+  /** `endpoint` is missing while the guest's node cannot be asked. */
+  tagged: Record<number, { endpoint?: string; askedAt?: number; exception?: Exception }>;
+}
+
+const TAG = exceptionTag('backup');
+const CONFIG_PATH = /^\/nodes\/[^/]+\/(?:lxc|qemu)\/(\d+)\/config$/;
+const READ_NOTES_EVERY = 15 * MINUTE;
+
+export const exemptGuestsDetector: Detector<ExemptGuests> = {
+  name: 'exempt guests',
+  initialMemory: { tagged: {} },
+  readsEndpoint: (endpoint) => endpoint === '/cluster/resources' || CONFIG_PATH.test(endpoint),
+  readAnswer(memory, { endpoint, status, data, at }, { guests, limits }) {
+    if (endpoint === '/cluster/resources') {
+      const before = memory.tagged;
+      memory.tagged = {};
+      for (const { vmid, node, type, tags, status } of Object.values(guests)) {
+        if (!tags.some((tag) => tag.toLowerCase() === TAG)) continue;
+        const endpoint = status === 'unknown' ? undefined : `/nodes/${node}/${type}/${vmid}/config`;
+        memory.tagged[vmid] = { ...before[vmid], endpoint };
+      }
+      return [];
+    }
+    const vmid = Number(CONFIG_PATH.exec(endpoint)?.[1]);
+    const guest = memory.tagged[vmid];
+    if (guest) guest.askedAt = at;
+    const config = guest && status === 200 && GuestConfigAnswer.safeParse(data).data;
+    if (config) guest.exception = exceptionIn(config['description'] ?? '', vmid, at, limits.zone);
+    return [];
+  },
+};
+
+function exceptionIn(description: string, vmid: number, at: number, zone: string): Exception | undefined {
+  const today = DateTime.fromSeconds(at, { zone }).toFormat('yyyy-MM-dd');
+  const found = readRuleException({ tags: [TAG], description }, 'backup', today);
+  if (!found || 'invalid' in found) return undefined;
+  const end = found.until === undefined ? undefined : DateTime.fromISO(found.until, { zone }).endOf('day');
+  if (end?.isValid === false) return undefined;
+  return {
+    source: 'rule',
+    vmid,
+    kind: 'backup-not-covered',
+    reason: found.reason.slice(0, 200),
+    until: end?.toMillis(),
+  };
+}
+
+export const exemptGuestsToAsk = ({ tagged }: ExemptGuests, at: number): string[] =>
+  Object.values(tagged).flatMap(({ endpoint, askedAt = 0 }) =>
+    endpoint && Math.abs(at - askedAt) >= READ_NOTES_EVERY ? endpoint : [],
+  );
