@@ -244,7 +244,7 @@ describe('the target of a pull that succeeds', () => {
       lists(watch, backups(week(1.5 - verifiedOn)), NOW + day * DAY);
     }
     const alerts = watch.news.filter(({ phase }) => phase !== 'note');
-    expect(alerts.map(({ phase, at }) => [phase, (at - NOW) / DAY])).toEqual([['opens', expected]]);
+    expect(alerts.map(({ phase, at = 0 }) => [phase, (at - NOW) / DAY])).toEqual([['opens', expected]]);
   });
 
   test('is listed again before it is called old, and new backups end its alert', () => {
