@@ -33,7 +33,7 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   await botLooks();
 
   // Accepting the alerts lifts none of the checks below.
-  const alerts = await world.store.incidents({ states: ['open'] });
+  const alerts = await world.running.store.incidents({ states: ['open'] });
   expect(alerts).not.toEqual([]);
   for (const subject of [...alerts.map(({ id }) => `id:${id}`), `storage:${DATASTORE}`, 'job:nightly-0'])
     expect((await keyboard.types(`alert silence ${subject} reason:known`)).request?.state, subject).toBe('done');
