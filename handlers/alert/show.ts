@@ -18,7 +18,7 @@ export const alertShow = defineCommand({
   action: 'alert.show',
   risk: 'read',
   needsCluster: false,
-  async answer({ id }, { alerts, zone }) {
+  async answer({ id }, { alerts, mayRun, zone }) {
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
@@ -26,7 +26,8 @@ export const alertShow = defineCommand({
     const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
     if (held !== undefined) facts.push({ label: 'Not posted', value: held });
     if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });
-    return { ...card, facts, offers: expectedOffersInAnswer(found), code: [...(card.code ?? []), posted.join('\n')] };
+    const offers = mayRun('alert silence') ? expectedOffersInAnswer(found) : [];
+    return { ...card, facts, offers, code: [...(card.code ?? []), posted.join('\n')] };
   },
 });
 

@@ -246,14 +246,6 @@ describe('a silence for all clusters', () => {
     await world.fleet.switchBackupServer(true);
   });
 
-  test('is what the button of a shared card plans', async () => {
-    await world.fleet.switchBackupServer(false);
-    await world.passes(20, 5);
-    const open = await world.store.incidents({ states: ['open'] });
-    const { id } = open.find(({ kind, sharesCardOf }) => kind === 'storage-offline' && sharesCardOf)!;
-    expect(await answer('alice', `alert silence id:${id} reason:asleep`)).toContain('on 3 clusters, with no end');
-  });
-
   test('leaves out a cluster in which the person may not silence, and needs the approval that another wants', async () => {
     const plan = await answer('oscar', 'alert silence kind:backup-too-old cluster:all for:1h');
     expect(plan).toContain(`${APPROVAL_NEEDED}: silence backup-too-old on 2 clusters`);

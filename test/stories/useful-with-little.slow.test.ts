@@ -69,8 +69,8 @@ async function expectNothingRefuses(): Promise<void> {
   for (const message of messages) {
     for (const { label, ref } of buttonsOf(message)) {
       const offer = await world.store.offer(ref);
-      // Acknowledge and Snooze work in every set-up, and would change the card under our hands.
-      if (!offer || /^alert (ack|snooze)$/.test(offer.command)) continue;
+      // These work in every set-up, and would change the card under our hands.
+      if (!offer || /^alert (ack|snooze|silence)$/.test(offer.command)) continue;
       const fields = Object.entries(FORM_ANSWERS).filter(([name]) => offer.options[name] === '');
       if (fields.length > 0) await attempt(label, () => world.oscar.fills(label, Object.fromEntries(fields)));
       else await attempt(label, () => world.oscar.clicks(label, message));

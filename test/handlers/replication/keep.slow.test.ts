@@ -109,9 +109,13 @@ test('a guest that is recovered from its replica does not fail back onto its new
 });
 
 test('a node with lost changes must stay off even when its alert is called expected', async () => {
-  await open(demoWorld('9.2'), '9.2');
+  await open(demoWorld('9.2'));
+  await world.polls();
   await world.simulator.unplug('ovh2');
-  await goesOn(240);
+  for (let round = 0; round < 8; round += 1) {
+    await goesOn(30);
+    await world.polls();
+  }
   const keptOff = async () => (await world.bot.incidents.orders('off')).keepOff.map(({ node }) => node);
   expect(await keptOff()).toEqual(['ovh2']);
   const { id } = (await world.store.incidents({ states: ['open'] })).find(({ key }) => key === 'node/ovh2')!;
