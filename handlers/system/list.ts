@@ -4,6 +4,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems/systems.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { readOpenAlerts } from '../alert/open/worst-first.ts';
 import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus, statusLine } from './status/grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
 
@@ -28,11 +29,11 @@ export const systemList = defineCommand({
     const missingByReason = Map.groupBy(missing, (name) =>
       monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found',
     );
-    const { keepOff } = await alerts.orders(reader.name);
-    const lines = [...all.map(statusLine), ...keepOff.map((order) => keepOffText(order))];
-    const gaps = (await alerts.list({ cluster: reader.name, states: ['open'] })).filter(isMonitoringGap);
+    const { open, keepOff, expected } = await readOpenAlerts(alerts, [reader.name], { cluster: reader.name });
+    const lines = [...all.map(statusLine), ...keepOff.map((order) => keepOffText(order)), ...expected];
+    const gaps = open.filter(isMonitoringGap);
     for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
-    const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');
+    const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky' || grade === 'off');
     const [worstSystem] = toShow[0] ?? [];
     if (isOnlyGap) lines.push(cardText`Next: ${asCode(`${root}alert list`)}`);
     else if (worstSystem) lines.push(cardText`Next: ${asCode(`${root}system show system:${worstSystem}`)}`);
@@ -62,6 +63,7 @@ function titleOf(all: readonly SystemStatus[], notOk: readonly SystemStatus[]): 
   const unknown = notOk.filter(({ grade }) => grade === 'unknown');
   if (troubled.length > 0) return `${nameSystems(troubled, all.length)} NOT OK`;
   if (unknown.length > 0) return `${nameSystems(unknown, all.length)} UNKNOWN`;
+  if (notOk.some(({ grade }) => grade === 'off')) return 'No fault seen, but not all is checked while a node is off';
   return `Nothing broken, ${countOf(notOk.length, 'system')} to improve`;
 }
 

@@ -100,3 +100,30 @@ test('the last listing of a sleeping Backup Server counts until its job is due a
   expect(await answerTo('cluster status')).toMatch(/backups MISSING/);
   expect(await answerTo('backup list')).toMatch(/Backup OVERDUE/);
 }, 120_000);
+
+test('a host that is off on purpose allows green, until its backups are too old', async () => {
+  const cluster = await openSite('s1', '2027-01-12T09:00');
+  await world.startBot();
+  await world.passes(8, 4);
+  await declare('alert silence node:s1a reason:sleeps', 's1');
+  await cluster.unplug('s1a', 'reset');
+  await world.passes(8 * 60, 120);
+  expect(await answerTo('alert list')).toMatch(/^✅.*5 guests have a backup.*Expected: NO ANSWER/s);
+  expect(await answerTo('cluster status')).toMatch(/^Expected: NO ANSWER/);
+  expect(await answerTo('system list')).toMatch(/^No fault seen/);
+
+  const { messages } = await world.hears(() => world.passes(12 * 60, 120));
+  expect(messages.map(({ title }) => title)).toEqual([expect.stringContaining('Backup TOO OLD')]);
+}, 120_000);
+
+test('a storage that is dead at the start goes on the first card, whose button accepts it', async () => {
+  await openSite('s1', '2027-01-12T09:00');
+  await world.fleet.switchBackupServer(false);
+  await world.startBot();
+  await world.passes(12, 2);
+  const [first, ...others] = world.alice.sees();
+  expect(first).toMatch(/existing problem.*pbs/s);
+  expect(others).toEqual([]);
+  await world.alice.fills(/\[([^\]]*This is expected…)/.exec(first!)![1]!, { reason: 'sleeps' });
+  await world.alice.reads('Confirmation needed', 'sleeps');
+}, 120_000);

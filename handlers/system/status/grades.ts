@@ -1,4 +1,9 @@
-import { isAccepted, mayNodeBeOff, mayStorageBeAway } from '../../../src/core/alerts/accepted.ts';
+import {
+  isAccepted,
+  isClusterOffAsExpected,
+  mayNodeBeOff,
+  mayStorageBeAway,
+} from '../../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { severityRank } from '../../../src/core/alerts/severity.ts';
 import { MINUTE, toSeconds } from '../../../src/core/basics/time-units.ts';
@@ -17,14 +22,18 @@ import { bold } from '../../../src/core/text/parts.ts';
 
 /** This file says how far a report can be trusted now: what was OK when the answers stopped is not known to be OK. */
 
-/** The worst comes first. `limps` has only minor troubles, and `risky` has only advice. */
-const GRADES = ['broken', 'limps', 'unknown', 'risky', 'well'] as const;
+/**
+ * The worst comes first. `limps` has only minor troubles, `off` is unknown while a node is off on purpose, and `risky` has
+ * only advice.
+ */
+const GRADES = ['broken', 'limps', 'unknown', 'off', 'risky', 'well'] as const;
 type Grade = (typeof GRADES)[number];
 
 export const GRADE_TONES = {
   broken: 'bad',
   limps: 'warning',
   unknown: 'warning',
+  off: 'plain',
   risky: 'plain',
   well: 'good',
 } as const;
@@ -45,14 +54,17 @@ export async function readSystemStatuses(context: ReadContext): Promise<readonly
   if (!monitoring) return undefined;
   const reports = await alerts.systems(reader.name);
   const isExpected = await readExpectedTroubles(context);
+  const absence = reports?.flatMap(({ troubles }) => troubles).find(({ key }) => key === NODES_UNREACHABLE);
+  const isOff = (absence && isExpected(absence)) || (await isClusterOffAsExpected(alerts, reader.name));
   return reports
-    ?.map((report) => {
+    ?.map((report): SystemStatus => {
       const age = Math.max(0, toSeconds(clock.now()) - report.seenAt);
       const isOld = age > Math.max(5 * MINUTE, 3 * monitoring.every[report.system]);
       const says = isOld ? describeOldState(report, age) : describeState(report);
       const troubles = report.troubles.filter((trouble) => !isExpected(trouble));
       const note = troubles.length === 0 && report.troubles.length > 0 ? ', as expected' : '';
-      return { report, age, isOld, grade: gradeOf({ ...report, troubles }, isOld), says: `${says}${note}` };
+      const grade = gradeOf({ ...report, troubles }, isOld);
+      return { report, age, isOld, grade: grade === 'unknown' && isOff ? 'off' : grade, says: `${says}${note}` };
     })
     .sort((a, b) => GRADES.indexOf(a.grade) - GRADES.indexOf(b.grade) || rankAmongEquals(a) - rankAmongEquals(b));
 }
@@ -107,7 +119,7 @@ const STATUS_WORDS =
 /** A report words its state for a title. In a line, bold takes the place of the capitals. */
 export function statusLine({ report, says, grade }: SystemStatus): CardText {
   const state = says.replace(STATUS_WORDS, (word) => word.toLowerCase());
-  return cardText`${report.title}: ${grade === 'well' || grade === 'risky' ? state : bold(state)}`;
+  return cardText`${report.title}: ${['well', 'risky', 'off'].includes(grade) ? state : bold(state)}`;
 }
 
 export function notCheckedCard({ monitoring, reader, root }: ReadContext, what: string): Card {

@@ -1,4 +1,5 @@
 import { checkOptions } from '../../commands/parse.ts';
+import { isClusterOffAsExpected } from '../../core/alerts/accepted.ts';
 import { applyOrdersToCard } from '../../core/alerts/keep-off.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { Card } from '../../core/chat/card.ts';
@@ -124,8 +125,11 @@ async function getAnswer(
       describeMissed(tools.parts.planning.namesFor({ person, place: ask.place }, missed)),
     );
   };
-  const remember = async (seen: VisibleLastSeen) =>
-    command.answerFromMemory?.(values as never, seen, context) ?? read();
+  const remember = async (seen: VisibleLastSeen): Promise<CardWithOffers> => {
+    const card = command.answerFromMemory?.(values as never, seen, context);
+    if (!card || !(await isClusterOffAsExpected(context.alerts, seen.name))) return card ?? read();
+    return { ...card, title: `Expected: ${card.title}`, tone: 'plain' };
+  };
   const answered = await readOrRemember(asked, tools.parts, read, remember);
   // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
   if (command.needsCluster === false) return answered;

@@ -2,6 +2,7 @@ import { worded } from './advice.ts';
 import { ALERT_KEYS } from './alert-keys.ts';
 import type { Exception } from './exception-record.ts';
 import { applyExceptions } from './exceptions.ts';
+import { type AlertReader, isAboutSilentCluster } from './incident.ts';
 import type { News } from './news.ts';
 import type { StoragePlace } from './outcome.ts';
 
@@ -21,4 +22,10 @@ export const mayNodeBeOff = (exceptions: readonly Exception[], node: string): bo
 export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...facts }: StoragePlace): boolean {
   const incident = ['storage', facts.server ? `pbs:${facts.server}` : node, facts.storage].filter(Boolean).join('/');
   return applyExceptions(exceptions, alertOf({ kind: 'storage-offline', incident, node, facts })) !== undefined;
+}
+
+/** Whether the cluster does not answer, and the team has said that it may be off. */
+export async function isClusterOffAsExpected(alerts: AlertReader, cluster: string): Promise<boolean> {
+  const alert = (await alerts.list({ cluster, states: ['open'] })).find(isAboutSilentCluster);
+  return alert !== undefined && isAccepted(await alerts.exceptions(cluster), alert);
 }

@@ -29,7 +29,7 @@ export function currentOutcomes(
   const accepted = new Set(open.filter((alert) => isAccepted(exceptions, alert)));
   const lastKnown = [...accepted].some(isAboutSilentCluster) && parts.outcomes?.(cluster)?.all.map(whileClusterIsOff);
   return (lastKnown || trustedOutcomes(parts, cluster)).map((judged) => {
-    const mayBeAway = lastKnown || (judged.ifAway && mayStorageBeAway(exceptions, judged.ifAway.place));
+    const mayBeAway = judged.ifAway && mayStorageBeAway(exceptions, judged.ifAway.place);
     const outcome = mayBeAway ? byLastListing(judged) : judged;
     if (outcome.state === 'good' || isAboutWholeQuestion(outcome)) return outcome;
     const keys = outcome.state === 'bad' ? [alertKeyOf(outcome), ...(outcome.alsoCoveredBy ?? [])] : [];
@@ -44,8 +44,8 @@ export function currentOutcomes(
 
 /** Nothing runs on a cluster that is off on purpose, but its backups still grow old. */
 function whileClusterIsOff(outcome: Outcome): ShownOutcome {
-  if (outcome.question === 'backup' || (outcome.question === 'backup-server-job' && outcome.state !== 'unknown'))
-    return outcome;
+  if (outcome.question === 'backup') return { ...outcome, ...outcome.ifAway?.verdict };
+  if (outcome.question === 'backup-server-job' && outcome.state !== 'unknown') return outcome;
   return { ...outcome, state: 'unknown', why: 'the cluster is off', ifAway: undefined, isAccepted: true };
 }
 

@@ -140,7 +140,8 @@ function judgeStorage(
 
     let doubt: string | undefined;
     if (!goodOn || !Number.isFinite(listedAt)) doubt = NOT_LISTED;
-    else if (node in world.trouble || world.nodes[node]?.online === false) doubt = 'its node is unreachable';
+    else if (!world.isSilent && (node in world.trouble || world.nodes[node]?.online === false))
+      doubt = 'its node is unreachable';
     else if (isGuestOutOfSight(world, vmid)) doubt = 'the bot may not see the guest';
     else if (at - (memory.unconfirmed?.[storage]?.[vmid] ?? 0) <= promisedAge)
       doubt = 'the owner of the newest one is unknown';
