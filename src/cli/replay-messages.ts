@@ -10,6 +10,7 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
 import { makeLog } from '../core/log.ts';
+import { formatStamp } from '../core/plans/plan.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { cardTextAsString, withRoot } from '../core/text/card-text.ts';
 import { formatIsoDateTime } from '../core/text/format.ts';
@@ -91,9 +92,16 @@ async function messagesOf(
   const store = await openStore({ file: ':memory:' });
   try {
     await store.lead(() => undefined);
-    for (const { until: _, ...silence } of silences)
+    // An end changes what a silence covers, so it keeps one that no recording reaches.
+    for (const { until, ...silence } of silences)
       await store.writeRecord(
-        { shelf: SILENCE_RECORDS, key: silence.id, value: { ...silence, cluster }, run: 'replay', at: 0 },
+        {
+          shelf: SILENCE_RECORDS,
+          key: silence.id,
+          value: { ...silence, cluster, ...(until !== undefined && { until: formatStamp(Date.UTC(2999, 0)) }) },
+          run: 'replay',
+          at: 0,
+        },
         [],
       );
     let now = toMs(observations[0]?.at ?? 0);

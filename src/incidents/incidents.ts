@@ -7,6 +7,7 @@ import {
   readActiveSilences,
   type TestAlertResult,
 } from '../core/alerts/incident.ts';
+import { guestsWithProblem } from '../core/alerts/members.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
 import { readStoredNews } from '../core/alerts/stored-news.ts';
 import { DAY, toMs, toSeconds } from '../core/basics/time-units.ts';
@@ -27,7 +28,6 @@ import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping/grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
-import { guestsWithProblem } from './kinds.ts';
 import { readExceptions } from './muting/exception-sources.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
@@ -38,7 +38,6 @@ import { CatchUp } from './notifying/catch-up.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
 import { QuietSummary } from './notifying/quiet-hours-summary.ts';
-import { isReminderDue } from './notifying/reminders.ts';
 import { postTestAlert, testIncident } from './notifying/test-alert.ts';
 import { currentOutcomes } from './outcomes/current-outcomes.ts';
 import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
@@ -212,7 +211,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       !isDeepStrictEqual(muted, before.muted ?? [])
     )
       incident = await this.#saver.saveChange(before, { ...incident, muted }, change, at);
-    incident = await this.#remindIfDue(incident, at);
+    incident = await this.#saver.remindIfDue(incident, at);
     await this.#messages.show(incident);
     await this.#messages.postInThread(incident, []);
   }
@@ -231,17 +230,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const stack = String((error as Error)?.stack ?? error);
       this.#parts.log.error({ what, error: stack }, 'an incident could not be updated');
     }
-  }
-
-  async #remindIfDue(incident: Incident, at: number): Promise<Incident> {
-    if (!isReminderDue(incident, at)) return incident;
-    const reminded = { ...incident, reminders: incident.reminders + 1, remindedAt: at };
-    const outcome = await this.#messages.remind(reminded);
-    if (outcome === 'later') return incident;
-    // An alert that nobody can read yet is posted once when the platform is back, and not together with its reminder.
-    const next = outcome === 'sent' ? reminded : { ...incident, remindedAt: at };
-    await this.#saver.save(next);
-    return next;
   }
 
   acknowledge(id: string, person: string): Promise<Incident> {

@@ -61,6 +61,3 @@ function beganAfterFirstCheck(news: News, { looked }: MonitoringStart): boolean 
 /** A disk's errors are no one-off event, and neither are guests that stay down after an outage: their end is reported. */
 export const isOneOffEvent = ({ news }: Pick<Incident, 'news'>): boolean =>
   news.every(({ kind, facts }) => hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown);
-
-export { guestsWithProblem } from '../core/alerts/members.ts';
-export { kindWithAliases } from '../core/alerts/news-kinds.ts';

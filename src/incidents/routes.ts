@@ -1,12 +1,14 @@
 import type { Config } from '../config/schema.ts';
 import type { Incident } from '../core/alerts/incident.ts';
+import { guestsWithProblem } from '../core/alerts/members.ts';
 import type { Severity } from '../core/alerts/news.ts';
+import { kindWithAliases } from '../core/alerts/news-kinds.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ChatService, Platform } from '../core/chat/platforms.ts';
 import type { GuestType } from '../core/cluster/guests.ts';
 import { noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
-import { guestsWithProblem, hasSeverityAtLeast, kindWithAliases } from './kinds.ts';
+import { hasSeverityAtLeast } from './kinds.ts';
 import { type QuietHours, quietHoursEnd } from './quiet-hours.ts';
 
 /** A route is one entry of a cluster's `alerts:` in the config. It says which incidents go to which place. */

@@ -1,10 +1,10 @@
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
 import { closingNews, isFromMonitoring } from '../core/alerts/closing.ts';
 import { cardIdOf, type Incident } from '../core/alerts/incident.ts';
+import { openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
 import { incidentKeyPrefix } from '../messages/keys.ts';
 import { alertPlaces, placeKey } from '../messages/places.ts';
-import { openMembers } from './grouping/members.ts';
 import { ordersOfAlerts } from './keep-off-orders.ts';
 import type { PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';

@@ -1,5 +1,6 @@
 import { worded } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
+import { guestsWithProblem, openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
 import { KINDS } from '../core/alerts/news-kinds.ts';
 import type { CardText, CommandOffer } from '../core/chat/card.ts';
@@ -16,8 +17,7 @@ import { quoted } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeNewsSubject, problemLabel } from './cards/group-card.ts';
 import { worstKindAndSeverity } from './grouping/grouping.ts';
-import { openMembers } from './grouping/members.ts';
-import { guestsWithProblem, isFailedBackup } from './kinds.ts';
+import { isFailedBackup } from './kinds.ts';
 
 /** This file trims an alert for a person who may see only some guests. Everybody may see problems of a node or storage. */
 

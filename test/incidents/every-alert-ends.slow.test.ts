@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { haltGuest } from '../../adapters/simulator/cluster/world.ts';
 import { setBondLeg } from '../../adapters/simulator/systems/network.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { openMembers } from '../../src/incidents/grouping/members.ts';
+import { openMembers } from '../../src/core/alerts/members.ts';
 import { type FleetWorld, type FleetWorldOptions, type Heard, openFleetWorld } from '../support/fakes/fleet-world.ts';
 
 /** Alerts end when their subject is gone or their detector has forgotten them, and real trouble does not. */

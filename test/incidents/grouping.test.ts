@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/alerts/incident.ts';
+import { openMembers } from '../../src/core/alerts/members.ts';
 import type { News } from '../../src/core/alerts/news.ts';
 import { incidentCard } from '../../src/incidents/cards/card.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
-import { openMembers } from '../../src/incidents/grouping/members.ts';
 import { expectedReason } from '../../src/incidents/muting/stages.ts';
 import { withWording } from '../support/fakes/wording.ts';
 

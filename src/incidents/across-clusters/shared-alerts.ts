@@ -1,7 +1,7 @@
 import { cardIdOf, type Incident, type Mute } from '../../core/alerts/incident.ts';
+import { newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
-import { newestPerMember, openMembers } from '../grouping/members.ts';
 import { namesOf, pointsOf } from '../grouping/points.ts';
 import { hasSeverityAtLeast, isFailedBackup } from '../kinds.ts';
 import { endTimeOf, isAcknowledgedOrSnoozed, RECOVERY_MS } from '../muting/mutes.ts';

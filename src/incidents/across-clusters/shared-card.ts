@@ -1,12 +1,12 @@
 import { adviceLines, adviceOf } from '../../core/alerts/advice.ts';
 import { type Incident, withoutAge } from '../../core/alerts/incident.ts';
+import { newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration, listAtMost } from '../../core/text/format.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from '../grouping/ending.ts';
-import { newestPerMember, openMembers } from '../grouping/members.ts';
 import { returnedProblem } from '../muting/mutes.ts';
 import { isClusterSilence } from './shared-causes.ts';
 

@@ -1,4 +1,5 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
+import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
@@ -8,7 +9,7 @@ import { linesAtMost } from '../../core/text/format.ts';
 import { quoted, vmidsIn } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { distinctOffers } from '../cards/distinct-offers.ts';
-import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { isFailedBackup } from '../kinds.ts';
 
 /** Returns the members without those guests whose backup failed but who have been backed up since. */
 export function withoutBackedUpGuests(members: readonly News[], history: readonly News[]): readonly News[] {

@@ -1,11 +1,11 @@
 import type { Incident } from '../../core/alerts/incident.ts';
+import { guestsWithProblem, newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import type { BackupClaim } from '../../core/chat/claims.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { stated } from '../../core/text/stated.ts';
 import { followsFromFailedBackups } from '../grouping/causes.ts';
-import { newestPerMember, openMembers } from '../grouping/members.ts';
-import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { isFailedBackup } from '../kinds.ts';
 import type { AlertCardContext, AlertSubject } from '../subjects/subject.ts';
 import { failedJobLines, withoutBackedUpGuests } from './failed-backups.ts';
 

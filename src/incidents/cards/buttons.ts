@@ -1,6 +1,7 @@
 import { expectedOffers } from '../../core/alerts/expected-offer.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
+import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
@@ -12,8 +13,7 @@ import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-bac
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
-import { openMembers } from '../grouping/members.ts';
-import { guestsWithProblem, nodeOfAlertKey } from '../kinds.ts';
+import { nodeOfAlertKey } from '../kinds.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { distinctOffers } from './distinct-offers.ts';
 import { systemOffers } from './systems-card.ts';

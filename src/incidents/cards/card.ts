@@ -1,6 +1,7 @@
 import { adviceOf } from '../../core/alerts/advice.ts';
 import { alertSince, type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews } from '../../core/alerts/keep-off.ts';
+import { guestsWithProblem, newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
@@ -16,9 +17,7 @@ import {
 import { capitalize, formatDayNear, isSameDay } from '../../core/text/format.ts';
 import { isQuote, quoted, vmidAndName, vmidsIn } from '../../core/text/parts.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from '../grouping/ending.ts';
-import { newestPerMember, openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
-import { guestsWithProblem } from '../kinds.ts';
 import { isAboutLinks, isFlapping, returnedProblem } from '../muting/mutes.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../news-text.ts';
 import { ALERT_SUBJECTS } from '../subjects/index.ts';

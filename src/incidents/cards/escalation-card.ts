@@ -1,12 +1,12 @@
 import { adviceOf } from '../../core/alerts/advice.ts';
 import { type Escalation, type Incident, withoutAges } from '../../core/alerts/incident.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { capitalize } from '../../core/text/format.ts';
 import { sharedTitle, withAllAlerts } from '../across-clusters/shared-card.ts';
 import { mayHaveSharedCause } from '../across-clusters/shared-causes.ts';
 import { worstKindAndSeverity } from '../grouping/grouping.ts';
-import { openMembers } from '../grouping/members.ts';
 import { linkToAlert } from '../news-text.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { incidentCard } from './card.ts';

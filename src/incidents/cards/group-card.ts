@@ -1,6 +1,7 @@
 import { adviceLines } from '../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
+import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { asText } from '../../core/basics/json.ts';
@@ -10,7 +11,7 @@ import { listFirstNames } from '../../core/text/format.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
 import { ENDING_LABELS, incidentEnding } from '../grouping/ending.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
-import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { isFailedBackup } from '../kinds.ts';
 import { shellBlock, titleOf } from '../news-text.ts';
 
 /** Several problems that seem to have one cause share this card, with one title and one table. */

@@ -1,9 +1,9 @@
 import type { Config } from '../../config/schema.ts';
+import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { shortUnitName } from '../../core/node-program/node-allowances.ts';
 import { isScriptTarget, scriptCommandName, type UnitRule } from '../../core/site/site-scripts.ts';
-import { guestsWithProblem } from '../kinds.ts';
 import { matchesKindPattern } from '../routes.ts';
 
 /** These buttons of an open alert come from the config: the site's own scripts, and the units that chat may restart. */

@@ -4,6 +4,7 @@ import type { Exception } from '../../core/alerts/exception-record.ts';
 import { exceptionLines } from '../../core/alerts/exception-text.ts';
 import { alertSince, type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../../core/alerts/keep-off.ts';
+import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { Outcome, ShownOutcome } from '../../core/alerts/outcome.ts';
 import { checkedLines, expectedLine, summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
@@ -17,8 +18,7 @@ import { vmidAndName } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { incidentCard } from '../cards/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
-import { openMembers } from '../grouping/members.ts';
-import { guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { isFailedBackup } from '../kinds.ts';
 import type { OldestCopies } from '../parts.ts';
 import { backupWarningLines, type DailyNotes, dailyNoteLines } from './notes.ts';
 

@@ -1,5 +1,6 @@
 import type { Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../../core/alerts/keep-off.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { checkedLines, expectedLine, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
@@ -8,7 +9,6 @@ import type { Card, CardText } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
-import { openMembers } from '../grouping/members.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from '../news-text.ts';
 import type { IncidentParts } from '../parts.ts';

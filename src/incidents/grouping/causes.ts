@@ -1,5 +1,6 @@
+import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { groupOfKind, guestsWithProblem, isFailedBackup } from '../kinds.ts';
+import { groupOfKind, isFailedBackup } from '../kinds.ts';
 import { isNetworkFault, isSystemNews, mayShareNetworkFault } from './system-groups.ts';
 
 /** This file decides which problems have one cause, as far as can be seen. They share a card, and notify once. */

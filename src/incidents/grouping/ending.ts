@@ -1,7 +1,7 @@
 import type { Incident } from '../../core/alerts/incident.ts';
+import { newestPerMember } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { titleOf } from '../news-text.ts';
-import { newestPerMember } from './members.ts';
 
 /** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
 

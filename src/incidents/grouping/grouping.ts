@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Incident } from '../../core/alerts/incident.ts';
+import { hasMember, newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
@@ -8,7 +9,6 @@ import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
 import { groupOfKind, isForDailyReport, isOneOffEvent, neverOpensIncident } from '../kinds.ts';
 import { ALERT_SUBJECTS } from '../subjects/index.ts';
 import { haveOneCause, haveStatedCause } from './causes.ts';
-import { hasMember, newestPerMember, openMembers } from './members.ts';
 import { isDataAtRisk, isNetworkFault, mayBeNetworkFault, mayShareNetworkFault } from './system-groups.ts';
 
 /**

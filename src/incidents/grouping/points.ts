@@ -1,8 +1,9 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
+import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
 import { hasTrait, KINDS } from '../../core/alerts/news-kinds.ts';
 import { SEVERITIES } from '../../core/alerts/severity.ts';
-import { guestsWithProblem, hasSeverityAtLeast } from '../kinds.ts';
+import { hasSeverityAtLeast } from '../kinds.ts';
 import { isDataAtRisk, isSystemNews } from './system-groups.ts';
 
 /** A point is one statement of a news item: a severity, an affected thing, or a next step. */

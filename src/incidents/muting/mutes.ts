@@ -1,10 +1,10 @@
 import { alertSince, type Incident, type Mute } from '../../core/alerts/incident.ts';
+import { hasMember } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
 import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from '../grouping/causes.ts';
 import { FLAP_WINDOW_MS, GROUP_WINDOW_MS } from '../grouping/grouping.ts';
-import { hasMember } from '../grouping/members.ts';
 import { currentPoints, currentProblems, isKeepOff, namesOf, type Point, pointsOf } from '../grouping/points.ts';
 import { hasSeverityAtLeast, isFailedBackup } from '../kinds.ts';
 

@@ -5,6 +5,7 @@ import { currentPoints } from '../grouping/points.ts';
 import type { IncidentParts } from '../parts.ts';
 import { type AlertChange, addEscalation, changeOf } from './escalation.ts';
 import type { IncidentMessages } from './messages.ts';
+import { isReminderDue } from './reminders.ts';
 
 /** Stores an alert together with what other alerts mean for it: whose card it shares, and who has told its news. */
 export class AlertSaver {
@@ -48,6 +49,17 @@ export class AlertSaver {
       return next;
     };
     return mayShareCard(after) ? this.#queue.run('all', save) : save();
+  }
+
+  async remindIfDue(incident: Incident, at: number): Promise<Incident> {
+    if (!isReminderDue(incident, at)) return incident;
+    const reminded = { ...incident, reminders: incident.reminders + 1, remindedAt: at };
+    const outcome = await this.#messages.remind(reminded);
+    if (outcome === 'later') return incident;
+    // An alert that nobody can read yet is posted once when the platform is back, and not together with its reminder.
+    const next = outcome === 'sent' ? reminded : { ...incident, remindedAt: at };
+    await this.save(next);
+    return next;
   }
 
   /** An alert that was posted before its silence has a card already, and an edit of that notifies nobody. */

@@ -1,11 +1,11 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import type { Severity } from '../../core/alerts/news.ts';
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { STORED_ADVICE } from '../../core/alerts/stored-news.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { newsHeadline } from '../grouping/ending.ts';
-import { openMembers } from '../grouping/members.ts';
 import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from '../grouping/points.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMutes, isAcknowledgedOrSnoozed, mutesAfterAnswer } from '../muting/mutes.ts';

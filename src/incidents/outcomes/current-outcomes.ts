@@ -2,6 +2,7 @@ import { isAccepted, mayStorageBeAway } from '../../core/alerts/accepted.ts';
 import type { Exception } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { isAboutSilentCluster } from '../../core/alerts/incident.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import {
   allUnknown,
   isAboutWholeQuestion,
@@ -10,7 +11,6 @@ import {
   type ShownOutcome,
 } from '../../core/alerts/outcome.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
-import { openMembers } from '../grouping/members.ts';
 import type { IncidentParts } from '../parts.ts';
 
 /** An older list of the guests proves nothing about now, unless the config has it read more seldom. */

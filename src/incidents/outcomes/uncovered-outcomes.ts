@@ -1,6 +1,7 @@
 import { worded } from '../../core/alerts/advice.ts';
 import type { Exception } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import { endFields, endsAs, type News, type NewsKind } from '../../core/alerts/news.ts';
 import { KINDS } from '../../core/alerts/news-kinds.ts';
 import { isAboutWholeQuestion, outcomeId, type Question, type ShownOutcome } from '../../core/alerts/outcome.ts';
@@ -10,7 +11,6 @@ import type { CardText } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { describeNewsSubject } from '../cards/group-card.ts';
-import { openMembers } from '../grouping/members.ts';
 import type { IncidentParts } from '../parts.ts';
 import { alertKeyOf, currentOutcomes } from './current-outcomes.ts';
 

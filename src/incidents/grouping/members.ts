@@ -1,1 +1,0 @@
-export { hasMember, newestPerMember, openMembers } from '../../core/alerts/members.ts';
