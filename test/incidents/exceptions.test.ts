@@ -35,11 +35,11 @@ const noJob = (...vmids: number[]): Said => ({
   guests: vmids.map((vmid) => ({ vmid })),
 });
 const notBack = (...parts: string[]): Said => ({ kind: 'host-trouble', incident: 'nodes/a/reboot', node: 'a', parts });
-const old = (storage: string, wasMade?: true): Said => ({
+const old = (storage: string, isSwappedOut?: true): Said => ({
   kind: 'backup-too-old',
   incident: 'age',
   guests: [{ vmid: 1 }],
-  facts: { oldBackups: [{ vmid: 1, storage, wasMade }] },
+  facts: { oldBackups: [{ vmid: 1, storage, isSwappedOut }] },
 });
 const NODE_OFF = { node: 'b', allNodes: ['a', 'b'], nodeBackFor: 0 };
 const ASLEEP = { storage: 'pbs', awayWith: [{ storage: 'pbs:main' }] };

@@ -18,13 +18,13 @@ export interface ExceptionSubject {
 }
 
 /** How bad one member of an alert was when somebody accepted it. */
-export interface AcceptedState {
+export type AcceptedState = {
   readonly key: string;
   readonly kind: NewsKind;
   readonly severity: Severity;
   readonly parts: readonly string[];
   readonly guests: readonly { readonly vmid: number }[];
-}
+};
 
 /** A node that went down in order has this many seconds to come back. */
 export const LONGEST_REBOOT = 15 * MINUTE;

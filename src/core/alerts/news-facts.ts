@@ -85,8 +85,8 @@ type BackupFacts = FailureFacts & {
   backupMode?: string;
   /** The storages on which backups are too old. */
   oldOn?: readonly string[];
-  /** The same for each guest. `wasMade` says that a recent run has succeeded. Alerts of earlier releases lack it. */
-  oldBackups?: readonly { vmid: number; storage: string; wasMade?: true; isSwappedOut?: boolean }[];
+  /** The same for each guest. Alerts of earlier releases lack it. */
+  oldBackups?: readonly { vmid: number; storage: string; isSwappedOut?: boolean }[];
   /** What a backup server did, as `Sync`, and to what. */
   work?: { task: string; target: string };
   /** The run wrote to a datastore that has lost chunks, so its backups do not count yet. */

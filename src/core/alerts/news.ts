@@ -231,8 +231,6 @@ export interface DetectorWorld {
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */
   readonly posted: readonly { readonly key: string; readonly nodes?: readonly string[] }[];
-  /** When a backup of that guest to that storage last succeeded, whether it is still there or not. */
-  lastGoodRun?(vmid: number, storage: string): number | undefined;
   backupActivity(node: string): BackupActivity;
   /** A storage has one alert for being full and for being offline, which ends only when it is neither. */
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };

@@ -43,7 +43,9 @@ export interface Problem {
 
 /** A backup that was never made is worse than one that has left with a rotated disk. */
 const oldOn = (backups: NewsFacts['oldBackups'] = []): string[] => [
-  ...new Set(backups.flatMap(({ storage, wasMade }) => (wasMade ? storage : [storage, `${storage} not made`]))),
+  ...new Set(
+    backups.flatMap(({ storage, isSwappedOut }) => (isSwappedOut ? storage : [storage, `${storage} not made`])),
+  ),
 ];
 
 export function stateOf(news: News): AcceptedState {

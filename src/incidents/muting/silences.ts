@@ -33,7 +33,11 @@ export function newsOfClosings(
 export async function deleteSpentSilences(parts: IncidentParts): Promise<void> {
   const { store, clock } = parts;
   for (const { shelf, key, value, run, at: since } of await store.keptRecords(SILENCE_RECORDS)) {
-    const silence = { ...(value as Omit<Silence, 'until'>), source: 'silence', since } as const;
+    const silence = {
+      ...(value as Pick<Silence, 'id' | 'cluster' | 'vmid' | 'alerts' | 'closes' | 'reason' | 'by'>),
+      source: 'silence',
+      since,
+    } as const;
     if (!isGuestGone(silence, since, parts) && !(await hasClosed(silence, since, parts))) continue;
     const [at, body] = [clock.now(), { shelf, key, value: null }];
     await store.writeRecord({ ...body, run, at }, [{ at, id: run, kind: 'book', who: 'bot', body }]);

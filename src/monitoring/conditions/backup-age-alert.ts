@@ -56,16 +56,9 @@ export function assessBackupAges(
   const vmids = oldGuests.map(({ vmid }) => vmid);
   const tasks = findHoldingTasks(bad, world);
   const hasSeveralStorages = new Set(outcomes.map(({ subject }) => subject)).size > 1;
-  const made = new Set(
-    bad.filter(
-      ({ guest, subject, promisedAge = 0, flaw }) =>
-        !flaw && at - (world.lastGoodRun?.(guest.vmid, subject) ?? 0) <= promisedAge,
-    ),
-  );
   const state = JSON.stringify([
     bad.slice(0, MAX_LINES).map(({ lastSuccessAt, flaw }) => [lastSuccessAt, flaw]),
     tasks,
-    ...(made.size > 0 ? [made.size] : []),
     ...bad.filter(isSwappedOut).map(({ guest }) => guest.vmid),
   ]);
   const trouble: Trouble<ToldGuests> = {
@@ -82,7 +75,6 @@ export function assessBackupAges(
       oldBackups: bad.map((one) => ({
         vmid: one.guest.vmid,
         storage: one.subject,
-        ...(made.has(one) && { wasMade: true as const }),
         ...(isSwappedOut(one) && { isSwappedOut: true }),
       })),
       isFromBefore,

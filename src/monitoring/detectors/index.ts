@@ -292,10 +292,6 @@ class World implements DetectorWorld {
     return postedAlerts(this.#parts);
   }
 
-  lastGoodRun(vmid: number, storage: string) {
-    return memoryOf(this.#parts, backupRunsDetector).good?.[storage]?.[vmid];
-  }
-
   backupActivity(node: string): BackupActivity {
     return backupActivityOn(memoryOf(this.#parts, backupRunsDetector), node, this);
   }
