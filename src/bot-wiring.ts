@@ -226,18 +226,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     adminsOn,
     nameOf: (id) => people.nameOf(id),
     testPagers: (incident) => pagers.test(incident),
-    lastGood: seen.lastGood,
-    lastSeen: seen.lastSeen,
-    isSilent: seen.isSilent,
-    marks: seen.marks,
-    size: seen.size,
-    guests: seen.guests,
-    vitals: seen.vitals,
-    outcomes: seen.outcomes,
-    systems: seen.systems,
-    nodesUp: seen.nodesUp,
-    presence: seen.presence,
-    remoteStorages: seen.remoteStorages,
+    ...seen,
   });
   const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;
   const [firstChat] = chats;

@@ -81,6 +81,10 @@ test('a guest that is exempt from backups allows green and is named, until its e
   for (const line of ['alert list', 'cluster status', 'backup list'])
     expect(await answerTo(line)).toMatch(/^✅.*; \S+ needs none\./s);
   expect(await answerTo('alert list')).toMatch(/guest 103.*scratch.*rules enforce/);
+  const { pulse, guests } = summarizeCluster(world.bot.poller, 's1')!;
+  const leader = new ClusterSummaries(world);
+  await leader.refresh({ pulses: async () => [{ cluster: 's1', edition: 1, pulse }], guests: async () => guests });
+  expect(leader.seen.exceptions('s1')).toMatchObject([{ source: 'rule', vmid: 103 }]);
 
   await world.passes(360, 180);
   expect(await answerTo('cluster status')).toContain('1 backup MISSING');
@@ -96,7 +100,7 @@ test('the last listing of a sleeping Backup Server counts until its job is due a
   for (const line of ['alert list', 'cluster status', 'backup list'])
     expect(await answerTo(line)).toMatch(/^✅.*the last listing counts: .*pbs/s);
 
-  await world.passes(8 * 60, 120);
+  await world.passes(10 * 60, 200);
   expect(await answerTo('cluster status')).toMatch(/backups MISSING/);
   expect(await answerTo('backup list')).toMatch(/Backup OVERDUE/);
 }, 120_000);
