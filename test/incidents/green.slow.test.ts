@@ -117,12 +117,14 @@ test('a host that is off on purpose allows green, until its backups are too old'
   expect(await answerTo('system list')).toMatch(/^No fault seen/);
 
   const { messages } = await world.hears(() => world.passes(12 * 60, 120));
-  expect(messages.map(({ title }) => title)).toEqual([expect.stringContaining('Backup TOO OLD')]);
+  expect(messages.map(({ title }) => title)).toEqual([expect.stringContaining('No RECENT backup')]);
 }, 120_000);
 
 test('a storage that is dead at the start goes on the first card, whose button accepts it', async () => {
   await openSite('s1', '2027-01-12T09:00');
   await world.fleet.switchBackupServer(false);
+  // Proxmox shows its last report for some minutes.
+  await world.passes(12, 6);
   await world.startBot();
   await world.passes(12, 2);
   const [first, ...others] = world.alice.sees();

@@ -31,7 +31,7 @@ export async function readOpenAlerts(
     }),
   );
   const open = unsorted.filter((alert) => !accepted.includes(alert));
-  const exceptions = byCluster.flatMap((some, index) => some.map((one) => ({ ...one, cluster: clusters[index] })));
+  const exceptions = byCluster.flatMap((some, index) => some.map((one) => ({ ...one, shownCluster: clusters[index] })));
   return { open: worstFirst(open, ordering), keepOff, expected: linesAtMost(expected, MAX_EXPECTED), exceptions };
 }
 

@@ -5,7 +5,7 @@ import { quoted } from '../text/parts.ts';
 import type { Exception } from './exception-record.ts';
 import { describeSilence } from './incident.ts';
 
-type Listed = Exception & { readonly cluster?: string };
+type Listed = Exception & { readonly shownCluster?: string };
 
 interface Scene {
   readonly now: number;
@@ -26,7 +26,7 @@ export function exceptionLines(exceptions: readonly Listed[], scene: Scene): Car
     const first = records[0]!;
     const { source, until, by, reason } = first;
     const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, scene.now, scene.zone)}`;
-    const clusters = [...new Set(records.flatMap(({ cluster }) => cluster ?? []))].join(', ');
+    const clusters = [...new Set(records.flatMap(({ shownCluster }) => shownCluster ?? []))].join(', ');
     const subjects = listAtMost([...new Set(records.map(describeSubject))].sort(), MAX_SUBJECTS);
     const what = `${clusters && ` on ${clusters}`}: ${subjects}${by ? ` by ${scene.nameOf(by)}` : ''}`;
     return cardText`${source === 'silence' ? 'Silenced' : 'Expected'} ${end}${what}: ${quoted(reason)}${howToEnd(first)}`;
