@@ -23,7 +23,7 @@ const pagesWithin = async (minutes: number, step: number) =>
 test.each([
   ['s1', 's1a', 'NO ANSWER'],
   ['z1', 'z1b', 'quorum'],
-  ['z3', 'z3a', 'NOT BACK'],
+  ['z3', 'z3a', '103103 z3-g3 DOWN'],
 ] as const)(
   'on %s a node that was shut down pages after 15 minutes, also across a restart',
   async (cluster, node, title) => {

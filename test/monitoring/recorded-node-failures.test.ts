@@ -55,7 +55,10 @@ describe('from the field', () => {
 
   test.each([{}, { bak1: 'vault9' }])('a node that stops its guests and leaves was shut down in order', (names) => {
     const news = said('25', names);
-    expect(worst(news)).toEqual([]);
+    // It stays off with its guest, which is posted once the time for a reboot has passed.
+    expect(new Set(worst(news).map(({ title }) => title))).toEqual(
+      new Set([`Node NOT BACK after its shutdown: ${news[0]!.node}`]),
+    );
     expect(news.map(({ kind }) => kind)).toContain('node-shutdown');
     expect(news[0]!.text).toMatch(/^Node shut down in order: (bak1|vault9)/);
   });

@@ -162,7 +162,7 @@ function openTitle(incident: Incident, moves: readonly FailoverNews[], node: str
   const wasShutDown = wasShutDownOnPurpose(moves);
   const down = moves.filter(staysDown).map(({ guest }) => guest);
   down.push(...guestsWithoutNode(incident, moves));
-  if (!wasShutDown) down.push(...unmanagedGuests(incident));
+  if (!wasShutDown || incident.severity === 'critical') down.push(...unmanagedGuests(incident));
   const moved = moves.filter((move) => !staysDown(move));
   const starting = moved.filter(({ endedAt }) => endedAt === undefined);
   const started = moved.filter(({ endedAt }) => endedAt !== undefined);

@@ -36,15 +36,11 @@ export function nodeOutageWording(
       if (stillDown.length > 0) lines.push(cardText`Down until ${name} is back: ${guestList(stillDown)}`);
       lines.push(...recovered);
       if (outage.isOverdue)
-        return worded(
-          `Node NOT BACK after its shutdown: ${name}`,
-          ['Guests that it stopped are still down.', ...lines],
-          {
-            id: 'look-at-screen',
-            says: `switch ${name} on, or check its screen.`,
-            needs: [name],
-          },
-        );
+        return worded(`Node NOT BACK after its shutdown: ${name}`, lines, {
+          id: 'look-at-screen',
+          says: `switch ${name} on, or check its screen.`,
+          needs: [name],
+        });
       return worded(outage.wasAway ? `Node shut down in order: ${name}` : `Node shutting down: ${name}`, lines);
     case 'node-maintenance': {
       const evacuated = Object.values(node.evacuated ?? {});

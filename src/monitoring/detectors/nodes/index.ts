@@ -15,7 +15,7 @@ import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, rep
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
-import { isShutdownOverdue, SHUTDOWN_TAKES } from './shutdowns.ts';
+import { noteOverdueShutdown, SHUTDOWN_TAKES } from './shutdowns.ts';
 
 /** Decides for each node whether it is away, what kind of outage that is, and when it has ended. Lengths are seconds. */
 
@@ -214,8 +214,7 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
 
   if (hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
     escalate(context, node, outage, evidence);
-    if (outage.kind === 'node-shutdown' && evidence.isAway && isShutdownOverdue(context, name, node, outage))
-      outage.isOverdue = true;
+    if (outage.kind === 'node-shutdown' && evidence.isAway) noteOverdueShutdown(context, name, node, outage);
     reportNodeOutage(context, name, node, outage);
     return;
   }

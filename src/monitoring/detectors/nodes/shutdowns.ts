@@ -25,10 +25,21 @@ export function seeStopAll({ world }: HaContext, node: NodeMemory, task: Started
 }
 
 /** A node that took no guest down with it may stay off for any time. */
-export function isShutdownOverdue({ at, world }: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory) {
+export function noteOverdueShutdown(
+  { at, world }: HaContext,
+  name: string,
+  node: NodeMemory,
+  outage: NodeOutageMemory,
+) {
   const { stoppedAll = 0, stoppedGuests = [], backAt = 0 } = node;
-  if (at - Math.max(outage.startedAt, stoppedAll) <= LONGEST_REBOOT) return false;
-  return stoppedAll > backAt && stoppedGuests.some((vmid) => world.guests[vmid]?.node === name);
+  if (stoppedAll <= backAt || at - Math.max(outage.startedAt, stoppedAll) <= LONGEST_REBOOT) return;
+  for (const vmid of stoppedGuests) {
+    const guest = world.guests[vmid];
+    if (guest?.node !== name) continue;
+    outage.isOverdue = true;
+    if (!outage.guests.some((known) => known.vmid === vmid))
+      outage.guests.push({ vmid, type: guest.type, name: guest.name });
+  }
 }
 
 /** Without quorum or an answer the memory of HA stands still, so `isMissed` says which nodes are away then. */
