@@ -9,11 +9,11 @@ import { Living } from './detector-driver.ts';
 
 const folder = fileURLToPath(new URL('../cases/watch', import.meta.url));
 
-function said(number: string, names: Readonly<Record<string, string | undefined>>): News[] {
+function said(number: string, names: Readonly<Record<string, string | undefined>>, pick = finalNews): News[] {
   const name = readdirSync(folder).find((one) => one.startsWith(`${number}-`))!;
   let text = readFileSync(`${folder}/${name}/input.json`, 'utf8');
   for (const [from, to] of Object.entries(names)) text = text.replaceAll(from, to ?? from);
-  return finalNews(replay(readRecording(text, name)));
+  return pick(replay(readRecording(text, name)));
 }
 
 const worst = (news: readonly News[]) => news.filter(({ severity }) => !/^(info|notice)$/.test(severity));
@@ -54,7 +54,7 @@ describe('from the field', () => {
   });
 
   test.each([{}, { bak1: 'vault9' }])('a node that stops its guests and leaves was shut down in order', (names) => {
-    const news = said('25', names);
+    const news = said('25', names, (all) => [...all]);
     // It stays off with its guest, which is posted once the time for a reboot has passed.
     expect(new Set(worst(news).map(({ title }) => title))).toEqual(
       new Set([`Node NOT BACK after its shutdown: ${news[0]!.node}`]),

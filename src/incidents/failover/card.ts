@@ -162,7 +162,10 @@ function openTitle(incident: Incident, moves: readonly FailoverNews[], node: str
   const wasShutDown = wasShutDownOnPurpose(moves);
   const down = moves.filter(staysDown).map(({ guest }) => guest);
   down.push(...guestsWithoutNode(incident, moves));
-  if (!wasShutDown || incident.severity === 'critical') down.push(...unmanagedGuests(incident));
+  const isOverdue = incident.news.some(
+    ({ kind, advice }) => kind === 'node-shutdown' && advice?.id === 'look-at-screen',
+  );
+  if (!wasShutDown || isOverdue) down.push(...unmanagedGuests(incident));
   const moved = moves.filter((move) => !staysDown(move));
   const starting = moved.filter(({ endedAt }) => endedAt === undefined);
   const started = moved.filter(({ endedAt }) => endedAt !== undefined);
