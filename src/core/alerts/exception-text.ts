@@ -4,6 +4,7 @@ import { listAtMost } from '../text/format.ts';
 import { quoted } from '../text/parts.ts';
 import type { Exception } from './exception-record.ts';
 import { describeSilence } from './incident.ts';
+import { KINDS } from './news-kinds.ts';
 
 type Listed = Exception & { readonly shownCluster?: string };
 
@@ -33,9 +34,13 @@ export function exceptionLines(exceptions: readonly Listed[], scene: Scene): Car
   });
 }
 
-const describeSubject = (exception: Exception): string =>
-  exception.ignored ??
-  describeSilence(['tag', 'run'].includes(exception.source) ? { ...exception, kind: undefined } : exception);
+function describeSubject(exception: Exception): string {
+  const { ignored, source, alerts, accepted } = exception;
+  const subject = ignored ?? describeSilence({ ...exception, kind: undefined });
+  const kind = alerts ? accepted?.[0]?.kind : exception.kind;
+  if (!kind || source === 'tag' || source === 'run') return subject;
+  return subject ? `${subject} (${KINDS[kind]?.label ?? kind})` : kind;
+}
 
 function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
   if (source === 'silence') return cardText` (${id}). To undo: ${commandText('alert unsilence', { id })}`;
