@@ -57,9 +57,9 @@ test('each tick says what was checked, and none is left while a guest is down or
   expect(await answerTo('alert list')).not.toMatch(/guests run/);
 }, 120_000);
 
-async function openSite(cluster: string, at: string) {
-  world = await openFleetWorld({ at, isTidy: true, automations: [], nights: 1, snapshots: 0, clusters: [cluster] });
-  return world.fleet.cluster(cluster);
+async function openSite(at: string) {
+  world = await openFleetWorld({ at, isTidy: true, automations: [], nights: 1, snapshots: 0, clusters: ['s1'] });
+  return world.fleet.cluster('s1');
 }
 
 async function declare(line: string, cluster: string): Promise<void> {
@@ -70,7 +70,7 @@ async function declare(line: string, cluster: string): Promise<void> {
 }
 
 test('a guest that is exempt from backups allows green and is named, until its exception ends', async () => {
-  const cluster = await openSite('s1', '2027-01-12T19:00');
+  const cluster = await openSite('2027-01-12T19:00');
   for (const job of cluster.world.state.backupJobs.values()) Object.assign(job, { exclude: '103' });
   await world.startBot();
   await world.passes(4, 2);
@@ -91,7 +91,7 @@ test('a guest that is exempt from backups allows green and is named, until its e
 }, 120_000);
 
 test('the last listing of a sleeping Backup Server counts until its job is due again', async () => {
-  await openSite('s1', '2027-01-12T09:00');
+  await openSite('2027-01-12T09:00');
   await world.startBot();
   await world.passes(8, 4);
   await declare('alert silence storage:pbs reason:sleeps', 's1');
@@ -106,7 +106,7 @@ test('the last listing of a sleeping Backup Server counts until its job is due a
 }, 120_000);
 
 test('a host that is off on purpose allows green, until its backups are too old', async () => {
-  const cluster = await openSite('s1', '2027-01-12T09:00');
+  const cluster = await openSite('2027-01-12T09:00');
   await world.startBot();
   await world.passes(8, 4);
   await declare('alert silence node:s1a reason:sleeps', 's1');
@@ -121,7 +121,7 @@ test('a host that is off on purpose allows green, until its backups are too old'
 }, 120_000);
 
 test('a storage that is dead at the start goes on the first card, whose button accepts it', async () => {
-  await openSite('s1', '2027-01-12T09:00');
+  await openSite('2027-01-12T09:00');
   await world.fleet.switchBackupServer(false);
   // Proxmox shows its last report for some minutes.
   await world.passes(12, 6);
