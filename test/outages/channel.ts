@@ -12,6 +12,8 @@ export interface Message {
   readonly topicSince: number;
   /** The card of an alert is kept up to date. Any other message speaks only of the moment at which it was written. */
   readonly isAlert: boolean;
+  /** Only a post calls people, and an edit does not. */
+  readonly hasMentioned?: boolean;
   card: Card;
   writtenAt: number;
 }
@@ -50,6 +52,7 @@ export class Channel implements Chat {
           topicSince: this.messages.find((one) => key.startsWith(`${one.key}/`))?.topicSince ?? this.#now(),
           writtenAt: this.#now(),
           isAlert,
+          hasMentioned: (card.mentions ?? []).length > 0,
           card: { title: '', tone: 'plain' },
         }) - 1;
     }

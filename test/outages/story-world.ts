@@ -26,6 +26,8 @@ interface BotSetup {
   readonly onlyWatches?: boolean;
   /** The config's section of that name. */
   readonly pbs?: object;
+  /** Somebody is on call: alerts mention the channel, and critical ones go to this address. */
+  readonly pagerUrl?: string;
 }
 
 export const timeOfDay = (at: number): string => new Date(toMs(at)).toISOString().slice(11, 19);
@@ -176,7 +178,7 @@ export abstract class StoryWorld {
   }
 }
 
-function configOf(simulator: Simulator, folder: string, { onlyWatches, pbs }: BotSetup): Config {
+function configOf(simulator: Simulator, folder: string, { onlyWatches, pbs, pagerUrl }: BotSetup): Config {
   const { alice, oscar, nina } = PEOPLE;
   return configSchema.parse({
     clusters: {
@@ -185,11 +187,12 @@ function configOf(simulator: Simulator, folder: string, { onlyWatches, pbs }: Bo
         token: simulator.token(onlyWatches ? 'bascule@pve!watch' : 'bascule@pve!operate'),
         fingerprints: [simulator.fingerprint],
         zone: 'UTC',
-        alerts: [{ slack: PLACE.channel }],
+        alerts: [{ slack: PLACE.channel, mentions: pagerUrl ? ['here'] : [] }],
         shell: onlyWatches ? undefined : sshOf(simulator),
       },
     },
     pbs,
+    pagers: pagerUrl ? { phone: { url: pagerUrl } } : {},
     people: { alice, oscar, nina },
     // No story may reach the real GitHub.
     github: { apiUrl: `${simulator.urls[0]}/api/v3` },

@@ -79,8 +79,9 @@ const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
   },
   startall: (world) => {
     async function trigger() {
-      await world.finishes(world.simulator.shutDown('pve2', 'restart'));
-      await world.simulator.plug('pve2');
+      const { node } = guestOf(world, GUESTS.crm);
+      await world.finishes(world.simulator.shutDown(node, 'restart'));
+      await world.simulator.plug(node);
     }
     const whole = { match: { type: 'startall' }, error: 'unable to read the list of guests' };
     return { ...world.dice.pick([whole, startOf(guestOf(world, GUESTS.crm))]), trigger };

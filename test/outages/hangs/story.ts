@@ -10,14 +10,14 @@ import { Truth } from './truth.ts';
 import { HangingWorld } from './world.ts';
 
 /** Times are epoch seconds. The troubles begin on the third day, after two good nights. */
-const FIRST_MIDNIGHT = toSeconds(BEGINNING) - (toSeconds(BEGINNING) % DAY);
-const TROUBLES_AT = FIRST_MIDNIGHT + 2 * DAY + 14 * HOUR;
+export const FIRST_MIDNIGHT = toSeconds(BEGINNING) - (toSeconds(BEGINNING) % DAY);
+export const TROUBLES_AT = FIRST_MIDNIGHT + 2 * DAY + 14 * HOUR;
 const BACKUPS = HOUR;
 const REPORT = 8 * HOUR;
 const ARRIVALS = { first: -10 * MINUTE, 'an hour later': HOUR, 'next morning': 17 * HOUR };
 
 /** The clock stops at these times of each day, since a bot that had slept through them would judge by old answers. */
-const DAILY_STOPS = [BACKUPS, REPORT - 2 * MINUTE, REPORT];
+export const DAILY_STOPS = [BACKUPS, REPORT - 2 * MINUTE, REPORT];
 /** By then a trouble of the day, or one of the first night, has made its outcome bad. */
 const TURNING_POINTS = [TROUBLES_AT + 70 * MINUTE, TROUBLES_AT + 13 * HOUR + 15 * MINUTE];
 /** After a start or a guest's stop, the bot needs a few looks in a row. */
@@ -25,23 +25,31 @@ const CLOSE_LOOKS = [MINUTE, MINUTE, MINUTE];
 const LONGEST_PAUSE = 5 * HOUR;
 const SHORTEST_PAUSE = 2 * MINUTE;
 
-const nextTimeOfDay = (time: number, after: number) => after + DAY - ((after - time) % DAY);
+export const nextTimeOfDay = (time: number, after: number) => after + DAY - ((after - time) % DAY);
+
+/** What people do at set times, whatever goes wrong meanwhile. */
+export interface Routine {
+  readonly nextStop: number;
+  doWhatIsDue(): Promise<void>;
+}
 
 /** Polls are what a story costs. So the bot looks seldom, and more often the nearer a deadline of the judge is. */
-class Story {
+export class Story {
   readonly judge: Judge;
   readonly #world: HangingWorld;
   readonly #truth: Truth;
   readonly #keyboard: Keyboard;
+  readonly #routine: Routine | undefined;
   /** The bad outcomes that somebody has already looked up. */
   readonly #askedAbout = new Set<string>();
   readonly #seenDown = new Set<string>();
   #closeLooks: number[] = [];
 
-  constructor(world: HangingWorld) {
+  constructor(world: HangingWorld, keyboard = new Keyboard(world), routine?: Routine) {
+    this.#routine = routine;
     this.#world = world;
     this.#truth = new Truth(world);
-    this.#keyboard = new Keyboard(world);
+    this.#keyboard = keyboard;
     this.judge = new Judge(world, this.#truth);
   }
 
@@ -85,7 +93,7 @@ class Story {
   }
 
   async #botStarts(): Promise<void> {
-    await this.#world.startBot();
+    if (!this.#world.hasBot) await this.#world.startBot();
     this.judge.botHasStarted();
     await this.#step(this.#world.now());
     this.#closeLooks = [...CLOSE_LOOKS];
@@ -97,6 +105,7 @@ class Story {
       const stops = [
         ...DAILY_STOPS.map((time) => nextTimeOfDay(time, now())),
         ...TURNING_POINTS.filter((at) => at > now()),
+        this.#routine?.nextStop ?? end,
       ];
       await this.#step(Math.min(end, ...stops, now() + this.#pause()));
     }
@@ -114,6 +123,7 @@ class Story {
   async #step(at: number): Promise<void> {
     const world = this.#world;
     await world.jumpTo(at);
+    await this.#routine?.doWhatIsDue();
     this.#truth.record();
     if (!world.hasBot) return;
     await world.botLooks();
@@ -131,8 +141,13 @@ class Story {
 
   async #asks(isWanted: (vouchesFor: (typeof COMMANDS)[Command]) => boolean): Promise<Map<Command, Card>> {
     const answers = new Map<Command, Card>();
+    const { ha, jobs } = this.#world.simulator.world.state;
+    const isUnused: Partial<Record<Command, boolean>> = {
+      'ha list': ha.resources.size === 0,
+      'replication list': jobs.size === 0,
+    };
     for (const command of Object.keys(COMMANDS) as Command[]) {
-      if (!isWanted(COMMANDS[command])) continue;
+      if (!isWanted(COMMANDS[command]) || isUnused[command]) continue;
       const { card } = await this.#keyboard.types(command);
       this.judge.readAnswer(command, card);
       answers.set(command, card);

@@ -67,7 +67,7 @@ export class Truth {
 
   /** Must follow every change of the world, since no server says when a guest died or a backup vanished. */
   record(): void {
-    const guests = [...this.#world.simulator.world.state.guests.values()];
+    const guests = Object.values(GUESTS).map((vmid) => this.#world.simulator.world.guest(vmid)!);
     for (const guest of guests) this.#recordProgress(guest);
     this.facts = [
       ...guests.filter(({ vmid }) => vmid !== GUESTS.spare).flatMap((guest) => this.#downtimeOf(guest)),

@@ -13,7 +13,7 @@ const TASK_MS = 200;
 /** In this time the backups of a night have ended, and Proxmox lists what has changed. */
 const SETTLE_MS = 2500;
 
-/** Two nodes and a Backup Server. The clock jumps, and then the schedulers start what has become due. */
+/** A cluster and a Backup Server. The clock jumps, and then the schedulers start what has become due. */
 export class HangingWorld extends StoryWorld {
   readonly scenario: Scenario;
   readonly server: SimulatedBackupServer;
@@ -21,17 +21,23 @@ export class HangingWorld extends StoryWorld {
   readonly interventions = [];
   readonly #serverScheduler: PbsScheduler;
 
-  static async open(scenario: Scenario): Promise<HangingWorld> {
+  static async open(scenario: Scenario, cluster = clusterOf(scenario), pagerUrl?: string): Promise<HangingWorld> {
     const clock = new ManualClock(BEGINNING);
     const { pve } = scenario;
-    const simulator = await startSimulator({ pve, world: clusterOf(scenario), clock, speed: 0, taskMs: TASK_MS });
+    const simulator = await startSimulator({ pve, world: cluster, clock, speed: 0, taskMs: TASK_MS });
     const server = await startBackupServer({ clock, datastores: [DATASTORE] });
-    return new HangingWorld(scenario, simulator, server, clock);
+    return new HangingWorld(scenario, simulator, server, clock, pagerUrl);
   }
 
-  private constructor(scenario: Scenario, simulator: Simulator, server: SimulatedBackupServer, clock: ManualClock) {
+  private constructor(
+    scenario: Scenario,
+    simulator: Simulator,
+    server: SimulatedBackupServer,
+    clock: ManualClock,
+    pagerUrl?: string,
+  ) {
     const keep = { cluster: 'off', url: server.url, token: server.token, fingerprints: [server.fingerprint] };
-    super(simulator, clock, { hasWebhooks: scenario.hasWebhooks, onlyWatches: true, pbs: { keep } });
+    super(simulator, clock, { hasWebhooks: scenario.hasWebhooks, onlyWatches: true, pbs: { keep }, pagerUrl });
     this.scenario = scenario;
     this.server = server;
     // The scenario has used the throws of the seed itself.

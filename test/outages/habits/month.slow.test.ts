@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { IS_FULL_RUN, SEED } from '../../setup/extent.ts';
+import { scenarioOf } from '../hangs/scenario.ts';
+import { MONTH, momentOf } from './habits.ts';
+import { HOME_LAB, ONE_HOST, THREE_NODES, TWO_NODES } from './sites.ts';
+import { withTeam } from './team.ts';
+
+const DAYS = IS_FULL_RUN ? MONTH : 3;
+
+test.each([ONE_HOST, TWO_NODES, THREE_NODES, HOME_LAB])(
+  `on $name, each habit costs at most one alert and one declaration, and ${DAYS} daily reports are green`,
+  (site) =>
+    withTeam(site, scenarioOf(SEED), async (team) => {
+      await team.livesUntil(momentOf(DAYS, 8.5));
+      expect(team.complaints).toEqual([]);
+      expect(team.greenReports).toBe(DAYS);
+      for (const command of ['alert list', 'cluster status'])
+        expect((await team.keyboard.types(command)).card, command).toMatchObject({ tone: 'good' });
+    }),
+);
