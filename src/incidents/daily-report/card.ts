@@ -61,6 +61,10 @@ export interface DailyReportFacts {
   readonly nameOf: (person: string) => string;
 }
 
+/** Whoever has closed an alert by hand has looked at it, so it does not cost the report its tick. */
+const leavesDoubt = (incident: Incident): boolean =>
+  hasEndedWithoutProof(incident) && !incident.news.some(({ facts }) => facts?.closedFor === 'by-hand');
+
 /** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
 export function reportSections(scene: DailyReportFacts) {
   const { incidents, notes, outcomes = [], exceptions = [] } = scene;
@@ -69,12 +73,12 @@ export function reportSections(scene: DailyReportFacts) {
   const accepted = incidents.filter((incident) => incident.state === 'open' && !open.includes(incident));
   const listed = open.slice(0, MAX_OPEN_LINES);
   const ended = problems.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
-  const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
+  const resolved = ended.filter((incident) => !leavesDoubt(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
   return {
     open,
     outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
-    unproven: endedLines(ended.filter(hasEndedWithoutProof), 'ended without proof', scene),
+    unproven: endedLines(ended.filter(leavesDoubt), 'ended without proof', scene),
     backups: backupSummary(
       notes,
       recentNews,
