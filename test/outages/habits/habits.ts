@@ -139,7 +139,7 @@ export const ROTATED_DISKS: Habit = {
       world.volumes.push(...inSafe);
       inSafe = unplugged;
     }
-    return [once(0, 17, swap), ...every(7, once(2, 17, swap))];
+    return [once(0, 17, swap), ...every(7, once(1, 17, swap))];
   },
 };
 

@@ -10,9 +10,9 @@ import { type Act, type Habit, SERVER_SLEEPS_BY_DAY } from './habits.ts';
 import { clusterOfSite, type Site } from './sites.ts';
 
 /** The bot looks so many minutes after people have done something, and otherwise seldom. */
-const LOOKS_AFTER = [1, 3, 7, 17, 25, 70, 80];
-const LONGEST_PAUSE = 4 * HOUR;
-const EXPECTED = 'This is expected…';
+const LOOKS_AFTER = [3, 8, 18, 70];
+const LONGEST_PAUSE = 6 * HOUR;
+const EXPECTED = 'This is expected';
 
 const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
 
@@ -22,7 +22,7 @@ export class Team implements Routine {
   readonly declared = new Set<Habit>();
   readonly world: HangingWorld;
   readonly keyboard: Keyboard;
-  greenReports = 0;
+  reports = 0;
   readonly #habits: readonly Habit[];
   readonly #unreadPages: string[];
   readonly #read = new Set<Message>();
@@ -64,22 +64,32 @@ export class Team implements Routine {
     }
   }
 
-  async #readChannel(): Promise<void> {
+  #readPages(): void {
     for (const title of this.#unreadPages.splice(0))
       if (!this.#undeclaredHabitOf(title)) this.#complain(`a page: ${title}`);
+  }
+
+  async #readChannel(): Promise<void> {
+    this.#readPages();
     for (const message of this.world.channel.messages.filter((one) => !this.#read.has(one))) {
       const isReport = message.key.startsWith('digest/');
       const isNoise = message.hasMentioned || (message.key.startsWith('incident/') && isAlarming(message));
       // A notice stays unread, since an edit may turn it into a warning.
       if (isReport || isNoise) this.#read.add(message);
-      if (isReport) this.#readReport(message);
+      if (isReport) await this.#readReport(message);
       else if (isNoise) await this.#answer(message);
     }
   }
 
-  #readReport({ card, hasMentioned }: Message): void {
-    if (card.tone === 'good' && !hasMentioned) this.greenReports++;
-    else this.#complain(`a report that is not green: ${card.title}`);
+  async #readReport({ card, hasMentioned }: Message): Promise<void> {
+    this.reports++;
+    // An empty node that was shut down is not posted, so people first read of it here.
+    const habit = card.title.endsWith(': 1 open problem') && this.#undeclaredHabitOf(textOf(card).split('\n')[1] ?? '');
+    if (habit) {
+      await this.keyboard.types('alert list');
+      return this.#declare(habit, this.world.channel.messages.at(-1)!);
+    }
+    if (card.tone !== 'good' || hasMentioned) this.#complain(`a report that is not green: ${card.title}`);
     for (const { inReports, name } of this.declared)
       if (inReports?.test(textOf(card)) === false) this.#complain(`a report that leaves out "${name}"`);
   }
@@ -88,11 +98,19 @@ export class Team implements Routine {
     const { title } = message.card;
     const habit = this.#undeclaredHabitOf(title);
     if (!habit) return this.#complain(`${message.hasMentioned ? 'a mention' : 'an alert'}: ${title}`);
-    this.declared.add(habit);
-    const button = (await this.keyboard.buttonsOn([message])).find(({ label }) => label === EXPECTED);
+    await this.#declare(habit, message);
+  }
+
+  async #declare(habit: Habit, message: Message): Promise<void> {
+    const { title } = message.card;
+    const button = (await this.keyboard.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
     if (!button) return this.#complain(`no button on: ${title}`);
     const { request, card } = await this.keyboard.presses(button, { reason: habit.name });
     if (request?.state !== 'done') this.#complain(`a declaration that failed: ${card.title}`);
+    // The first alert's page may still be on its way.
+    await this.world.passes(10);
+    this.#readPages();
+    this.declared.add(habit);
   }
 
   #undeclaredHabitOf(title: string): Habit | undefined {
