@@ -106,10 +106,14 @@ export class Judge implements Judgement {
 
   /** A bot that never showed a tick, or never ended an alert, would pass every other check. */
   checkAllIsWell(answers: ReadonlyMap<Command, Card>): void {
-    const { channel, scenario } = this.#world;
+    const { channel, scenario, simulator } = this.#world;
     if (this.badFacts.length > 0) throw new Error(`the story has not mended ${this.badFacts.map(nameOf).join(', ')}`);
-    for (const [command, { tone, title }] of answers)
-      this.#holds('well is green', tone === 'good', `${command} says "${title}" (${tone})`);
+    const isNodeOff = simulator.world.nodes.values().some(({ powered }) => !powered);
+    for (const [command, { tone, title }] of answers) {
+      // HA cannot survive the loss of a second node, even if the first is off on purpose.
+      const wanted = command === 'ha list' && isNodeOff ? 'warning' : 'good';
+      this.#holds('well is green', tone === wanted, `${command} says "${title}" (${tone})`);
+    }
     if (scenario.calm && !channel.messages.some(isAboutAlert)) this.confirmed.add(`no alarm: ${scenario.calm}`);
   }
 
