@@ -13,7 +13,7 @@ const SAMPLE: readonly [Site, Trouble[], Question[]][] = [
     ONE_HOST,
     [
       { task: 'snapshot backup', way: 'never begins' },
-      { task: 'verify', way: 'fails' },
+      { task: 'sync', way: 'hangs' },
     ],
     ['backup', 'server job'],
   ],
@@ -55,7 +55,8 @@ const askedFor = process.env['BASCULE_OUTAGES'];
 const count = Number(askedFor ?? (IS_FULL_RUN ? 44 : 0));
 
 for (const [site, sample, questions] of SAMPLE) {
-  if (askedFor === undefined) testStory(site, { ...scenarioOf(site.nodes), troubles: sample }, questions);
+  if (askedFor === undefined && (IS_FULL_RUN || site !== TWO_NODES))
+    testStory(site, { ...scenarioOf(site.nodes), troubles: sample }, questions);
   for (let seed = SEED; seed < SEED + count; seed++) {
     const scenario = scenarioOf(seed);
     const troubles = scenario.troubles.filter((trouble) => canHappenOn(site, trouble));

@@ -24,6 +24,8 @@ import { checkSyncTarget } from './sync-targets.ts';
 /** A task logs nothing while it copies or verifies one disk. The shorter limit applies once its job is late. */
 const SILENCE_OF_LATE_JOB = 6 * HOUR;
 const LONGEST_SILENCE = DAY;
+/** A server that sleeps by day is switched off before those limits are reached. */
+const SILENCE_BEFORE_SLEEP = 2 * HOUR;
 /** Progress excuses a run for this long, or for the pause of its schedule if that is longer. */
 const LONGEST_RUN = 7 * DAY;
 /** For a job that has never run, the server may name a next run that moves on and on. */
@@ -173,9 +175,14 @@ function judgeIfAway(memory: PbsMemory, key: string, world: DetectorWorld, at: n
   const isUnread = at - listing.at > 2 * LIST_PBS_EVERY || world.storageAlert(`pbs:${job.server}`).isOffline;
   const last = isUnread && judgePbsJob(memory, key, world, listing.at);
   if (!last || last.state === 'unknown' || last.state === 'bad') return undefined;
+  const place = { server: job.server };
+  // Many servers switch off right after their last task, so a run that was still moving may well have succeeded.
+  const { movedAt = 0, readAt = 0 } = state.log ?? {};
+  if (isPbsJobRunning(state) && readAt - movedAt >= SILENCE_BEFORE_SLEEP)
+    return { place, verdict: { state: 'bad', why: 'its run showed no progress before its server went away' } };
   const isLate = job.work === 'sync' && at > Math.max(lateTimeOf(state) ?? 0, listing.at + world.limits.backupTooOld);
   const verdict: Verdict = isLate ? { state: 'bad', why: 'its server has not come back for it' } : GOOD;
-  return { place: { server: job.server }, verdict };
+  return { place, verdict };
 }
 
 export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at: number): Outcome[] {
