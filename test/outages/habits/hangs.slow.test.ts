@@ -55,7 +55,7 @@ const askedFor = process.env['BASCULE_OUTAGES'];
 const count = Number(askedFor ?? (IS_FULL_RUN ? 44 : 0));
 
 for (const [site, sample, questions] of SAMPLE) {
-  if (askedFor === undefined && (IS_FULL_RUN || site !== TWO_NODES))
+  if (askedFor === undefined && (IS_FULL_RUN || site !== THREE_NODES))
     testStory(site, { ...scenarioOf(site.nodes), troubles: sample }, questions);
   for (let seed = SEED; seed < SEED + count; seed++) {
     const scenario = scenarioOf(seed);

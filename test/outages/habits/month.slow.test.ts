@@ -7,7 +7,7 @@ import { withTeam } from './team.ts';
 
 const DAYS = IS_FULL_RUN ? MONTH : 2;
 /** The stories of hanging tasks begin with two such days on each of the other sites. */
-const SITES = IS_FULL_RUN ? [ONE_HOST, TWO_NODES, THREE_NODES, HOME_LAB] : [TWO_NODES, HOME_LAB];
+const SITES = IS_FULL_RUN ? [ONE_HOST, TWO_NODES, THREE_NODES, HOME_LAB] : [THREE_NODES, HOME_LAB];
 
 test.each(SITES)(
   `on $name, each habit costs at most one alert and one declaration, and the rest of ${DAYS} days is quiet and green`,
