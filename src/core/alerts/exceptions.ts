@@ -1,6 +1,7 @@
 import { DAY, MINUTE, toMs } from '../basics/time-units.ts';
 import type { AcceptedState, Exception, ExceptionSubject, Expectation } from './exception-record.ts';
 import type { Incident } from './incident.ts';
+import type { News } from './news.ts';
 import { hasTrait, isKind, KINDS, kindWithAliases } from './news-kinds.ts';
 import type { Outcome } from './outcome.ts';
 import { type Problem, problemOfOutcome, problemsOfAlert, stateOf } from './problems.ts';
@@ -43,17 +44,21 @@ function accepts({ source, since, until }: Exception, { kind }: Problem): boolea
 const exceeds = (severity: Severity, limit: Severity): boolean => severityRank(severity) > severityRank(limit);
 
 function covers(exception: Exception, problem: Problem): boolean {
-  const { source, closes, effects, upTo = 'critical', begunBy = Number.POSITIVE_INFINITY } = exception;
-  const { kind, news } = problem;
+  const { source, closes, effects } = exception;
   if (closes !== undefined) return false;
   if (effects) return effects.some((effect) => covers({ source, reason: '', nodeBackFor: 0, ...effect }, problem));
-  if (news && (exceeds(news.severity, upTo) || toMs(news.startedAt ?? 0) > begunBy)) return false;
-  if (kind === 'quorum-lost' && (news?.facts?.haReset ?? 'no') !== 'no') return false;
+  if (isBeyondLimits(exception, problem) || mayResetNode(problem)) return false;
   if (followsFromNode(exception, problem) || followsFromStorage(exception, problem)) return true;
-  // The notice of a shutdown is still posted, and a run names by kind what else it causes.
-  if (source === 'shutdown' || (source === 'run' && exception.kind === undefined)) return false;
-  return isAbout(exception, problem) && !isWorseThanAccepted(exception, problem);
+  return coversOwnSubject(exception) && isAbout(exception, problem) && !isWorseThanAccepted(exception, problem);
 }
+
+const isBeyondLimits = ({ upTo = 'critical', begunBy = Number.POSITIVE_INFINITY }: Exception, { news }: Problem) =>
+  news !== undefined && (exceeds(news.severity, upTo) || toMs(news.startedAt ?? 0) > begunBy);
+
+const mayResetNode = ({ kind, news }: Problem) => kind === 'quorum-lost' && (news?.facts?.haReset ?? 'no') !== 'no';
+
+/** The notice of a shutdown is still posted, and a run names by kind what else it causes. */
+const coversOwnSubject = ({ source, kind }: Exception) => (source === 'run' ? Boolean(kind) : source !== 'shutdown');
 
 export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
   const isAmong = <T>(wanted: T | undefined, ...found: readonly T[]) => wanted === undefined || found.includes(wanted);
@@ -81,63 +86,82 @@ export const allowsAbsentStorage = ({ storage, datastore, vmid, job, alerts, kin
 const SETTLES_WITHIN = 5 * MINUTE;
 const REPLICATION_RESUMES_WITHIN = 35 * MINUTE;
 
-function followsFromNode(exception: Exception, { kind, news, needs, isNodeAbsence }: Problem): boolean {
-  const { source, node = '', nodeBackFor = Number.POSITIVE_INFINITY } = exception;
-  if (!allowsAbsentNode(exception) || (source === 'run' && exception.kind)) return false;
-  if (isNodeAbsence) return source === 'silence' && needs.includes(node);
-  // These two prove the absence themselves.
-  if (isKind(kind, 'cluster-blind', 'quorum-lost')) return needs.includes(node);
-  // A run names the guests that it stops.
-  if (source === 'run' && isKind(kind, 'guest-down', 'guest-restarted', 'site-down')) return false;
-  if (nodeBackFor > (KINDS[kind].topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN)) return false;
-  if (kind === 'ceph-health') return source === 'shutdown' && news?.severity !== 'critical';
-  return needs.includes(node);
+function followsFromNode(exception: Exception, problem: Problem): boolean {
+  const { source, node = '' } = exception;
+  if (!allowsAbsentNode(exception) || isLeftToOtherEffects(exception, problem)) return false;
+  if (problem.isNodeAbsence) return source === 'silence' && problem.needs.includes(node);
+  if (!provesAbsence(problem) && hasSettled(exception, problem)) return false;
+  if (problem.kind === 'ceph-health') return source === 'shutdown' && problem.news?.severity !== 'critical';
+  return problem.needs.includes(node);
 }
+
+/** A run names the guests that it stops, and nothing follows from an effect that names its kind. */
+const isLeftToOtherEffects = ({ source, kind }: Exception, problem: Problem) =>
+  source === 'run' && (kind !== undefined || isKind(problem.kind, 'guest-down', 'guest-restarted', 'site-down'));
+
+const provesAbsence = ({ kind }: Problem) => isKind(kind, 'cluster-blind', 'quorum-lost');
+
+const hasSettled = ({ nodeBackFor = Number.POSITIVE_INFINITY }: Exception, { kind }: Problem) =>
+  nodeBackFor > (KINDS[kind].topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN);
 
 function followsFromStorage(exception: Exception, problem: Problem): boolean {
-  if (problem.swappedOutOf && problem.swappedOutOf === exception.storage) return allowsAbsentStorage(exception);
-  if (!allowsAbsentStorage(exception) || exception.node !== undefined) return false;
-  const { storage, datastore, kind, until, awayWith = [] } = exception;
+  const { storage, node, awayWith = [] } = exception;
+  if (!allowsAbsentStorage(exception)) return false;
+  if (problem.swappedOutOf && problem.swappedOutOf === storage) return true;
+  if (node !== undefined) return false;
   if (problem.needsStorage) return [exception, ...awayWith].some((one) => one.storage === problem.needsStorage);
-  if (problem.kind === 'storage-offline')
-    return (
-      !problem.isRefusal && awayWith.some((other) => other.datastore === problem.datastore && isAbout(other, problem))
-    );
-  // Whoever works on a Backup Server expects the backups to it to fail. What is still wrong at the end is posted then.
-  const isWork = storage?.startsWith('pbs:') && until !== undefined && (kind ?? datastore) === undefined;
-  return Boolean(isWork) && awayWith.some((other) => problem.failedOn.includes(other.storage));
+  if (problem.kind === 'storage-offline') return awayWith.some((other) => isAbsenceOf(other, problem));
+  return isWorkOnServer(exception) && awayWith.some((other) => problem.failedOn.includes(other.storage));
 }
 
+const isAbsenceOf = (subject: ExceptionSubject, problem: Problem) =>
+  !problem.isRefusal && subject.datastore === problem.datastore && isAbout(subject, problem);
+
+/** Whoever works on a Backup Server expects the backups to it to fail. What is still wrong at the end is posted then. */
+const isWorkOnServer = ({ storage = '', datastore, kind, until }: Exception) =>
+  storage.startsWith('pbs:') && until !== undefined && (kind ?? datastore) === undefined;
+
 function isWorseThanAccepted(exception: Exception, problem: Problem): boolean {
-  const { source, until, since = 0, alerts } = exception;
-  const { news, key, kind, vmid, history } = problem;
+  const { source, until, alerts } = exception;
   if (source !== 'silence') return false;
-  // Earlier releases stored no state, but the alert still knows how it stood then.
-  const known =
-    exception.accepted?.filter((state) => state.key === key) ??
-    history
-      .filter(({ at }) => at !== undefined && toMs(at) <= since)
-      .slice(-1)
-      .map(stateOf);
-  const ofKind = known.filter((state) => state.kind === kind);
-  const hasGuest = ({ guests }: AcceptedState) => guests.some((guest) => guest.vmid === vmid);
-  const isOtherGuest = vmid !== undefined && problem.isOfGuest && !known.some(hasGuest);
-  const isOtherStorage = problem.oldOn?.some((storage) => !known.some(({ parts }) => parts.includes(storage)));
-  if (alerts && (isOtherGuest || isOtherStorage)) return true;
+  const known = statesWhenSet(exception, problem);
+  if (alerts && (isOtherGuest(known, problem) || isOtherStorage(known, problem))) return true;
   if (until !== undefined) return false;
   // That a node may be off says nothing about what fails on it while it runs.
-  if (allowsAbsentNode(exception) && (known.length === 0 || isOtherGuest || (news && ofKind.length === 0))) return true;
-  if (!news) return false;
-  if (problem.isRefusal) return !alerts && kind === 'storage-offline';
-  // These become critical by time alone.
-  if (problem.isNodeAbsence || kind === 'cluster-blind') return false;
+  if (allowsAbsentNode(exception) && isNewFault(known, problem)) return true;
+  if (problem.isRefusal) return !alerts && problem.kind === 'storage-offline';
+  return problem.news !== undefined && !worsensByTimeAlone(problem) && hasWorsened(known, problem, problem.news);
+}
+
+/** Earlier releases stored no state, but the alert still knows how it stood then. */
+function statesWhenSet({ accepted, since = 0 }: Exception, { key, history }: Problem): AcceptedState[] {
+  if (accepted) return accepted.filter((state) => state.key === key);
+  const then = history.findLast(({ at }) => at !== undefined && toMs(at) <= since);
+  return then ? [stateOf(then)] : [];
+}
+
+const isOtherGuest = (known: readonly AcceptedState[], { vmid, isOfGuest }: Problem) =>
+  vmid !== undefined && isOfGuest && !known.some(({ guests }) => guests.some((guest) => guest.vmid === vmid));
+
+const isOtherStorage = (known: readonly AcceptedState[], { oldOn = [] }: Problem) =>
+  oldOn.some((storage) => !known.some(({ parts }) => parts.includes(storage)));
+
+/** An outcome has no exact kind, so any state with its key counts. */
+const isNewFault = (known: readonly AcceptedState[], problem: Problem) =>
+  isOtherGuest(known, problem) || !known.some(({ kind }) => !problem.news || kind === problem.kind);
+
+const worsensByTimeAlone = ({ isNodeAbsence, kind }: Problem) => isNodeAbsence || kind === 'cluster-blind';
+
+const hasDegrees = ({ kind }: News) =>
+  ['storage', 'system'].includes(KINDS[kind].topic) && !kindWithAliases(kind).includes('storage-offline');
+
+function hasWorsened(known: readonly AcceptedState[], { kind, isOfGuest, history }: Problem, news: News): boolean {
   const isWithin = ({ severity, parts }: AcceptedState) =>
-    !exceeds(news.severity, severity) &&
-    (problem.isOfGuest || (news.parts ?? []).every((part) => parts.includes(part)));
+    !exceeds(news.severity, severity) && (isOfGuest || (news.parts ?? []).every((part) => parts.includes(part)));
+  const ofKind = known.filter((state) => state.kind === kind);
   if (ofKind.length > 0) return !ofKind.some(isWithin);
   if (known.length > 0 && known.every(({ severity }) => exceeds(news.severity, severity))) return true;
-  if (!['storage', 'system'].includes(KINDS[kind].topic) || kindWithAliases(kind).includes('storage-offline'))
-    return false;
-  // It was set before the alert, so it accepts the state in which that began, unless that is critical.
-  return news.severity === 'critical' || !isWithin(stateOf(history.find((earlier) => earlier.kind === kind) ?? news));
+  // The silence was set before the alert, so it accepts the state in which that began, unless that is critical.
+  const first = history.find((earlier) => earlier.kind === kind) ?? news;
+  return hasDegrees(news) && (news.severity === 'critical' || !isWithin(stateOf(first)));
 }
