@@ -1,4 +1,6 @@
+import { worded } from '../core/alerts/advice.ts';
 import { closingNews, isFromMonitoring } from '../core/alerts/closing.ts';
+import { EXPECTED_LABEL } from '../core/alerts/expected-offer.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import type { MonitoringLimits, News } from '../core/alerts/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/alerts/news-kinds.ts';
@@ -21,6 +23,9 @@ import { storageAvailabilityDetector } from './systems/storage-availability.ts';
 const REOPEN_AFTER = 5 * MINUTE;
 const CLOSE_AFTER = HOUR;
 const FORGOTTEN = 'Monitoring lost its record of this problem, and has not found it again in an hour of checks.';
+const UNCHECKABLE = `Monitoring lost its record of this problem. Check it yourself, then close it with “${EXPECTED_LABEL}”.`;
+/** A drive, path or volume that has vanished, or a count that has grown, shows only beside the earlier answers. */
+const FOUND_BY_COMPARISON = /^(storage\/drives|san)\//;
 
 /** `alerts` are the open ones, and those that have ended since the memory was saved. */
 export function noteStrayAlerts(memory: DetectorMemory, alerts: readonly Incident[]): void {
@@ -28,7 +33,7 @@ export function noteStrayAlerts(memory: DetectorMemory, alerts: readonly Inciden
   for (const { state, news } of alerts) {
     for (const [key, history] of Map.groupBy(news, ({ incident }) => incident)) {
       const problem = history.findLast(({ phase }) => phase === 'opens' || phase === 'goes-on');
-      if (!problem || !isFromMonitoring(problem) || problem.facts?.outcomes) continue;
+      if (!problem || !isFromMonitoring(problem) || problem.facts?.outcomes || problem.facts?.isUncheckable) continue;
       if (hasTrait(problem.kind, 'oneOff') && !problem.facts?.stillDown) continue;
       const last = history.findLast(({ phase }) => phase !== 'note');
       const isForgotten = raisedBy?.[key] ? !parts[raisedBy[key]] : Object.keys(parts).length === 0;
@@ -48,7 +53,10 @@ export function settleStrayAlerts(memory: DetectorMemory, at: number, limits: Mo
     stray.since = mustStay ? undefined : Math.min(at, stray.since ?? at);
     if (at - (stray.since ?? at) < (isForgotten ? CLOSE_AFTER : REOPEN_AFTER)) return [];
     delete memory.strays?.[key];
-    return isForgotten ? closingNews(problem, 'forgotten', FORGOTTEN, at) : { ...problem, phase: 'opens', at };
+    if (!isForgotten) return { ...problem, phase: 'opens', at };
+    if (!FOUND_BY_COMPARISON.test(key)) return closingNews(problem, 'forgotten', FORGOTTEN, at);
+    const wording = worded(problem.title, [UNCHECKABLE, ...problem.lines], problem.advice);
+    return { ...problem, ...wording, phase: 'goes-on', at, facts: { ...problem.facts, isUncheckable: true } };
   });
 }
 

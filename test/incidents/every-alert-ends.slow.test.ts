@@ -1,5 +1,6 @@
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { haltGuest } from '../../adapters/simulator/cluster/world.ts';
+import { driveOf, replaceDrive } from '../../adapters/simulator/systems/drives.ts';
 import { setBondLeg } from '../../adapters/simulator/systems/network.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { openMembers } from '../../src/core/alerts/members.ts';
@@ -119,4 +120,30 @@ test.each([
   Object.assign(cluster.world.guest(vmid)!, whileRunning);
   const heard = await world.hears(() => world.passes(90, 45));
   expect([callsIn(heard), await openKeys()]).toEqual([[], []]);
+});
+
+test('after a loss of memory, the alert of a drive that is no longer listed stays until a person closes it', async () => {
+  await start();
+  const site = world.fleet.cluster('s1').world;
+  driveOf(site, 's1a', 'sda').health = 'FAILED!';
+  // Without its memory the bot asks every drive at once.
+  await world.stopBot();
+  await loseMemory();
+  await world.startBot();
+  await world.passes(12);
+  expect(await openKeys()).toHaveLength(1);
+  await restartAfter(async () => {
+    await loseMemory();
+    replaceDrive(site, 's1a', 'sda');
+  });
+  await world.passes(135, 45);
+  expect(await openKeys()).toEqual([expect.stringContaining('storage/drives/s1a/')]);
+  expect(world.alice.sees().join()).toContain('Check it yourself');
+  const [alert] = await world.store.incidents({ states: ['open'] });
+  await world.alice.says(`alert silence id:${alert!.id} reason:"replaced"`);
+  await world.alice.runsIt();
+  await vi.waitFor(async () => {
+    await world.passes(0.1, 0.1);
+    expect(await openKeys()).toEqual([]);
+  }, 20_000);
 });

@@ -63,6 +63,12 @@ test.each<[string, Partial<Exception>[], Said, Said]>([
     notBack('storage/a/pbs'),
     notBack('storage/a/pbs', 'guests'),
   ],
+  [
+    'the datastore of a full storage, but no other',
+    [{ storage: 'pbs', awayWith: [{ storage: 'pbs:main' }, { storage: 'pbs:main', datastore: 'one' }] }],
+    { ...FULL, facts: { storage: 'pbs:main/one' } },
+    { ...FULL, facts: { storage: 'pbs:main/two' } },
+  ],
   ['two guests together, but no third', [{ vmid: 1 }, { vmid: 2 }], noJob(1, 2), noJob(1, 2, 3)],
   ['a storage that fills later, but not one that is full at once', [{ storage: 'nas' }], FULL, BRIMFUL],
 ])('silences cover %s', (_, subjects, covered, posted) => {
@@ -80,6 +86,13 @@ test.each<[string, Said, Said]>([
   const exceptions = [silence({ ...subject, accepted: acceptedStates(subject, [alertOf(now)]) })];
   expect(applyExceptions(exceptions, alertOf({ ...now, at: 9000 }))?.verdict).toBe('accepted');
   expect(applyExceptions(exceptions, alertOf(worse))).toBeUndefined();
+});
+
+test('a node that may be off is no longer expected once it has lost changes', () => {
+  const off: Said = { kind: 'node-shutdown', incident: 'node/b', node: 'b' };
+  const note = { ...off, phase: 'note', severity: 'info', facts: { oldCopies: [{ vmid: 1 } as never] } } as const;
+  expect(applyExceptions([silence(NODE_OFF)], alertOf(off))?.verdict).toBe('accepted');
+  expect(applyExceptions([silence(NODE_OFF)], alertOf(off, note))).toBeUndefined();
 });
 
 test('a silence for some hours only puts a problem off', () => {

@@ -16,6 +16,7 @@ import { type Problem, problemsOfAlert, stateOf } from './problems.ts';
 export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
   openMembers(alert).every(
     ({ kind, facts }) =>
+      facts?.isUncheckable ||
       hasTrait(kind, 'failedRun') ||
       isKind(kind, 'backup-succeeded-with-warnings', 'guest-out-of-memory') ||
       (hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown),

@@ -49,7 +49,17 @@ function covers(exception: Exception, problem: Problem): boolean {
   if (effects) return effects.some((effect) => covers({ source, reason: '', nodeBackFor: 0, ...effect }, problem));
   if (isBeyondLimits(exception, problem) || mayResetNode(problem)) return false;
   if (followsFromNode(exception, problem) || followsFromStorage(exception, problem)) return true;
-  return coversOwnSubject(exception) && isAbout(exception, problem) && !isWorseThanAccepted(exception, problem);
+  if (!coversOwnSubject(exception)) return false;
+  return withSameSpace(exception, problem).some((one) => isAbout(one, problem) && !isWorseThanAccepted(one, problem));
+}
+
+/** A storage and its datastore are full together. Only the alert knows how the other one stood. */
+function withSameSpace(exception: Exception, { kind, datastore }: Problem): Exception[] {
+  const others = kind === 'storage-full' && exception.awayWith?.filter((other) => other.datastore === datastore);
+  return [
+    exception,
+    ...(others || []).map(({ storage }) => ({ ...exception, storage, datastore, accepted: undefined })),
+  ];
 }
 
 const isBeyondLimits = ({ upTo = 'critical', begunBy = Number.POSITIVE_INFINITY }: Exception, { news }: Problem) =>

@@ -138,6 +138,8 @@ export type ClosedFor = 'by-hand' | 'removed' | 'unmonitored' | 'forgotten';
 
 type CommonFacts = {
   closedFor?: ClosedFor;
+  /** Monitoring can no longer tell whether the problem lasts, so a person closes it. */
+  readonly isUncheckable?: true;
   /** The problem was already there when monitoring first looked at the cluster. */
   isFromBefore?: boolean;
   /** The ids of the bad outcomes that it tells, because no detector's alert did. */

@@ -157,6 +157,8 @@ export interface DetectorWorld {
   readonly limits: MonitoringLimits;
   /** The alert that the cluster does not answer is open. */
   readonly isSilent?: boolean;
+  /** The last that was seen of every node is an orderly shutdown. */
+  readonly isShutDown?: boolean;
   /** It is false where HA is known to reset no node: it has no guests, or is disarmed. */
   readonly usesHa?: boolean;
   /** These nodes have booted during an outage of the whole cluster, which has an alert of its own. */

@@ -62,6 +62,9 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
   const histories = Map.groupBy(wrong, ({ incident }) => incident);
   return members.flatMap((news) => {
     const problem = problemOfNews(news, members, histories.get(news.incident) ?? []);
+    // Lost changes are noted before their failover is, and also when the guest never starts.
+    if (problem.isNodeAbsence && alert.news.some(({ facts }) => facts?.oldCopies?.length))
+      return [{ ...problem, isNodeAbsence: false, needs: [] }];
     // The check after a reboot names each storage that it misses by the key of that storage's alert.
     const missed = news.parts?.map((part) => ALERT_KEYS.nodeStorage.read(part)?.storage) ?? [];
     if (missed.length > 0 && missed.every(Boolean)) return missed.map((needsStorage) => ({ ...problem, needsStorage }));
@@ -85,7 +88,9 @@ function problemOfNews(news: News, members: readonly News[], history: readonly N
   const { incident: key, kind, facts = {}, advice } = news;
   const { topic } = KINDS[kind];
   const ownNode = ALERT_KEYS.node.read(key)?.node;
-  const server = facts.server && serverAsStorage(facts.server);
+  // A full datastore is named like a storage, as `pbs:<server>/<datastore>`.
+  const [ownServer, ownDatastore] = facts.storage?.startsWith('pbs:') ? facts.storage.split('/') : [];
+  const server = facts.server ? serverAsStorage(facts.server) : ownDatastore && ownServer;
   const causes = kind === 'backup-too-old' ? members : [news];
   const blaming = causes.filter(({ blames }) => topic === 'backup' && (blames?.includes('storage') ?? true));
   const hasFailover = facts.soonOff || facts.recovered || history.some((earlier) => hasTrait(earlier.kind, 'failover'));
@@ -97,7 +102,7 @@ function problemOfNews(news: News, members: readonly News[], history: readonly N
     nodes: [news.node, news.from, ownNode],
     storages: topic === 'storage' || 'system' in facts ? [facts.storage, server] : [],
     server,
-    datastore: server && (facts.datastore ?? facts.storage),
+    datastore: server && (facts.datastore ?? ownDatastore ?? facts.storage),
     job: news.jobId ?? undefined,
     needs: isNodeAbsence ? [ownNode] : nodesNeededBy(news),
     failedOn: blaming.map((cause) => cause.facts?.storage),

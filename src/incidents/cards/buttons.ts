@@ -47,6 +47,8 @@ export function incidentOffers(
     ...systemOffers(open),
     ...offersToFix(incident, judge),
   ];
+  // It notifies nobody, so there is nothing to answer.
+  if (incident.heldFor === 'silenced') return offers.filter(isAvailable);
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
   if (!isSnoozed) {

@@ -77,7 +77,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     lines: uniqueLines([
       ...lines.slice(0, meaningEnd),
       ...ALERT_SUBJECTS.flatMap((subject) => subject.linesBeforeAdvice?.(incident, scene) ?? []),
-      ...lines.slice(meaningEnd),
+      ...lines.slice(meaningEnd).filter((line) => !isNeedlessAdvice(line, incident)),
       ...stateLines(incident, scene),
     ]),
     details: details.length > 0 ? uniqueLines(details) : undefined,
@@ -231,6 +231,21 @@ function guestTable(guests: AffectedGuests): Table {
 }
 
 const isExpected = ({ state, heldFor }: Incident): boolean => state === 'open' && heldFor === 'silenced';
+
+const ADVICE_ON_ABSENCE = [
+  'check-power',
+  'check-server',
+  'check-mount',
+  'reach-cluster',
+  'regain-quorum',
+  'look-at-screen',
+];
+
+/** Nobody has to look for what is off on purpose. Advice that also says to keep a node off protects data, and stays. */
+const isNeedlessAdvice = (line: CardText, alert: Incident): boolean =>
+  isExpected(alert) &&
+  ADVICE_ON_ABSENCE.includes(adviceOf(line)?.id ?? '') &&
+  !alert.news.some(({ facts }) => facts?.soonOff);
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {
   const { acknowledged, snoozed, repeats, state, openedAt, resolvedAt } = incident;

@@ -10,7 +10,7 @@ import {
 import { toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import type { IncidentParts } from '../parts.ts';
-import { exceptionOfRun, type PlannedDowntime, readPlannedDowntimes } from './planned-downtime.ts';
+import { exceptionOfRun, type PlannedDowntime, readPlannedDowntimes, readShutdownOrder } from './planned-downtime.ts';
 
 /** Returns the exceptions of a cluster that are in force, from all sources. */
 export async function readExceptions(
@@ -24,7 +24,9 @@ export async function readExceptions(
   const setAt = new Map(records.map(({ value, at }) => [(value as Pick<Silence, 'id'>).id, at]));
   const silences = await readActiveSilences({ entries: async () => records }, cluster, now);
   const downtimes = known?.downtimes ?? (await readPlannedDowntimes(store, cluster, [], now));
-  const nodes = parts.presence?.(cluster) ?? [];
+  const nodes = await Promise.all(
+    parts.presence?.(cluster)?.map((node) => withOwnShutdown(node, parts, cluster)) ?? [],
+  );
   const sources: (readonly Exception[])[] = [
     // Where several cover a problem, the first is named.
     silences.map((silence) => ({ ...silence, source: 'silence', since: setAt.get(silence.id) })),
@@ -37,6 +39,12 @@ export async function readExceptions(
   return sources
     .flat()
     .map((one) => ({ ...one, ...nodeFacts(one, nodes, now), ...storageFacts(one, silences, parts, cluster) }));
+}
+
+/** A node can go off between two polls, so that monitoring never sees its `stopall`. */
+async function withOwnShutdown(node: NodePresence, { store, clock }: IncidentParts, cluster: string) {
+  if (!node.isAway || (node.shutDownAt ?? 0) > node.backAt) return node;
+  return { ...node, shutDownAt: (await readShutdownOrder(store, cluster, node.name, clock.now())) ?? node.shutDownAt };
 }
 
 function exceptionOfShutdown({ name: node, shutDownAt, backAt }: NodePresence, now: number): Exception[] {

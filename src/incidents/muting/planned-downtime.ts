@@ -33,6 +33,8 @@ export interface PlannedDowntime {
   readonly isOverdue: boolean;
 }
 
+type Journal = Pick<Store, 'requests' | 'steps'>;
+
 /** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
 const MONITORING_LAG = 2 * MINUTE;
 /** A guest that has come home has this long to answer again. */
@@ -45,7 +47,7 @@ const NO_ANSWER_ALERT = 'blind';
  * `mayBeBack` names the nodes about which the journal may be behind.
  */
 export async function readPlannedDowntimes(
-  store: Pick<Store, 'requests' | 'steps'>,
+  store: Journal,
   cluster: string,
   open: readonly Incident[],
   now: number,
@@ -98,6 +100,20 @@ async function downtimesOfRun(
     });
   }
   return downtimes;
+}
+
+/** Returns when a run has lately told the node to shut down, in epoch seconds. The run ends once the node is off. */
+export async function readShutdownOrder(store: Journal, cluster: string, node: string, now: number) {
+  const lately = { since: now - toMs(10 * DAY), endedSince: now - toMs(LONGEST_REBOOT) };
+  const running = await store.requests({ states: ['running'], cluster });
+  for (const { id, plan } of [...running, ...(await store.requests({ states: ['done'], cluster, ...lately }))]) {
+    const step = plan.steps.find(
+      ({ probe }) => probe.kind === 'node-power' && probe.want === 'off' && probe.node === node,
+    );
+    const row = step && (await store.steps(id)).find(({ name, sent }) => name === step.name && sent > 0);
+    if (row?.startedAt) return toSeconds(row.startedAt);
+  }
+  return undefined;
 }
 
 const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];

@@ -25,6 +25,7 @@ import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answe
 import { haDetector, nodeTables } from './ha/index.ts';
 import { sidOfVmid } from './ha/memory.ts';
 import { maskObservation } from './mask-observation.ts';
+import { nodePresence } from './nodes/shutdowns.ts';
 import { quorumDetector } from './quorum.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
@@ -256,6 +257,11 @@ class World implements DetectorWorld {
 
   get isSilent() {
     return memoryOf(this.#parts, noAnswerDetector).since !== undefined;
+  }
+
+  get isShutDown() {
+    const nodes = nodePresence(memoryOf(this.#parts, haDetector), () => true);
+    return nodes.length > 0 && nodes.every(({ shutDownAt = 0, backAt }) => shutDownAt > backAt);
   }
 
   get resetNodes() {

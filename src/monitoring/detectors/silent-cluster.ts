@@ -12,7 +12,7 @@ import { MINUTE } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { describeRefusedCertificate, type RefusedCertificate } from '../../core/network/refused-certificate.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
-import { formatDuration } from '../../core/text/format.ts';
+import { formatDuration, listFirstNames } from '../../core/text/format.ts';
 import { agePart, quoted } from '../../core/text/parts.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
@@ -222,13 +222,19 @@ function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, wor
     incident: 'blind',
     startedAt,
     at,
-    ...describeSilence(memory, world.cluster, at - startedAt, guests.lines),
+    ...describeSilence(memory, world, at - startedAt, guests.lines),
     guests: guests.all,
     facts: { reason },
   };
 }
 
-function describeSilence({ obstacle, why }: NoAnswerMemory, cluster: string, age: number, guests: readonly CardText[]) {
+function describeSilence(
+  { obstacle, why }: NoAnswerMemory,
+  world: DetectorWorld,
+  age: number,
+  guests: readonly CardText[],
+) {
+  const { cluster, isShutDown } = world;
   const reason = why ? [cardText`${quoted(why)}`] : [];
   const means = 'Until that is fixed, no alert about the cluster is posted, and commands for it fail.';
   if (obstacle === 'token')
@@ -241,14 +247,14 @@ function describeSilence({ obstacle, why }: NoAnswerMemory, cluster: string, age
     const { title, says, remedy } = describeRefusedCertificate(obstacle, `cluster ${cluster}`);
     return worded(title, [says, means], { id: 'accept-certificate', says: remedy, needs: [] });
   }
-  const lines = [
-    'The cluster’s guests may be down, or run as before. No alert about them is posted.',
-    ...guests,
-    ...reason,
-  ];
-  return worded(cardText`NO ANSWER from cluster ${cluster}${agePart(age, ' ')}`, lines, {
+  const nodes = listFirstNames(Object.keys(world.nodes), 3);
+  const state = isShutDown
+    ? `Shut down in order, and not back yet: ${nodes}.`
+    : 'The cluster’s guests may be down, or run as before. No alert about them is posted.';
+  const first = isShutDown ? `switch ${nodes} on, or check the screen` : 'check whether the site has power';
+  return worded(cardText`NO ANSWER from cluster ${cluster}${agePart(age, ' ')}`, [state, ...guests, ...reason], {
     id: 'reach-cluster',
-    says: 'check whether the site has power, then the network between Bascule and the nodes.',
+    says: `${first}, then the network between Bascule and the nodes.`,
     needs: [],
   });
 }
