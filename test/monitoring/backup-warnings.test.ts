@@ -179,7 +179,7 @@ test.each([
   [['ovh2'], undefined, undefined],
 ])('with SSH to %j and the lock %s, a backup that hangs offers %s', (withAgent, lock, offered) => {
   const task = { upid: upid(0), node: 'ovh2', start: 0, runsAt: NOW, lines: { 1: good(101)[0] } };
-  const world = { trouble: {}, power: {}, guests: { 101: { lock } }, limits: { withAgent } };
+  const world = { trouble: {}, nodes: {}, power: {}, guests: { 101: { lock } }, limits: { withAgent } };
   const news = reportHangingBackups({ tasks: { task } } as never, NOW, world as never);
   expect(news.map(({ offers }) => offers?.[0]?.command)).toEqual([offered]);
 });

@@ -40,6 +40,7 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
       store: {
         saveMonitoring,
         loadMonitoring: async () => undefined,
+        incidents: async () => [],
         markNewsTaken: async () => undefined,
         setting: async () => undefined,
       },

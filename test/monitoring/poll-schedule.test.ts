@@ -178,6 +178,7 @@ describe('the poller by itself', () => {
       ]),
       store: {
         loadMonitoring: async () => undefined,
+        incidents: async () => [],
         saveMonitoring: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
         markNewsTaken: async () => undefined,
       } as never,

@@ -31,6 +31,7 @@ function monitoring() {
     guests: { 102: guest },
     limits: { backupTooOld: 26 * HOUR, zone: 'UTC' },
     trouble: {},
+    nodes: {},
     storages: {},
     backupActivity: () => ({}),
   };
