@@ -49,8 +49,8 @@ function disksOf({ config }: SimulatedGuest, { state }: World) {
     const storage = state.storages.get(storageId);
     if (!storage || storage.shared) return [];
     const dataset = storage.type === 'zfspool' ? `${storage.id}/${source.replace(/.*[:/]/, '')}` : undefined;
-    if (options.includes('replicate=0')) return [{ key, source, dataset, excluded: true }];
-    return [{ key, source, dataset }];
+    const disk = { key, source, ...(dataset && { dataset }) };
+    return [options.includes('replicate=0') ? { ...disk, excluded: true } : disk];
   });
 }
 
