@@ -8,9 +8,10 @@ import {
   startSimulator,
 } from './index.ts';
 
-const usage = `npm run simulator -- [--site demo|homelab|company] [--pve 8.4|9.2|9.3] [--port 0] [--host 127.0.0.1] [--own-addresses] [--task-ms 400] [--speed 10] [--json] [--control]
+const usage = `npm run simulator -- [--site NAME] [--pve 8.4|9.2|9.3] [--port 0] [--host 127.0.0.1] [--own-addresses] [--task-ms 400] [--speed 10] [--json] [--control]
 
   --site     demo: four nodes with ZFS (default); homelab: one node with LVM-thin and DHCP;
+             one-host: the same with mostly VMs; two-nodes: those guests, replicated with ZFS;
              company: three nodes with Ceph, VLANs and an SDN vnet
   --pve      version of Proxmox VE to simulate (default 9.2)
   --port     port of the first node; 0 is any free port, as for the other nodes

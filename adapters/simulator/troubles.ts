@@ -13,14 +13,13 @@ import { externalCephDemoTrouble } from './troubles/external-ceph.ts';
 import { serviceDemoTroubles } from './troubles/services.ts';
 import { spaceDemoTroubles } from './troubles/space.ts';
 import { type DemoTrouble, demoGuest } from './troubles/trouble.ts';
-import { updateDemoTroubles } from './troubles/updates.ts';
+import { failingBoot, failingUpdate, updateDemoTroubles } from './troubles/updates.ts';
 import { webDemoTroubles } from './troubles/web.ts';
 
 export type { DemoTrouble };
 
 /** A guest keeps this lock when the deletion of a snapshot was interrupted. */
 const LOCK = 'snapshot-delete';
-const LOCKED_VMID = 117;
 
 /** Runs every enabled backup job now instead of at night. */
 function backUpNow({ backupJobs, world }: Simulator): void {
@@ -43,33 +42,33 @@ function replicateNow(simulator: Simulator, target: string): void {
   simulator.replicationRound();
 }
 
-const backupTroubles: readonly DemoTrouble[] = [
+const backupTroubles = (node: string, storage: string, vmid: number, label: string): readonly DemoTrouble[] => [
   {
     id: 'backup-storage',
     group: 'Backups',
     label: 'Backup storage',
     breaks: 'Fill it. The nightly backup runs now, and fails',
     mends: 'Full. Free the space again',
-    isWell: (simulator) => hasFreeSpace(simulator, 'ovh1', 'backups'),
+    isWell: (simulator) => hasFreeSpace(simulator, node, storage),
     begin(simulator) {
-      simulator.fillStorage('ovh1', 'backups');
+      simulator.fillStorage(node, storage);
       backUpNow(simulator);
     },
-    end: ({ world }) => world.drain('ovh1', 'backups'),
+    end: ({ world }) => world.drain(node, storage),
   },
   {
     id: 'guest-lock',
     group: 'Backups',
-    label: 'Container 117 wiki',
+    label,
     breaks: 'Lock it. The nightly backup runs now, without it',
     mends: 'Locked. Unlock it',
-    isWell: ({ world }) => world.guest(LOCKED_VMID)?.lock !== LOCK,
+    isWell: ({ world }) => world.guest(vmid)?.lock !== LOCK,
     begin(simulator) {
-      demoGuest(simulator, LOCKED_VMID).lock = LOCK;
+      demoGuest(simulator, vmid).lock = LOCK;
       backUpNow(simulator);
     },
     end({ world }) {
-      const guest = world.guest(LOCKED_VMID);
+      const guest = world.guest(vmid);
       if (guest?.lock === LOCK) guest.lock = undefined;
     },
   },
@@ -232,7 +231,7 @@ const systemTroubles: readonly DemoTrouble[] = [
 ];
 
 export const demoTroubles: readonly DemoTrouble[] = [
-  ...backupTroubles,
+  ...backupTroubles('ovh1', 'backups', 117, 'Container 117 wiki'),
   ...syncoidDemoTroubles,
   ...diskTroubles,
   ...spaceDemoTroubles,
@@ -243,3 +242,23 @@ export const demoTroubles: readonly DemoTrouble[] = [
   ...serviceDemoTroubles,
   ...updateDemoTroubles,
 ];
+
+/** This switch stands for root's shell, since the bot never forces quorum. */
+const forcedQuorum: DemoTrouble = {
+  id: 'expected-votes',
+  group: 'Power',
+  label: 'Quorum needs both nodes',
+  breaks: 'While one is off, run pvecm expected 1 on the other',
+  mends: 'One is enough now. Run pvecm expected 2',
+  isWell: ({ world, nodes }) => nodes.every((node) => world.votes(node).expected !== 1),
+  begin: ({ world }) => world.expect(1),
+  end: ({ world }) => world.expect(2),
+};
+
+const smallSiteTroubles = (node: string, backupStorage: string) => [
+  ...backupTroubles(node, backupStorage, 102, 'VM 102 office'),
+  failingUpdate(node),
+  failingBoot(node),
+];
+export const oneHostTroubles = smallSiteTroubles('pve', 'usb');
+export const twoNodesTroubles = [forcedQuorum, ...smallSiteTroubles('pve2', 'backups')];

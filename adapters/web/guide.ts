@@ -23,13 +23,14 @@ export interface Guide {
   readonly steps: readonly GuideStep[];
   /** The command to type in a terminal after the guide. */
   readonly afterwards?: string;
+  /** The other sites that the demo can show, and the command that starts each. */
+  readonly sites?: readonly { readonly about: string; readonly command: string }[];
 }
 
 export type StepView = Omit<GuideStep, 'happened'> & { readonly done: boolean };
 
-export interface GuideView {
+export interface GuideView extends Omit<Guide, 'steps'> {
   readonly steps: readonly StepView[];
-  readonly afterwards?: string;
 }
 
 /** This tracks the progress through the guide. A step that was done stays done, even if it is undone later. */
@@ -43,7 +44,7 @@ export interface GuideProgress {
 const POLL_MS = toMs(1);
 
 export function trackGuideProgress(
-  { steps, afterwards }: Guide,
+  { steps, ...notes }: Guide,
   onChange: (view: GuideView) => void,
   hasListeners: () => boolean,
   log: PageLog,
@@ -54,7 +55,7 @@ export function trackGuideProgress(
       const { happened: _, ...view } = step;
       return { ...view, done: done.has(step) };
     }),
-    afterwards,
+    ...notes,
   });
   const check = async () => {
     const doneBefore = done.size;

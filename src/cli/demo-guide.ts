@@ -1,54 +1,105 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
-import type { Guide, GuideStep } from '../../adapters/web/index.ts';
+import type { GuideStep } from '../../adapters/web/index.ts';
 import type { AuditEntry } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import { RUN_IT } from '../core/text/common-words.ts';
-import { howToSetUp } from './how-to-call.ts';
 
-/** Makes the guided tour of the demo. The simulated cluster and the audit show which of its steps are done. */
-export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>): Guide {
-  const audit = followAudit(store);
-  return {
-    steps: [
-      ...newContainerSteps(audit),
-      ...sshAccessSteps(audit),
-      replicationStep(audit),
-      quorumStep(audit),
-      ...brokenFileSteps(audit),
-      ...failedBackupSteps(simulator),
-      ...ownScriptSteps(simulator, audit),
-      ...updateSteps(audit),
-      ...failedNodeSteps(simulator, audit),
-    ],
-    afterwards: howToSetUp(),
-  };
-}
+/** A guided tour of one site. The simulated cluster and the audit show which of its steps are done. */
+export type DemoTour = (simulator: Simulator, audit: Audit) => readonly GuideStep[];
 
-const WIKI = 117;
+export const fourNodesTour: DemoTour = (simulator, audit) => [
+  ...newContainerSteps(audit),
+  ...sshAccessSteps(audit),
+  replicationStep(audit),
+  quorumStep(audit),
+  ...brokenFileSteps(audit),
+  ...failedBackupSteps(simulator, 117, 'container 117 wiki'),
+  ...ownScriptSteps(simulator, audit),
+  ...updateSteps(audit),
+  ...failedNodeSteps(simulator, audit),
+];
 
-function failedBackupSteps({ effects, tasks, world }: Simulator): readonly GuideStep[] {
-  const failed = `ERROR: Backup of VM ${WIKI} failed`;
+export const oneHostTour: DemoTour = (simulator, audit) => [
+  ...monthlyUpdateSteps(audit, 'pve', `The plan names the guests that go down. Press ${RUN_IT}, and type pve.`),
+  ...failedBackupSteps(simulator, 102, 'VM 102 office'),
+];
+
+export const twoNodesTour: DemoTour = (simulator, audit) => [
+  ...monthlyUpdateSteps(audit, '2 nodes', 'The guests move to the other node and back. Approve it as Oscar.'),
+  ...worstNightSteps(simulator, audit),
+];
+
+const monthlyUpdateSteps = (audit: Audit, nodes: string, about: string): readonly GuideStep[] => [
+  {
+    part: 'The monthly update',
+    title: 'See which updates are waiting',
+    about: 'A new kernel needs a reboot.',
+    person: 'alice',
+    fill: 'update list',
+    happened: () => audit.has('read', 'update list'),
+  },
+  { title: `Press Update ${nodes}`, about, press: `Update ${nodes}`, happened: () => audit.has('done', 'node update') },
+];
+
+const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep[] => [
+  {
+    part: 'One of two nodes dies',
+    title: 'Turn off pve2',
+    about: 'pve1 loses quorum. Wait for the alert, which names the guests and what to do.',
+    flip: { id: 'pve2', on: false },
+    // A reboot for an update turns the node off too, but empties it first.
+    happened: () => !world.node('pve2').powered && world.guest(101)?.node === 'pve2',
+  },
+  {
+    title: 'Run pvecm expected 1 on pve1',
+    about: 'This step types it as root for you. The bot never forces quorum.',
+    flip: { id: 'expected-votes', on: false },
+    happened: () => !world.node('pve2').powered && world.quorate('pve1'),
+  },
+  {
+    title: 'Press Start 101 elsewhere',
+    about: 'Say how you know that pve2 is off. Approve it as Oscar.',
+    person: 'alice',
+    press: 'Start 101 elsewhere',
+    happened: () => audit.has('done', 'recover'),
+  },
+  returnStep(world, 'pve2'),
+];
+
+const returnStep = (world: Simulator['world'], node: string): GuideStep => ({
+  title: `Turn ${node} on again`,
+  about: 'The alert says what is left to do, and has the buttons for it.',
+  flip: { id: node, on: true },
+  happened: () => world.node(node).powered,
+});
+
+function failedBackupSteps(
+  { effects, tasks, world, nodes }: Simulator,
+  vmid: number,
+  guest: string,
+): readonly GuideStep[] {
+  const hasFailed = (line: string) => line.startsWith(`ERROR: Backup of VM ${vmid} failed`);
   return [
     {
       part: 'A backup fails',
-      title: `Lock container ${WIKI} wiki`,
+      title: `Lock ${guest}`,
       about: 'The nightly backup runs now, and fails for it. Read what is posted.',
       flip: { id: 'guest-lock', on: false },
-      happened: () => tasks.of('ovh1').some(({ log }) => log.some((line) => line.startsWith(failed))),
+      happened: () => nodes.flatMap((node) => tasks.of(node)).some(({ log }) => log.some(hasFailed)),
     },
     {
       title: 'Unlock it',
-      about: 'In chat: unlock 117. The card offers Retry some seconds later.',
+      about: `In chat: unlock ${vmid}. The card offers Retry some seconds later.`,
       flip: { id: 'guest-lock', on: true },
-      happened: () => world.guest(WIKI)?.lock === undefined,
+      happened: () => world.guest(vmid)?.lock === undefined,
     },
     {
-      title: `Press Retry ${WIKI}, then ${RUN_IT}`,
+      title: `Press Retry ${vmid}, then ${RUN_IT}`,
       about: 'The alert is resolved when the backup is there.',
       person: 'alice',
       press: 'Retry',
       happened: () =>
-        effects.all.some(({ kind, id, by }) => kind === 'backup' && id === `${WIKI}` && by.startsWith('bascule@pve')),
+        effects.all.some(({ kind, id, by }) => kind === 'backup' && id === `${vmid}` && by.startsWith('bascule@pve')),
     },
   ];
 }
@@ -188,18 +239,13 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
       happened: () => world.guest(103)?.node !== node && world.guest(103)?.running === true,
     },
     {
-      title: 'Press Keep lost changes',
-      about: `Otherwise replication or HA deletes the last changes of 103 when ${node} is back. Approve it as Oscar.`,
+      title: `Press Keep lost changes, then ${RUN_IT}`,
+      about: `Otherwise replication or HA deletes the last changes of 103 when ${node} is back.`,
       person: 'alice',
       press: 'Keep lost changes',
       happened: () => audit.has('done', 'replication keep'),
     },
-    {
-      title: `Turn ${node} on again`,
-      about: 'The alert says what is left to do, and has the buttons for it.',
-      flip: { id: node, on: true },
-      happened: () => world.node(node).powered,
-    },
+    returnStep(world, node),
   ];
 }
 
@@ -212,7 +258,7 @@ interface Audit {
 
 const PAGE_SIZE = 200;
 
-function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
+export function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
   const facts: { readonly fact: Fact; readonly asked: AuditEntry['body'] }[] = [];
   const requests = new Map<string, AuditEntry['body']>();
   let lastSeq = 0;

@@ -7,7 +7,7 @@ import type { DemoPanel, DemoSwitch } from '../core/chat/chat.ts';
  * The switches beside the chat break things in the cluster and on GitHub. Their state is read from the simulated
  * world.
  */
-export function demoPanel(simulator: Simulator): DemoPanel {
+export function demoPanel(simulator: Simulator, siteTroubles = demoTroubles): DemoPanel {
   const { github, world } = simulator;
   const [firstKey = '', secondKey = ''] = github.keys('alice');
   const powerSwitches = (): DemoSwitch[] =>
@@ -16,7 +16,9 @@ export function demoPanel(simulator: Simulator): DemoPanel {
       return { id, group: 'Power', label: id, on, hint: on ? 'Turn it off' : 'Off. Turn it on again' };
     });
   const troubles = () =>
-    simulator.world.guest(NEW_DEMO_VM)?.config['scsi0'] ? [...demoTroubles, newVmDiskTrouble] : demoTroubles;
+    siteTroubles === demoTroubles && world.guest(NEW_DEMO_VM)?.config['scsi0']
+      ? [...siteTroubles, newVmDiskTrouble]
+      : siteTroubles;
   const troubleSwitches = (): DemoSwitch[] =>
     troubles().map(({ id, group, label, breaks, mends, isWell }) => {
       const on = isWell(simulator);

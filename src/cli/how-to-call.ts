@@ -33,6 +33,9 @@ export function howToSetUp(): string {
   return `${sudo}npm install --global --install-links . && ${sudo}bascule init`;
 }
 
+export const howToShowSite = (site: string): string =>
+  `${isCheckout() ? 'npm start --' : howToCall('demo')} --site ${site}`;
+
 /** Says in a sentence how the bot can go on without this terminal. */
 export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
   if (isInImage(env)) return `To keep it running, stop it here first, then type: ${howToStartImage(env)}`;

@@ -5,6 +5,7 @@ import type { InitValues } from './init/flags.ts';
 export interface OptionValues extends InitValues {
   readonly config: string;
   readonly port?: string;
+  readonly site?: string;
   readonly pve?: string;
   readonly health?: string;
   readonly person?: string;

@@ -53,10 +53,11 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     group: RUN,
     says: 'Starts a simulated cluster with a web chat. You need no accounts.',
     options: {
+      site: { value: 'NAME', says: 'What to simulate: one-host, two-nodes or four-nodes. Default: four-nodes.' },
       port: { value: 'NUMBER', says: 'Port of the web chat. Default: any free port.' },
       pve: { value: '8.4|9.2|9.3', says: 'Version of the simulated Proxmox VE. Default: 9.2.' },
     },
-    examples: ['bascule demo', 'bascule demo --port 8080 --pve 8.4'],
+    examples: ['bascule demo', 'bascule demo --site two-nodes', 'bascule demo --port 8080 --pve 8.4'],
     run: async (_, options) => (await import('./demo.ts')).runDemo(options),
   },
   start: {

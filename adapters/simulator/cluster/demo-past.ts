@@ -107,9 +107,9 @@ const BAD_NIGHTS = [
  * archives.
  */
 export function pastBackupNights({ clock, state }: World, zone: string): BackupNights {
-  const covered = new Set([...state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',').map(Number)));
+  const covered = new Set([...state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',')));
   const resultOf = (vmid: number, ago: number) => {
-    if (!covered.has(vmid)) return '-';
+    if (!covered.has('all') && !covered.has(`${vmid}`)) return '-';
     return BAD_NIGHTS.find(
       (badNight) => badNight.ago.some((n) => n === ago) && (!('vmid' in badNight) || badNight.vmid === vmid),
     )?.result;

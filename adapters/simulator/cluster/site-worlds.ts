@@ -17,17 +17,14 @@ function homeContainer(vmid: number, name: string, card: Readonly<Record<string,
   return { vmid, name, node: 'pve', storage: 'local-lvm', onboot: true, config };
 }
 
+function homeNode(name: string, ip: string) {
+  const bridges = [{ iface: 'vmbr0', cidr: `${ip}/24`, gateway: '192.168.1.1' }];
+  return { name, ip, cores: 4, memory: 32 * GIB, bridges };
+}
+
 /** One host as the installer leaves it, with LVM-thin, behind a home router that serves DHCP. */
 export const homeLabWorld = (pve: SimulatedPveVersion): WorldSpec => ({
-  nodes: [
-    {
-      name: 'pve',
-      ip: '192.168.1.10',
-      cores: 4,
-      memory: 32 * GIB,
-      bridges: [{ iface: 'vmbr0', cidr: '192.168.1.10/24', gateway: '192.168.1.1' }],
-    },
-  ],
+  nodes: [homeNode('pve', '192.168.1.10')],
   networks: [{ bridge: 'vmbr0', dhcp: '192.168.1.100-192.168.1.199/24' }],
   storages: [
     { id: 'local', type: 'dir', content: ['vztmpl', 'iso', 'backup'], path: '/var/lib/vz', total: 94 * GIB },
@@ -46,6 +43,39 @@ export const homeLabWorld = (pve: SimulatedPveVersion): WorldSpec => ({
   backupJobs: [{ id: 'backup-nightly', storage: 'usb', schedule: '03:00', vmid: 'all' }],
   ...basculeRights(pve),
 });
+
+/** Four VMs and two containers, half of them on each of these nodes. */
+function mostlyVms(storage: string, first: string, second = first): GuestSpec[] {
+  const vm = { kind: 'qemu', disk: 32, onboot: true, storage, config: { agent: '1', ostype: 'l26' } } as const;
+  return [
+    { ...vm, vmid: 100, name: 'homeassistant', node: first },
+    { ...vm, vmid: 101, name: 'docker', node: second },
+    { ...vm, vmid: 102, name: 'office', node: second },
+    { ...vm, vmid: 103, name: 'cloud', node: first },
+    { ...homeContainer(104, 'pihole'), storage, node: second },
+    { ...homeContainer(105, 'tools'), storage, node: first },
+  ];
+}
+
+const oneHostWorld = (pve: SimulatedPveVersion): WorldSpec => ({
+  ...homeLabWorld(pve),
+  guests: mostlyVms('local-lvm', 'pve'),
+});
+
+/** Two nodes that replicate every guest to each other, without HA or a QDevice. Neither has quorum alone. */
+function twoNodesWorld(pve: SimulatedPveVersion): WorldSpec {
+  const guests = mostlyVms('local-zfs', 'pve1', 'pve2');
+  const other = (node: string) => (node === 'pve1' ? 'pve2' : 'pve1');
+  return {
+    ...homeLabWorld(pve),
+    cluster: 'home',
+    nodes: [homeNode('pve1', '192.168.1.11'), homeNode('pve2', '192.168.1.12')],
+    storages: demoWorld(pve).storages,
+    guests,
+    replication: guests.map(({ vmid, node }) => ({ id: `${vmid}-0`, target: other(node), schedule: '*/15' })),
+    backupJobs: [{ id: 'backup-nightly', storage: 'backups', schedule: '03:00', vmid: 'all' }],
+  };
+}
 
 const COMPANY_NODES = ['pve1', 'pve2', 'pve3'];
 
@@ -125,5 +155,11 @@ export function companyWorld(pve: SimulatedPveVersion): WorldSpec {
 }
 
 /** `npm run simulator -- --site NAME` starts one of these. */
-export const SITE_WORLDS = { demo: demoWorld, homelab: homeLabWorld, company: companyWorld } as const;
+export const SITE_WORLDS = {
+  demo: demoWorld,
+  homelab: homeLabWorld,
+  company: companyWorld,
+  'one-host': oneHostWorld,
+  'two-nodes': twoNodesWorld,
+} as const;
 export type SimulatedSiteName = keyof typeof SITE_WORLDS;

@@ -54,14 +54,24 @@ function rebootSwitches(node: string, fault: SimulatedPackages['rebootFault']): 
   };
 }
 
+export const failingUpdate = (node: string): DemoTrouble => ({
+  id: 'update-fails',
+  label: `Next update of ${node}`,
+  breaks: 'Let it fail once',
+  mends: 'It will fail once. Let it work',
+  ...faultSwitches(node, 'failsOnce', 'download'),
+});
+
+export const failingBoot = (node: string): DemoTrouble => ({
+  id: 'boot-fails',
+  label: `Next reboot of ${node}`,
+  breaks: 'Let it not come back',
+  mends: 'Does not come back. Let it boot',
+  ...rebootSwitches(node, 'stays-off'),
+});
+
 export const updateDemoTroubles: readonly DemoTrouble[] = [
-  {
-    id: 'update-fails',
-    label: 'Next update of ovh3',
-    breaks: 'Let it fail once',
-    mends: 'It will fail once. Let it work',
-    ...faultSwitches('ovh3', 'failsOnce', 'download'),
-  },
+  failingUpdate('ovh3'),
   {
     id: 'repository-down',
     label: 'Repository of ovh2',
@@ -126,13 +136,7 @@ export const updateDemoTroubles: readonly DemoTrouble[] = [
       },
     ),
   },
-  {
-    id: 'boot-fails',
-    label: 'Next reboot of ovh3',
-    breaks: 'Let it not come back',
-    mends: 'Does not come back. Let it boot',
-    ...rebootSwitches('ovh3', 'stays-off'),
-  },
+  failingBoot('ovh3'),
   {
     id: 'boot-without-network',
     label: 'Next reboot of ovh2',

@@ -129,7 +129,7 @@ function stepState(isDone, isNext) {
 export function createGuide(start) {
   let drawnTitles = '';
   let items = [];
-  const draw = ({ steps, afterwards }) => {
+  const draw = ({ steps, afterwards, sites = [] }) => {
     const parts = [];
     items = steps.map((step, index) => {
       if (step.part || parts.length === 0) parts.push(h('ol', { 'aria-label': step.part, start: index + 1 }));
@@ -149,6 +149,9 @@ export function createGuide(start) {
     const children = parts.flatMap((list) => [heading(list), list]).filter(Boolean);
     if (afterwards)
       children.push(h('p', { class: 'afterwards' }, 'For your own cluster, type: ', h('code', {}, afterwards)));
+    const siteLines = sites.map(({ about, command }) => h('p', {}, `${about}: `, h('code', {}, command)));
+    if (sites.length > 0)
+      children.unshift(h('div', { class: 'sites' }, 'For another site, restart the demo.', ...siteLines));
     byId('guide').replaceChildren(...children);
   };
   return {

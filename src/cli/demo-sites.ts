@@ -1,0 +1,141 @@
+import { join } from 'node:path';
+import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
+import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
+import {
+  DEMO_VM_SETTINGS,
+  SITE_WORLDS,
+  type Simulator,
+  type SimulatorOptions,
+  type WorldSpec,
+  withVmSources,
+} from '../../adapters/simulator/index.ts';
+import { demoTroubles, oneHostTroubles, twoNodesTroubles } from '../../adapters/simulator/troubles.ts';
+import { GIB } from '../core/basics/byte-units.ts';
+import { GUEST_RULES, NODE_RULES } from '../core/site/house-rules.ts';
+import { type DemoTour, fourNodesTour, oneHostTour, twoNodesTour } from './demo-guide.ts';
+
+/**
+ * The demo has up to four people, with ids of the web chat. Nina has keys on GitHub too, but her account is not
+ * linked yet.
+ */
+const DEMO_PEOPLE = [
+  { id: 'alice', name: 'Alice', roles: ['admin'], about: 'admin', github: 'alice' },
+  { id: 'oscar', name: 'Oscar', roles: ['operator'], about: 'operator', github: 'oscar' },
+  { id: 'nina', name: 'Nina', roles: ['operator'], about: 'operator' },
+  { id: 'vera', name: 'Vera', roles: ['viewer'], about: 'viewer, can only read' },
+] as const;
+
+export interface DemoSite {
+  readonly about: string;
+  readonly people: readonly (typeof DEMO_PEOPLE)[number][];
+  readonly troubles: typeof demoTroubles;
+  /** The node that survives the tour. */
+  readonly shellOn: string;
+  readonly tour: DemoTour;
+  /** What the site adds to the config, and to its cluster there. */
+  readonly settings?: object;
+  readonly cluster: object;
+  simulate(pve: SimulatorOptions['pve']): Partial<SimulatorOptions>;
+  prepare(simulator: Simulator): void;
+}
+
+/** `disk move` needs a storage to move to. */
+function withSecondPool(world: WorldSpec): WorldSpec {
+  const total = 4000 * GIB;
+  return {
+    ...world,
+    storages: [...world.storages, { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], total }],
+  };
+}
+
+const fourNodes: DemoSite = {
+  about: 'Four nodes, four people',
+  people: DEMO_PEOPLE,
+  troubles: demoTroubles,
+  shellOn: 'ovh3',
+  tour: fourNodesTour,
+  settings: { scripts: DEMO_SCRIPTS },
+  cluster: {
+    sites: { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] },
+    systems: {
+      services: [
+        { guests: [104], units: ['mongod'] },
+        { guests: [101], units: ['nginx'] },
+      ],
+    },
+    house: {
+      ct: { replicateTo: ['ovh3', 'ovh1'] },
+      vm: DEMO_VM_SETTINGS,
+      rules: Object.fromEntries([...GUEST_RULES, ...NODE_RULES].map((rule) => [rule, true])),
+      scripts: { base: join(import.meta.dirname, '../../adapters/simulator/demo-setup.sh') },
+      units: [
+        { guests: [101, 103], restart: ['nginx'], log: ['nginx'] },
+        { guests: [102], restart: ['query'], log: ['query'] },
+        { guests: [104], restart: ['mongod'], log: ['mongod'] },
+      ],
+      // In the simulator, every name below example.org leads to this address.
+      proxy: {
+        vmid: 101,
+        template: join(import.meta.dirname, '../../adapters/simulator/demo-site.conf'),
+        templates: { password: join(import.meta.dirname, '../../adapters/simulator/demo-site-password.conf') },
+        upstreams: ['10.1.0.0/24'],
+        addresses: ['203.0.113.10'],
+      },
+      ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
+      snapshots: [{ tags: ['db'], keep: { hourly: '36h', daily: '5d' } }],
+    },
+  },
+  simulate: (pve) => ({
+    world: withSecondPool(withVmSources(SITE_WORLDS.demo(pve))),
+    pbs: true,
+    past: true,
+    systems: true,
+  }),
+  prepare(simulator) {
+    simulator.allowVms('200-299');
+    simulator.allowMount({
+      name: 'photos',
+      source: '/tank/photos',
+      path: '/srv/photos',
+      readOnly: false,
+      shared: false,
+    });
+    const staging = simulator.world.guest(200);
+    if (staging) {
+      staging.config.agent = '1';
+      addPbsBackups(simulator.world, staging);
+    }
+    simulateDemoScripts(simulator.world);
+  },
+};
+
+const HOME_CT = { bridge: 'vmbr0', address: 'dhcp', template: 'debian-12-standard' };
+const HOME_RULES = { onboot: true, backup: true };
+
+const oneHost: DemoSite = {
+  about: 'One host, one admin',
+  people: DEMO_PEOPLE.slice(0, 1),
+  troubles: oneHostTroubles,
+  shellOn: 'pve',
+  tour: oneHostTour,
+  settings: { policy: { preset: 'solo' } },
+  cluster: { house: { ct: { ...HOME_CT, storage: 'local-lvm' }, rules: HOME_RULES } },
+  simulate: (pve) => ({ world: SITE_WORLDS['one-host'](pve) }),
+  prepare: (simulator) => simulator.allowVms('100-199'),
+};
+
+const twoNodes: DemoSite = {
+  about: 'Two nodes, two people',
+  people: DEMO_PEOPLE.slice(0, 2),
+  troubles: twoNodesTroubles,
+  shellOn: 'pve1',
+  tour: twoNodesTour,
+  cluster: {
+    house: { ct: { ...HOME_CT, replicateTo: ['pve1', 'pve2'] }, rules: { ...HOME_RULES, replication: true } },
+  },
+  simulate: (pve) => ({ world: SITE_WORLDS['two-nodes'](pve) }),
+  prepare: oneHost.prepare,
+};
+
+/** `bascule demo --site NAME` shows one of these. */
+export const DEMO_SITES = { 'one-host': oneHost, 'two-nodes': twoNodes, 'four-nodes': fourNodes } as const;
