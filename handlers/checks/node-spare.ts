@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
-import { reasonsNodeIsNeeded } from '../../src/core/pve/node-needed.ts';
+import { reasonsNodeIsNeeded, usesHa } from '../../src/core/pve/node-needed.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
@@ -16,13 +16,14 @@ export const nodeSpareCheck = defineCheck({
 
 async function assertNodeCanLeave(node: string, context: CheckContext): Promise<PlanGuard> {
   const { everything, what } = context;
-  const [nodes, membership, ceph, emptied] = await Promise.all([
+  const [nodes, membership, ceph, services, emptied] = await Promise.all([
     everything.nodes(),
     everything.membership(),
     everything.ceph(),
+    everything.haServices(),
     readEmptiedNodes(context),
   ]);
-  const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
+  const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph, mayLoseQuorum: !usesHa(services) });
   if (need) {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'fix that first: one node at a time';
     fail('conflict', { what, why: need.why, next, nodes: 'any' });

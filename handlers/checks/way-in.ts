@@ -33,8 +33,12 @@ async function dangersOfNode(node: string, context: CheckContext): Promise<reado
     const says = `${node} is the jump host. While it is off, there is no SSH access from outside.`;
     risks.push({ code: 'jump-host', says });
   }
-  return [...risks, ...dangersForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
+  const machine = { label: node, name: node, addresses, runsBot: hostsBot(bot, node), returns: reboots(node, context) };
+  return [...risks, ...dangersForBot(machine, context)];
 }
+
+const reboots = (node: string, { changes }: CheckContext): boolean =>
+  changes.some((change) => change.kind === 'node-off' && change.node === node && change.reboot);
 
 function dangersOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly PlanDanger[] {
   const { name, vmid } = guest;
@@ -45,6 +49,7 @@ function dangersOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckC
     name,
     addresses: cards.flatMap(addressesOfCard),
     runsBot: hostsBot(context.bot, name, cards),
+    returns: moves || (reboots(guest.node, context) && context.configured(vmid)?.onboot === true),
   };
   const risks: PlanDanger[] = [];
   if (context.defaults.proxy?.vmid === vmid) {
@@ -62,16 +67,20 @@ interface Machine {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly runsBot: boolean;
+  /** It starts again without the bot. */
+  readonly returns: boolean;
 }
 
 const WITHOUT_BOT = 'Without it no command is answered and no alert is posted, and Bascule cannot start it again.';
+const UNTIL_BACK = 'Until it is back, no command is answered and no alert is posted.';
 
 function dangersForBot(machine: Machine, { bot, defaults }: CheckContext): readonly PlanDanger[] {
   const { label } = machine;
+  const effect = machine.returns ? UNTIL_BACK : WITHOUT_BOT;
   const database = bot.database === undefined ? undefined : URL.parse(`postgres://${bot.database}`)?.hostname;
-  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run Bascule itself. ${WITHOUT_BOT}` }];
+  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run Bascule itself. ${effect}` }];
   if (isHost(machine, database))
-    return [{ code: 'carries-bot', says: `${label} seems to hold the database of Bascule. ${WITHOUT_BOT}` }];
+    return [{ code: 'carries-bot', says: `${label} seems to hold the database of Bascule. ${effect}` }];
   if (!isHost(machine, defaults.botJumpHost)) return [];
   const says = `${label} seems to be the jump host of Bascule. Without it the bot reaches no node over SSH.`;
   return [{ code: 'jump-host', says }];

@@ -4,6 +4,7 @@ import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { guestLock, nodeLock, nodeMaintenanceLock } from '../../src/core/plans/lock-names.ts';
+import { reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../src/core/store/kept-records.ts';
 import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
@@ -84,6 +85,10 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
   const steps = await planDrainSteps(drainedNode, { moves, stuck, stoppedMoves }, context, what);
   if (silence) steps.push(drainSilenceStep(name, silence, context));
   const { running, stopped } = guests;
+  const quorumDangers = reasonsQuorumNeedsNode(name, await everything.membership()).map(({ why }) => ({
+    code: 'quorum' as const,
+    says: `${why}. While it is off, guests keep running, but nothing can be changed or started.`,
+  }));
   return {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
@@ -107,7 +112,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),
     ],
-    risks: drainDangers(moves, stuck, guests),
+    risks: [...drainDangers(moves, stuck, guests), ...quorumDangers],
     steps,
     locks: [
       nodeMaintenanceLock(reader.name),

@@ -16,7 +16,7 @@ import { orderNodesForUpdate } from './update/order.ts';
 import { updatePreview } from './update/plan-card.ts';
 import { updateProgress } from './update/progress.ts';
 import { updateResult } from './update/result-card.ts';
-import { readSettledProbe } from './update/settled.ts';
+import { planSettling } from './update/settled.ts';
 import { planUpdateStage, type UpdateStage } from './update/stage.ts';
 
 export const nodeUpdate = defineCommand({
@@ -26,7 +26,10 @@ export const nodeUpdate = defineCommand({
   options: {
     node: nodesOption,
     reboot: optional(yesNoOption('reboot', 'Reboot always (yes) or never (no); default: only where it is needed')),
-    down: optional(guestsDownOption, 'Guests that cannot move may go down with their node; default: no'),
+    down: optional(
+      guestsDownOption,
+      'Guests that cannot move may go down with their node; default: only on a single host',
+    ),
     move: optional(yesNoOption('move', 'Move guests away before a reboot; default: yes')),
   },
   positional: ['node'],
@@ -67,12 +70,12 @@ async function plan(
       ].join('\n'),
       next: 'to reboot anyway, add reboot:yes',
     });
-  const settled = await readSettledProbe(context, what);
+  const { settled, waiting } = await planSettling(context, what);
   const stages: UpdateStage[] = [];
   for (const turn of await orderNodesForUpdate(chosen, context)) {
     const updated = new Set([...upToDate, ...stages.map(({ intent }) => intent.node)]);
     const upgraded = stages.filter(({ updates }) => bringsIdentities(updates)).map(({ intent }) => intent.node);
-    stages.push(await planUpdateStage(turn, { wanted, settled, updated, upgraded }, context));
+    stages.push(await planUpdateStage(turn, { wanted, settled, waiting, updated, upgraded }, context));
   }
 
   let target: PlanTarget = { kind: 'cluster', id: cluster, name: `cluster ${cluster}` };

@@ -81,6 +81,45 @@ test('a taken name can be corrected; that a guest runs already cannot', async ()
   expect(await oscar.reads('CT 103', 'already')).not.toContain('Correct it…');
 });
 
+test('a refusal offers a form only where another value in it can help', async () => {
+  const { bot } = await open({ ssh: true });
+  const hopeless = [
+    'node reboot ovh4',
+    'node shutdown ovh4',
+    'node return ovh4',
+    'node update ovh4 move:no',
+    'ct set 103',
+    'ct unlock 103',
+    'ha remove 120',
+    'replication enable 103-0',
+    'ct migrate 120 ovh4',
+    'disk attach 120',
+    'ssh sync oscar',
+  ];
+  const mistyped = [
+    'node reboot ovh9',
+    'node update ovh4 move:maybe',
+    'ct start 999',
+    'show nowhere',
+    'ct migrate 120 ovh9',
+  ];
+  const withForm: string[] = [];
+  for (const text of [...hopeless, ...mistyped]) {
+    await bot.receiver.command({
+      actor: { platform: 'slack', id: 'U000OSCAR', name: 'oscar' },
+      place: { platform: 'slack', channel: OPS },
+      delivery: text,
+      input: { text },
+      reply: async ({ actions = [] }) => {
+        if (actions.some(({ label }) => label === 'Correct it…')) withForm.push(text);
+        return undefined;
+      },
+    });
+  }
+  expect(withForm).toEqual(mistyped);
+  expect(await world.store.requests({})).toEqual([]);
+});
+
 test('nobody opens the form of somebody else, nor one that is too old', async () => {
   const { oscar } = await open();
   await oscar.says('ct create hostname:notes node:ovh1 memory:lots');

@@ -147,7 +147,7 @@ test('one node with LVM-thin and DHCP', async () => {
     'system list': 'Nodes: 1 node online',
     'rules check': 'has not chosen the rules protection',
     'ct show 101': '101 jellyfin',
-    'node reboot pve': 'add down:yes',
+    'node reboot pve': 'These guests will be offline',
   };
   for (const [command, answer] of Object.entries(answers)) {
     await site.alice.says(command);

@@ -66,6 +66,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
     return { ...resultCard(`In use again: ${node}, which was emptied before`, run, lines), tone: 'plain' };
   }
   const dependencies = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
+  const quorumLines = plan.risks.filter(({ code }) => code === 'quorum').map(({ says }) => says);
   const powerCommands = cardText`${commandText('node reboot', { node }, 'bare')}, or ${commandText('node shutdown', { node }, 'bare')}`;
   const returnLine = aside`Afterwards ${commandText('node return', { node }, 'bare')} brings its guests home.`;
   const factsAndOffers = {
@@ -79,6 +80,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
   if (dependencies.length === 0) {
     const lines = [
       'No guest runs there, and all that moved have arrived.',
+      ...quorumLines,
       cardText`Next: ${powerCommands}`,
       returnLine,
     ];
@@ -86,6 +88,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
   }
   const lines = [
     ...dependencies.map(({ says }) => says),
+    ...quorumLines,
     cardText`Next: change that, or accept the outage: ${powerCommands}`,
     returnLine,
   ];

@@ -1,5 +1,6 @@
 import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
 import type { ChangeKind } from '../../../src/core/changes/change.ts';
+import { hasStages } from '../../../src/core/changes/stages.ts';
 import { changesOfPlan, changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
@@ -36,7 +37,7 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   const filter = { cluster: reader.name, commands: [...EMPTYING_COMMANDS, 'node return'], endedSince: 0, limit: 500 };
   const ended = await records.requests({ ...filter, states: ['done', 'failed', 'in-doubt'] });
   const newestFirst = ended
-    .filter(({ startedAt }) => startedAt)
+    .filter(({ command, plan, startedAt }) => startedAt && (command !== 'node reboot' || hasStages(plan)))
     .map((request) => narrowToStage(request, node))
     .filter(({ plan }) => plan.target.id === node)
     .toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))
@@ -47,7 +48,7 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   let later: RequestRecord | undefined;
   let returnedAt = 0;
   for (const request of newestFirst) {
-    const ending = request.command === 'node update' ? await endOfStage(request, records) : 'away';
+    const ending = hasStages(request.plan) ? await endOfStage(request, records) : 'away';
     if (ending === 'untouched') continue;
     if (request.command === 'node return' || (later && !isSameWork(request, later))) break;
     later = request;
@@ -69,7 +70,7 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   };
 }
 
-const EMPTYING_COMMANDS = ['node drain', 'node update'];
+const EMPTYING_COMMANDS = ['node drain', 'node update', 'node reboot'];
 
 /** Of a plan in stages, only the stage of this node counts. */
 function narrowToStage(request: RequestRecord, node: string): RequestRecord {

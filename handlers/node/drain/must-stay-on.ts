@@ -2,7 +2,7 @@ import { nextStep } from '../../../src/core/alerts/advice.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests } from '../../../src/core/cluster/membership.ts';
 import type { LapseContext, ResultLapse } from '../../../src/core/commands/command.ts';
-import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
+import { reasonsNodeIsNeeded, usesHa } from '../../../src/core/pve/node-needed.ts';
 import { describeRemainingGuests, remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
@@ -24,7 +24,9 @@ export async function whyNodeMustStayOn(node: string, context: LapseContext): Pr
     visibleGuestNamer(reader),
   ]);
   const listed = guests.filter((guest) => guest.node === node);
-  const isOff = membership.quorate && !nodes.some(({ name, online }) => name === node && online);
+  const mayLoseQuorum = !usesHa(services);
+  const isUp = (membership.quorate ? nodes : membership.members).some(({ name, online }) => name === node && online);
+  const isOff = !isUp && (membership.quorate || mayLoseQuorum);
   if (isOff) return lapseWhileOff(node, listed, named, context.before);
   const [fromNode, ceph] = await Promise.all([
     attempt(() => everything.guestsOf(node)),
@@ -36,7 +38,7 @@ export async function whyNodeMustStayOn(node: string, context: LapseContext): Pr
   );
   const remaining = remainingGuests(withKnownState, services);
   const needs: { code: string; why: string }[] = [
-    ...reasonsNodeIsNeeded(node, { nodes, membership, ceph: answerOf(ceph) }),
+    ...reasonsNodeIsNeeded(node, { nodes, membership, ceph: answerOf(ceph), mayLoseQuorum }),
   ];
   for (const why of nodes.filter(({ name }) => name === node).flatMap(describeUnknownGuests))
     needs.push({ code: 'unknown-guests', why });

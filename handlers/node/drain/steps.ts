@@ -6,6 +6,7 @@ import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { shutdownStep } from '../../../src/core/operations/guest/power.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
+import { reasonsQuorumNeedsNode, usesHa } from '../../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { migrationConcurrency, migrationTimeout } from '../../guest/migration/downtime.ts';
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
@@ -29,14 +30,14 @@ export async function planDrainSteps(
   const { everything } = context;
   const steps = await leavingSteps(moves, stuck, stoppedMoves, context);
   const byHa = moves.filter(({ pinned }) => pinned);
-  const isHaUsed = (await everything.haServices()).some(({ requested }) => requested !== 'ignored');
   // Where the maintenance has begun before, HA is at its moves already.
-  const beginsMaintenance = isHaUsed && hastate !== 'maintenance';
+  const beginsMaintenance = usesHa(await everything.haServices()) && hastate !== 'maintenance';
   if (beginsMaintenance) {
     const step = await planHaMaintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
     steps.push({ ...step, alone: true, needs: requiredStepNames(steps, stoppedMoves), causes: byHa.map(causedMove) });
   }
-  const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true);
+  const losesQuorum = reasonsQuorumNeedsNode(name, await everything.membership()).length > 0;
+  const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true, losesQuorum);
   steps.push(await finalCheckStep(name, requiredStepNames(steps, stoppedMoves), isEmpty, context));
   return steps;
 }
@@ -88,8 +89,8 @@ function causedMove({ guest, place, unsure }: DrainMove): CausedChange {
 type Settle = NonNullable<PlannedStep['settle']>;
 
 /** The step waits for as long as HA may need for the guests that it moves by itself. */
-function waitUntilEmpty(node: string, byHa: readonly DrainMove[], mustBeSpare: boolean): Settle {
-  const probe = { kind: 'node-empty', node, spare: mustBeSpare } as const;
+function waitUntilEmpty(node: string, byHa: readonly DrainMove[], mustBeSpare: boolean, losesQuorum = false): Settle {
+  const probe = { kind: 'node-empty', node, spare: mustBeSpare, ...(losesQuorum && { losesQuorum }) } as const;
   const baseSeconds = mustBeSpare ? MINUTE : 2 * MINUTE;
   if (byHa.length === 0) return { probe, seconds: baseSeconds };
   const movingSeconds = byHa.reduce((total, { place }) => total + migrationTimeout(place, true), 0);
@@ -139,4 +140,12 @@ async function finalCheckStep(
     alone: true,
     needs,
   };
+}
+
+/** In a drain each guest moves by itself. Before a reboot the first that fails ends the run, and `staying` may still run. */
+export function asRequiredStep(drainStep: PlannedStep, staying: readonly Guest[]): PlannedStep {
+  const { alone: _alone, stays: _stays, ...step } = drainStep;
+  if (step.settle?.probe.kind !== 'node-empty' || !step.settle.probe.spare) return step;
+  const probe = { ...step.settle.probe, except: staying.map(({ vmid }) => vmid) };
+  return { ...step, settle: { ...step.settle, probe }, otherwise: undefined };
 }

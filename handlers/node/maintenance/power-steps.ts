@@ -57,13 +57,14 @@ export async function withNooutAndBootCheck(
     everything.ceph(),
     planNooutForReboot(node, context),
   ]);
+  const isSole = (await everything.nodes()).length === 1;
   const release = answerOf(boot)?.kernel;
   const kernel = release ? { release, isRequired: false } : undefined;
   const probe = { kind: 'node-back', node, ...answerOf(upNow), cephDaemons: ceph?.up, kernel } as const;
   const back: PlannedStep = {
     ...checkpointStep('back', { cluster: everything.name, node }, `Checking that all is up again on ${node}`),
     settle: { probe, seconds: WAIT_UNTIL_ALL_BACK },
-    otherwise: `check ${node} in Proxmox, before any guest moves there and before another node reboots`,
+    otherwise: `check ${node} in Proxmox${isSole ? '' : ', before any guest moves there and before another node reboots'}`,
     alone: true,
   };
   const facts = rebootNooutFacts(ceph, [node], noout.set);

@@ -1,4 +1,5 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import { hasStages } from '../../../src/core/changes/stages.ts';
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import {
@@ -18,6 +19,7 @@ import { guestLock, nodeLock, nodeMaintenanceLock } from '../../../src/core/plan
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan, PlanDanger } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { usesHa } from '../../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
@@ -36,6 +38,7 @@ import {
 import { shutdownNooutFacts } from './noout.ts';
 import { planPowerSteps, withNooutAndBootCheck } from './power-steps.ts';
 import { prefetchForNodeChecks } from './prefetch.ts';
+import { withRoundTrip } from './round-trip.ts';
 
 /** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
 
@@ -55,13 +58,13 @@ type NodePowerPlan = Plan<NodePowerIntent>;
 
 const WORDS = {
   reboot: {
-    summary: 'Reboot a node that runs no guest, and wait until it is back',
+    summary: 'Reboot a node, and wait until it is back',
     order: 'Reboot',
     done: 'rebooted',
     until: 'until the node is back',
   },
   shutdown: {
-    summary: 'Switch off a node that runs no guest',
+    summary: 'Switch off a node',
     order: 'Shut down',
     done: 'shut down',
     until: 'until somebody switches the node on again',
@@ -76,7 +79,10 @@ export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOption
     name: `node ${verb}`,
     summary: WORDS[verb].summary,
     examples: [`node ${verb} ovh2`, `node ${verb} ovh2 down:yes`],
-    options: { node: nodeOption, down: optional(guestsDownOption, 'Its guests may go down with it; default: no') },
+    options: {
+      node: nodeOption,
+      down: optional(guestsDownOption, 'Its guests may go down with it; default: only on a single host'),
+    },
     positional: ['node'],
     action: `node.${verb}`,
     byHand: POWER_NODE.byHand(verb),
@@ -88,6 +94,7 @@ export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOption
     plan: (wanted, context) => planNodePower(verb, wanted, context),
     preview: (plan) => preview(verb, plan),
     result: reboots ? rebootResult : shutdownResult,
+    progress: returnAfterFailure,
   });
 }
 
@@ -108,25 +115,29 @@ async function planNodePower(
   const [guests, membership] = await Promise.all([readNodeGuests(name, context), reader.membership()]);
   const isOnlyNode = membership.members.length === 1;
   const drainCommand = isOnlyNode ? undefined : commandText('node drain', { node: name });
-  assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
   const { running, stopped } = guests;
-  const vmids = running.map(({ vmid }) => vmid);
+  const isEmptied = await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`);
+  const isPairWithoutHa = membership.members.length === 2 && !usesHa(await context.everything.haServices());
+  const movesGuests = verb === 'reboot' && isPairWithoutHa && running.length > 0 && !wanted.down && !isEmptied;
+  const staying = movesGuests ? { ...guests, running: [] } : guests;
+  assertGuestsMayGoDown(staying, wanted.down ?? isOnlyNode, drainCommand, what);
+  const vmids = staying.running.map(({ vmid }) => vmid);
   let intent: NodePowerIntent = { node: name, guests: vmids };
   if (isOnlyNode) intent = { ...intent, sole: true };
-  if (await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
-  const power = await planPowerSteps(name, verb, guests, intent.sole, context);
+  if (isEmptied) intent = { ...intent, emptied: true };
+  const power = await planPowerSteps(name, verb, staying, intent.sole, context);
   const { steps, facts } =
     verb === 'reboot'
       ? await withNooutAndBootCheck(name, power.steps, context)
       : { steps: power.steps, facts: shutdownNooutFacts(await context.everything.ceph(), name) };
-  return {
+  const body: PlanBody<NodePowerIntent> = {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `${order} node ${name}`,
     intent,
     guards: [...guards, `guests:${vmids.join()}`],
     observations: [...powerFacts(uptime, guests, power.stoppedOnboot), ...facts],
-    risks: downtimeDangers(guests, verb),
+    risks: downtimeDangers(staying, verb),
     steps,
     locks: [
       nodeMaintenanceLock(reader.name),
@@ -134,6 +145,7 @@ async function planNodePower(
       ...[...running, ...stopped].map(({ vmid }) => guestLock(reader.name, vmid)),
     ],
   };
+  return movesGuests ? withRoundTrip(body, target, guests, context, what) : body;
 }
 
 function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboot: readonly Guest[]): readonly Fact[] {
@@ -178,6 +190,7 @@ const NO_POWER_ON: Danger = {
 
 function preview(verb: NodePowerVerb, plan: NodePowerPlan): PlanPreview {
   const { guests, node } = plan.intent;
+  if (hasStages(plan)) return previewCard(plan, [`Its guests move to the other node, and home when ${node} is back.`]);
   const hasGuests = guests.length > 0;
   const lines = hasGuests ? [] : ['No guest runs there.'];
   const dangers = hasGuests ? [FORCED_OFF_IF_LATE] : [];
@@ -193,11 +206,19 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
   const lines: CardText[] = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
   if (run.steps.some(wasLeftAlone)) lines.push('The other guests that ran there run again.');
+  else if (hasStages(plan)) lines.push('All guests that moved are home again.');
   else if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
   else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);
   lines.push(cardText`Next: bring its guests home: ${commandText('node return', { node: name }, 'bare')}`);
   return { ...resultCard(title, run, lines), offers: [nodeReturnOffer(name)] };
+}
+
+function returnAfterFailure(plan: NodePowerPlan, { state, steps }: RunRecord) {
+  if (state !== 'failed' || !hasStages(plan) || steps.every(({ sent }) => sent === 0)) return undefined;
+  const { node } = plan.intent;
+  const next = cardText`Next: when ${node} is fit for guests, ${commandText('node return', { node }, 'bare')}`;
+  return { lines: [next], offers: [nodeReturnOffer(node)] };
 }
 
 /** Proxmox has no way to keep guests from being started while a node is told to go down. */

@@ -8,6 +8,7 @@ import type { UpdateStage } from './stage.ts';
 
 interface NodeWithStuckGuests {
   readonly node: string;
+  readonly isSole: boolean;
   readonly stuck: readonly StayingGuest[];
   readonly guests: NodeGuests;
 }
@@ -33,7 +34,8 @@ function describeGuestsDown(nodes: readonly NodeWithStuckGuests[]): string {
     const names = isOneReason ? guests.named(stuck.map(({ guest }) => guest)) : nameStuckGuests(stuck, guests);
     return `Offline while ${node} reboots: ${names}.`;
   });
-  const forAll = isOneReason ? [`Why none of them moves: ${reasons.join()}.`, FORCED_OFF] : [FORCED_OFF];
+  const needsReason = isOneReason && !nodes.some(({ isSole }) => isSole);
+  const forAll = needsReason ? [`Why none of them moves: ${reasons.join()}.`, FORCED_OFF] : [FORCED_OFF];
   if (visible.length <= MOST_GUESTS_FIRST) return [...lists, ...forAll].join(' ');
   const count = visible.length < all.length ? `More than ${visible.length}` : all.length;
   return [`${count} guests will be offline.`, ...forAll, ...lists].join(' ');

@@ -12,6 +12,8 @@ export interface NodeUpdateRequest {
 export interface TurnSetting {
   readonly wanted: NodeUpdateRequest;
   readonly settled: Probe;
+  /** What the steps that wait for it say: `Waiting for quorum and Ceph`. */
+  readonly waiting: string;
   /** These nodes are known to have their updates when the turn begins. */
   readonly updated: ReadonlySet<string>;
   /** Those of them that keep the identities of guests only by then. */

@@ -1,9 +1,8 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
-import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
+import { reasonsNodeIsNeeded, usesHa } from '../../../src/core/pve/node-needed.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
@@ -11,7 +10,7 @@ import { drainDangers, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
-import { planDrainSteps } from '../drain/steps.ts';
+import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
 import {
   checkpointStep,
   type NodeBackProbe,
@@ -35,6 +34,7 @@ export interface RebootCycle {
   readonly moves: readonly DrainMove[];
   /** These go down with the node. */
   readonly stuck: readonly StayingGuest[];
+  readonly isSole: boolean;
   readonly wasEmptied: boolean;
   readonly leavesGuestsAway: boolean;
 }
@@ -60,15 +60,18 @@ export async function planRebootCycle(
   prefetchForNodeChecks(name, everything);
   prefetchForDrainMoves(name, everything);
   const { isSole, losesQuorum, wasEmptied } = await assertNodeMayReboot(name, context, what);
+  // Earlier versions moved no guest where the quorum goes, and what was approved then still holds.
+  const wasPlannedInPlace = context.previous?.steps.every((step) => step.name !== `check-${name}`);
+  const staysForQuorum = losesQuorum && (wasPlannedInPlace || usesHa(await everything.haServices()));
   let whyNoneMoves: string | undefined;
   if (isSole) whyNoneMoves = 'There is no other node';
-  else if (losesQuorum) whyNoneMoves = `The others have no quorum without ${name}`;
   else if (wasEmptied) whyNoneMoves = `${name} counts as emptied already`;
   else if (wanted.move === false) whyNoneMoves = 'The command says move:no';
+  else if (staysForQuorum) whyNoneMoves = `The others have no quorum without ${name}`;
 
   const guests = await readNodeGuests(name, context);
   const { moves, stuck } = await placeGuestsForReboot(name, guests, { ...setting, whyNoneMoves }, context);
-  assertMayGoDownWithNode(stuck, guests, wanted.down ?? false, { what, bot });
+  assertMayGoDownWithNode(stuck, guests, wanted.down ?? isSole, { what, bot });
   if (!bringsIdentities(updates)) await assertGuestsCanReturn(name, moves, upgraded, context, what);
   await checkRebootRights(
     context,
@@ -90,7 +93,7 @@ export async function planRebootCycle(
   const onlyIf = rebootWhen === 'if-due' ? { step: updateStepName('install', name), reports: 'rebootDue' } : undefined;
   const ifRebootIsDue = (some: readonly PlannedStep[]) => some.map((step) => ({ ...step, onlyIf }));
   const steps = [
-    checkpointStep('spare', place, `Waiting for quorum, HA, replication and Ceph before ${name}`, atRest),
+    checkpointStep('spare', place, `${setting.waiting} before updating ${name}`, atRest),
     ...drain.map((step) => ofNode(asRequiredStep(step, staying))),
     ...noout.set,
     ...installation,
@@ -101,7 +104,7 @@ export async function planRebootCycle(
     ...ifRebootIsDue(checks.kernel),
   ];
   const leavesGuestsAway = !wasEmptied && (await hasGuestsAway(name, context));
-  return { steps, risks: drainDangers(moves, [], guests), guests, moves, stuck, wasEmptied, leavesGuestsAway };
+  return { steps, risks: drainDangers(moves, [], guests), guests, moves, stuck, isSole, wasEmptied, leavesGuestsAway };
 }
 
 async function hasGuestsAway(node: string, context: PlanContext): Promise<boolean> {
@@ -144,12 +147,4 @@ async function assertNodeMayReboot(node: string, context: PlanContext, what: str
   if (need)
     fail('conflict', { what, why: need.why, next: 'fix that first, or install without a reboot: add reboot:no' });
   return { isSole: membership.members.length === 1, losesQuorum: needs.length > 0, wasEmptied: emptied.has(node) };
-}
-
-/** In a drain each guest moves by itself. Here the first that fails ends the run, and `staying` may still run at the end. */
-function asRequiredStep(drainStep: PlannedStep, staying: readonly Guest[]): PlannedStep {
-  const { alone: _alone, stays: _stays, ...step } = drainStep;
-  if (step.settle?.probe.kind !== 'node-empty' || !step.settle.probe.spare) return step;
-  const probe = { ...step.settle.probe, except: staying.map(({ vmid }) => vmid) };
-  return { ...step, settle: { ...step.settle, probe }, otherwise: undefined };
 }

@@ -2,13 +2,14 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plans/plan.ts';
 import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
+import { usesHa } from '../../../src/core/pve/node-needed.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 
 /** The state of the cluster that an update needs before each node, and must leave behind after it. */
 
 /** Refuses a cluster that is not at rest now. A node that is off already, or a job that fails already, is not waited for. */
-export async function readSettledProbe({ everything }: PlanContext, what: string): Promise<Probe> {
+export async function planSettling({ everything }: PlanContext, what: string) {
   const [listed, configured, guests] = await Promise.all([
     everything.nodes(),
     everything.replicationJobs(),
@@ -39,5 +40,12 @@ export async function readSettledProbe({ everything }: PlanContext, what: string
       .toSorted(),
   } as const;
   const ceph = await everything.ceph();
-  return ceph ? { ...probe, hasCeph: true, cephDaemons: ceph.up } : probe;
+  const settled: Probe = ceph ? { ...probe, hasCeph: true, cephDaemons: ceph.up } : probe;
+  const hasHa = usesHa(await everything.haServices());
+  const parts = { quorum: listed.length > 1, HA: hasHa, replication: probe.jobs.length > 0, Ceph: ceph };
+  const awaited = Object.entries(parts).flatMap(([name, exists]) => (exists ? name : []));
+  return {
+    settled,
+    waiting: awaited.length > 0 ? `Waiting for ${new Intl.ListFormat('en-GB').format(awaited)}` : 'Checking the node',
+  };
 }

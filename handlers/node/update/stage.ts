@@ -48,7 +48,7 @@ export async function planUpdateStage(
   }
   const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn, installation, setting, context);
   const steps = [...(cycle?.steps ?? installation)];
-  const says = `Waiting for quorum, HA, replication and Ceph after ${node}`;
+  const says = `${setting.waiting} after updating ${node}`;
   steps.push(checkpointStep('end', { cluster, node }, says, { probes: [settled], seconds: WAIT_AFTER_NODE }));
   return {
     intent: {

@@ -51,14 +51,15 @@ export async function assertGuestsCanReturn(
   upgraded: readonly string[],
   { everything }: PlanContext,
   what: string,
+  next = `check the repositories and held packages of ${node}, or install without a reboot: add reboot:no`,
 ): Promise<void> {
   if (moves.length === 0 || (await nodeKeepsIdentities(node, everything)) !== false) return;
   for (const target of new Set(moves.map(({ place }) => place.node))) {
     if (!upgraded.includes(target) && !(await nodeKeepsIdentities(target, everything))) continue;
     fail('conflict', {
       what,
-      why: `Its guests could not return from ${target}, since these updates do not bring ${node} to Proxmox VE ${IDENTITY_VERSION} or newer`,
-      next: `check the repositories and held packages of ${node}, or install without a reboot: add reboot:no`,
+      why: `Its guests could not return from ${target}, since ${node} would still not run Proxmox VE ${IDENTITY_VERSION} or newer`,
+      next,
     });
   }
 }

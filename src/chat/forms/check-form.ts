@@ -1,4 +1,5 @@
 import { labelOfOption } from '../../commands/form-fields.ts';
+import { isGuestOption } from '../../commands/option-kinds.ts';
 import { checkOptions, type ParsedCommand, parseStructuredCommand } from '../../commands/parse.ts';
 import { fixSetTime } from '../../commands/set-time.ts';
 import type { ChatPlace, FieldErrors } from '../../core/chat/chat.ts';
@@ -63,6 +64,21 @@ export function fieldErrorsOf(
   if (name === undefined) return {};
   const message = [why, next && `Next: ${next}`].filter(Boolean).join('. ');
   return { [name]: message.slice(0, MAX_ERROR_LENGTH) };
+}
+
+/** Whether a form with this option and the others that were typed can lead past the refusal. */
+export function canBeCorrected(name: string, failure: Failure, { command, options }: ParsedCommand): boolean {
+  const { kind, next, parameters, why } = failure;
+  if (parameters?.[name] !== undefined) return true;
+  const { completes, choices } = command.options[name] ?? {};
+  const value = options[name] ?? '';
+  const isCause = mentionsValue(why, value);
+  // A name that is taken can be changed. If a guest is locked or a node is in use, the person still meant that one.
+  if (kind === 'conflict') return isCause && !completes && !choices;
+  if (Object.keys(options).some((other) => other !== name && Object.hasOwn(command.options, other))) return true;
+  // The form would have this one field. Its value is right if the advice uses it, or if only the title names it.
+  if (completes === 'person') return !mentionsValue(next, value);
+  return isCause || !(completes === 'node' || isGuestOption(command.options[name]));
 }
 
 function fieldError(command: Command, name: string, problem: string): string {

@@ -1,5 +1,4 @@
 import { formFields, hintOfOption, labelOfOption } from '../../commands/form-fields.ts';
-import { isGuestOption } from '../../commands/option-kinds.ts';
 import { missingOptions, type ParsedCommand, parseCommandText } from '../../commands/parse.ts';
 import { CLUSTER_OPTION, commandNamed, menuEntry } from '../../commands/registry.ts';
 import type { ButtonForm, CardButton } from '../../core/chat/card.ts';
@@ -22,7 +21,7 @@ import type { Completer } from '../completion/complete.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { clusterOfChannel, onlyClusterName } from '../targets/choose-cluster.ts';
-import { checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
+import { canBeCorrected, checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
 import { applyCorrections, correctionForm, FormDrafts } from './drafts.ts';
 import { withPickers, withTextFields } from './field-inputs.ts';
 import { prefilledOptions } from './prefill.ts';
@@ -186,10 +185,7 @@ export class ChatForms {
     const parsed = this.#tryParse(typed);
     if (!parsed) return [];
     const errors = fieldErrorsOf(failure, parsed);
-    const [firstField] = Object.keys(errors);
-    if (!firstField) return [];
-    // If a guest is locked or already runs, the person still meant that guest: there is nothing to correct.
-    if (failure.kind === 'conflict' && isGuestOption(parsed.command.options[firstField])) return [];
+    if (!Object.keys(errors).some((name) => canBeCorrected(name, failure, parsed))) return [];
     const command = shownCommandName(parsed.command);
     return [this.#drafts.saveAsButton({ command, options: parsed.options, errors }, actor)];
   }

@@ -264,7 +264,7 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
    * How far the run has come, such as on each node, and how to go on. The bot puts it on the card of a run that is
    * under way, has failed or was stopped.
    */
-  progress?(plan: Plan<I>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'>;
+  progress?(plan: Plan<I>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> | undefined;
   /**
    * Whether `result` already explains this line of a warning in its own words, so that the card can leave the line out.
    */

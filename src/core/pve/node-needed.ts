@@ -1,4 +1,4 @@
-import type { Membership, Node } from '../cluster/cluster.ts';
+import type { HaService, Membership, Node } from '../cluster/cluster.ts';
 import type { CephPool, CephSummary } from '../systems/ceph.ts';
 
 /** The state of the cluster that decides whether a node may go off. */
@@ -7,7 +7,12 @@ export interface ClusterRedundancy {
   readonly membership: Membership;
   /** It is undefined if the cluster has no Ceph. */
   readonly ceph: CephSummary | undefined;
+  /** Running guests need no quorum, so a cluster without HA can do without it for a while. */
+  readonly mayLoseQuorum?: boolean;
 }
+
+export const usesHa = (services: readonly HaService[]): boolean =>
+  services.some(({ requested }) => requested !== 'ignored');
 
 /** One reason why the cluster cannot do without a node. */
 export interface ReasonNodeIsNeeded {
@@ -19,7 +24,7 @@ export interface ReasonNodeIsNeeded {
 /** Lists why the cluster cannot do without this node now. If the list is empty, the node may go off. */
 export function reasonsNodeIsNeeded(
   node: string,
-  { nodes, membership, ceph }: ClusterRedundancy,
+  { nodes, membership, ceph, mayLoseQuorum }: ClusterRedundancy,
 ): readonly ReasonNodeIsNeeded[] {
   const others = nodes.filter(({ name }) => name !== node);
   const offline = others.filter(({ online }) => !online);
@@ -27,7 +32,7 @@ export function reasonsNodeIsNeeded(
   const reasons: ReasonNodeIsNeeded[] = [];
   for (const { name } of offline) reasons.push({ code: `offline:${name}`, why: `${name} is unreachable` });
   for (const { name } of inMaintenance) reasons.push({ code: `maintenance:${name}`, why: `${name} is in maintenance` });
-  if (others.length > 0) reasons.push(...reasonsQuorumNeedsNode(node, membership));
+  if (others.length > 0 && !mayLoseQuorum) reasons.push(...reasonsQuorumNeedsNode(node, membership));
   if (ceph?.health === 'UNKNOWN') reasons.push({ code: 'ceph-health', why: 'The health of Ceph is unknown' });
   if (ceph) reasons.push(...reasonsCephNeedsNode(node, ceph));
   return reasons;
@@ -38,7 +43,7 @@ export function reasonsQuorumNeedsNode(
   { members, needed, present }: Membership,
 ): readonly ReasonNodeIsNeeded[] {
   const ownVotes = members.find(({ name, online }) => name === node && online)?.votes ?? 0;
-  if (present - ownVotes >= needed) return [];
+  if (members.length === 1 || present - ownVotes >= needed) return [];
   const why = `Without ${node} the cluster has no quorum: ${present - ownVotes} of ${needed} needed votes`;
   return [{ code: 'quorum', why }];
 }

@@ -91,7 +91,7 @@ async function downtimesOfRun(
     downtimes.push({
       run: id,
       node,
-      isUpdate: hasStages(plan),
+      isUpdate: hasStages(plan) && plan.command !== 'node reboot',
       isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
       vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
       rebootedAt,

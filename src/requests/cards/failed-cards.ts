@@ -55,7 +55,8 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
   const { command } = request;
   const options = optionsWithoutSetTime(request);
-  const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] !== 'person');
+  const progress = scene.command?.progress?.(request.plan, { ...request, steps: scene.steps });
+  const offersRest = !progress && stops.some(({ body }) => body['stoppedBy'] !== 'person');
   if (offersRest)
     lines.push(cardText`To go on with the rest: ${asCode(scene.root + formatCommandLine(command, options))}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');

@@ -120,7 +120,7 @@ function troubleLines({ label, request, scene, state }: MemberResult): readonly 
       : `✗ ${label}: ${failureInWords(request, scene, state !== 'failed')}`,
     ...(own ? [own.title, ...(own.lines ?? [])] : causes),
     ...stepWarningLines(request, steps),
-    ...(command?.progress?.(request.plan, run).lines ?? []),
+    ...(command?.progress?.(request.plan, run)?.lines ?? []),
   ];
 }
 

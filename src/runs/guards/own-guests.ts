@@ -1,5 +1,5 @@
 import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../../core/plans/own-work.ts';
-import type { Plan } from '../../core/plans/plan.ts';
+import type { Plan, PlannedStep } from '../../core/plans/plan.ts';
 import { mapWithLimit } from '../../core/waiting/slices.ts';
 import type { RunJournal } from '../steps/journal.ts';
 import type { SameGuestCheck } from './same-guest.ts';
@@ -44,6 +44,10 @@ function rebootThatStarts(vmid: number, n: number, { steps }: Plan, journal: Run
   const row = journal.row(reboot);
   return row && row.sent > 0 ? row.startedAt : undefined;
 }
+
+export const startsAfterBoot = ({ steps }: Plan, { probe: start }: PlannedStep): boolean =>
+  start.kind === 'guest-running' &&
+  steps.some(({ probe }) => probe.kind === 'node-power' && probe.goes?.includes(start.vmid));
 
 function whyOutOfReach(place: string | null | undefined, expected: string): string | undefined {
   if (place === null) return 'it does not exist any more';

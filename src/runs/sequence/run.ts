@@ -5,7 +5,7 @@ import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../..
 import type { RequestRecord, StoppedBy } from '../../core/plans/request.ts';
 import type { StoredStep } from '../../core/store/store.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
-import { noteStoppedGuests } from '../guards/own-guests.ts';
+import { noteStoppedGuests, startsAfterBoot } from '../guards/own-guests.ts';
 import { PartChecks } from '../guards/part-checks.ts';
 import { SameGuestCheck } from '../guards/same-guest.ts';
 import { leaveSharedStateToOthers } from '../guards/shared-state.ts';
@@ -194,6 +194,7 @@ export class PlanRun {
       ...planned,
       repeat: danger ? 'never' : planned.repeat,
       isResumed: this.#unattendedSeconds !== undefined,
+      startsAfterBoot: startsAfterBoot(this.#request.plan, planned),
       endsTemporary: endsTemporaryStep(this.#request.plan, planned),
       againstRepeat: () => this.#objectionToRepeat(n),
       lost: this.#turns.lostNodes?.signalFor(planned),

@@ -17,6 +17,8 @@ export interface StepWork
   extends Pick<PlannedStep, 'call' | 'probe' | 'repeat' | 'settle' | 'otherwise' | 'observes' | 'own'> {
   /** An earlier process has worked on this run, perhaps further than this copy of the store knows. */
   readonly isResumed?: boolean;
+  /** The node may have started the guest itself, and a second start of a VM would leave a failed task. */
+  readonly startsAfterBoot?: boolean;
   /** The call undoes an earlier step. */
   readonly undoes?: true;
   /** The call ends what an earlier step has changed for a while, as when it sets a protection again. */

@@ -50,10 +50,12 @@ class StepPerformer implements NormalCourse {
 
   async #sendUnlessDone(): Promise<StoredStep> {
     const step = this.#step;
-    if (!step.work.isResumed || !operationOf(step.work.probe).mayLeaveNoTask) return this.send();
+    const { isResumed, startsAfterBoot, probe } = step.work;
+    if (!startsAfterBoot && !(isResumed && operationOf(probe).mayLeaveNoTask)) return this.send();
     const seen = await step.probe();
-    if (seen.state !== 'done') return this.send();
+    if (seen.state !== 'done' && !(startsAfterBoot && step.isAlreadySo(seen))) return this.send();
     await step.writeIntent();
+    if (startsAfterBoot) return step.end('done', `nothing to do: ${seen.evidence}`);
     return this.settle(`nothing to do: ${seen.evidence}`);
   }
 
@@ -166,7 +168,7 @@ class StepPerformer implements NormalCourse {
     const wasAlreadySo = seen.state === 'already' && step.row.sent === 1;
     if (seen.state !== 'done' && !wasAlreadySo) return step.end('failed', note);
 
-    // After a reboot that is the usual case: the node has started its VMs itself.
+    // A node that has just booted may have started the VM in the same moment.
     const isHarmless = wasAlreadySo && /^VM \d+ already running$/m.test(exit);
     step.warnings = isHarmless ? [] : [`its task ended with an error: ${note}`];
     if (wasAlreadySo) return step.end('done', `is so: ${seen.evidence}`);

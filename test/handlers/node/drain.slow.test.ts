@@ -98,9 +98,12 @@ describe('a plan to empty a node', () => {
     expect(locks).toContain('nodes/off');
   });
 
-  test('is refused on two nodes without a QDevice, and says what helps', async () => {
+  test('warns on two nodes without a QDevice, and is refused there with HA', async () => {
     const world = fourNodes();
     world.nodes = world.nodes.slice(0, 2);
+    expect((await planOf('node drain', { node: 'ovh1' }, world)).risks.map(({ code }) => code)).toContain('quorum');
+    world.services = [{ sid: 'ct:117', node: 'ovh2', state: 'started', requested: 'started' }];
+    world.nodes[0] = { ...world.nodes[0]!, hastate: 'maintenance' };
     const refusal = await refusalOf('node drain', { node: 'ovh1' }, world);
     expect(refusal.why).toBe('Without ovh1 the cluster has no quorum: 1 of 2 needed votes');
     expect(refusal.next).toBe('add a node or a QDevice first');

@@ -79,10 +79,10 @@ describe('a node is not switched off', () => {
     });
   });
 
-  test('with guests on it, and nobody is told to empty the only node', async () => {
+  test('against down:no, and nobody is told to empty the only node', async () => {
     const world = fourNodes();
     world.nodes = world.nodes.slice(0, 1);
-    const { next } = await refusalOf('node reboot', { node: 'ovh1' }, world);
+    const { next } = await refusalOf('node reboot', { node: 'ovh1', down: 'no' }, world);
     expect(next).toBe('add down:yes: then they are shut down first');
   });
 
@@ -118,4 +118,15 @@ describe('a node is not switched off', () => {
       'would reset within 60 s',
     );
   });
+});
+
+test.each([
+  ['node reboot', true, 'Until it is back'],
+  ['node reboot', false, 'Bascule cannot start it again'],
+  ['node shutdown', true, 'Bascule cannot start it again'],
+])('%s, where start at boot is %s for the guest of the bot, says: %s', async (command, onboot, words) => {
+  const world = fourNodes();
+  world.guests = world.guests.map((guest) => ({ ...guest, onboot }));
+  const { risks } = await planOf(command, { node: 'ovh2', down: 'yes' }, world, { bot: { host: 'wiki', keys: '' } });
+  expect(risks.find(({ code }) => code === 'carries-bot')?.says).toContain(words);
 });

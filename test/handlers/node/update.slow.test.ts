@@ -262,7 +262,7 @@ test('a node that is not reached, or whose repository is down, is not up to date
   expect(card).toContain('ovh4: not checked, it is unreachable');
 });
 
-test('a single host takes its guests down only when asked to, and starts them again', async () => {
+test('a single host names the guests that go down, and starts them again', async () => {
   const spec = demoWorld('9.2');
   const guests = spec.guests
     ?.filter(({ node }) => node === 'ovh1')
@@ -278,12 +278,50 @@ test('a single host takes its guests down only when asked to, and starts them ag
   };
   await open({ simulator: { world: alone } });
   const before = places();
-  await world.oscar.says('node update all');
+  await world.oscar.says('node update all down:no');
   await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
-  expect(await approve('node update all down:yes', 'update node ovh1')).toContain(
-    'Offline while ovh1 reboots: 101 proxy',
-  );
+  expect(await approve('node update all', 'update node ovh1')).toContain('Offline while ovh1 reboots: 101 proxy');
   await world.oscar.reads('Updated: ovh1', 'rebooted');
+  expect(places()).toEqual(before);
+  expect(world.writes().filter((call) => call.endsWith('/start'))).toEqual(['POST /nodes/ovh1/lxc/102/status/start']);
+  expect(world.oscar.sees().join()).not.toMatch(/quorum|\bHA\b|replication|Ceph|none of them moves/);
+});
+
+function openTwoNodes(): Promise<void> {
+  const spec = demoWorld('9.2');
+  const guests = spec.guests?.filter(({ vmid }) => vmid === 101 || vmid === 102);
+  const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
+  return open({ simulator: { world: pair } });
+}
+
+test.each([
+  ['node update all', 'update 2 nodes', 'Updated: 2 nodes'],
+  ['node reboot ovh1', 'reboot node ovh1', 'Rebooted: ovh1'],
+])(
+  'on two nodes without HA, %s warns about quorum, and moves the guests away and home',
+  async (line, title, result) => {
+    await openTwoNodes();
+    const before = places();
+    expect(await approve(line, title)).toContain('Without ovh1 the cluster has no quorum');
+    await world.oscar.reads(result, 'All guests that moved are home again');
+    expect(world.writes().filter((call) => call.endsWith('/migrate'))).toHaveLength(4);
+    expect(places()).toEqual(before);
+  },
+);
+
+test('a reboot that ends with its guests on the other node offers to bring them home', async () => {
+  await openTwoNodes();
+  const before = places();
+  world.tasks.hold(() => reboots().length > 0);
+  await approve('node reboot ovh1', 'reboot node ovh1');
+  await world.slack.waitFor(() => reboots().length > 0, 'the reboot');
+  const { id } = await world.request('node reboot');
+  await world.oscar.says(`run cancel ${id}`);
+  await world.slack.waitFor(() => world.store.stopAsked(id), 'the stop');
+  world.tasks.release();
+  await world.oscar.clicks('Return ovh1');
+  await world.nina.clicks('Approve', 'return node ovh1');
+  await world.oscar.reads('Returned: ovh1', '2 guests moved home');
   expect(places()).toEqual(before);
 });
 

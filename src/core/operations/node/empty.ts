@@ -1,7 +1,7 @@
 import type { ClusterReader, Guest, HaService, ProbeAnswer } from '../../cluster/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../ha/ha.ts';
 import type { ProbeOfKind, TimedTrace } from '../../plans/probe.ts';
-import { reasonsNodeIsNeeded } from '../../pve/node-needed.ts';
+import { reasonsNodeIsNeeded, usesHa } from '../../pve/node-needed.ts';
 import {
   describeRemainingGuests,
   isGuestMigrating,
@@ -122,9 +122,7 @@ async function checkMayGoOff(
       'absent',
       `${node} must not be switched off yet: ${joinVmidsAndNames(moving)} is being moved, perhaps to it`,
     );
-  const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph }).filter(
-    ({ code }) => code !== 'quorum' || !losesQuorum,
-  );
+  const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph, mayLoseQuorum: losesQuorum && !usesHa(services) });
   if (needs.length === 0) return probeAnswer('done', `no guest runs on ${node}`);
   return probeAnswer(
     'absent',

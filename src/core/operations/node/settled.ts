@@ -44,7 +44,7 @@ async function probeClusterSettled(
   if (ofCeph.length > 0) return probeAnswer('absent', ofCeph.join('; '));
   const failing = await failingJobs(jobs, reader);
   if (failing.length > 0) return probeAnswer('absent', `Replication fails: ${failing.join(', ')}`);
-  return probeAnswer('done', 'quorum, HA, replication and Ceph are OK');
+  return probeAnswer('done', 'there is nothing to wait for');
 }
 
 /** Only the node on which a guest is knows the state of its jobs. One that was disabled meanwhile is not waited for. */

@@ -1,0 +1,41 @@
+import type { Node } from '../../../src/core/cluster/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { chooseDrainTargets } from '../drain/choose-targets.ts';
+import { describeDrainMove, drainDangers, interruptionFacts, stuckReasons } from '../drain/consequences.ts';
+import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
+import { assertGuestsCanReturn, planWayBack } from '../update/way-back.ts';
+import { factPerGuest, type NodeGuests } from './guests.ts';
+
+/** Adds to the reboot of an empty node that its running guests move away first, and home afterwards. */
+export async function withRoundTrip<Body extends Pick<PlanBody<never>, 'steps' | 'observations'>>(
+  reboot: Body,
+  node: Node,
+  guests: NodeGuests,
+  context: PlanContext,
+  what: string,
+): Promise<Body> {
+  const { name } = node;
+  const { moves, stuck } = await chooseDrainTargets(name, { ...guests, stopped: [] }, [], context);
+  if (stuck.length > 0) {
+    const drain = commandText('node drain', { node: name, down: 'yes' });
+    const next = cardText`shut down only those, and move the rest: ${drain}; or add down:yes, and all its guests go down with it`;
+    fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
+  }
+  await assertGuestsCanReturn(name, moves, [], context, what, `update ${name} first, or add down:yes`);
+  const away = await planDrainSteps(node, { moves, stuck, stoppedMoves: [] }, context, what);
+  const home = await planWayBack(name, away, moves, context, what);
+  const required = [...away, ...reboot.steps].map((step) => asRequiredStep(step, []));
+  return {
+    ...reboot,
+    // In a stage, the way home is checked only once the guests are away.
+    steps: [...required, ...home].map((step) => ({ ...step, needs: undefined, stage: name })),
+    risks: drainDangers(moves, [], guests),
+    observations: [
+      ...interruptionFacts(moves, guests, 'Offline twice'),
+      ...factPerGuest(moves, guests, describeDrainMove, 'move to the other node and back'),
+      ...(reboot.observations ?? []),
+    ],
+  };
+}
