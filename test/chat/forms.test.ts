@@ -87,7 +87,7 @@ test('a refusal offers a form only where another value in it can help', async ()
     'node reboot ovh4',
     'node shutdown ovh4',
     'node return ovh4',
-    'node update ovh4 move:no',
+    'node update ovh4 move:no reboot:yes',
     'ct set 103',
     'ct unlock 103',
     'ha remove 120',

@@ -157,6 +157,22 @@ test('such a node is critical if it is not back 15 minutes after its reboot', as
   await world.oscar.reads('ovh4', 'critical');
 });
 
+test.each([true, false])('the reboot of one of two nodes raises no alarm (drained first: %s)', async (drains) => {
+  const spec = demoWorld('9.2');
+  const guests = spec.guests?.filter(({ vmid }) => vmid === 102).map((guest) => ({ ...guest, node: 'ovh2' }));
+  await open({ ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] });
+  if (drains) {
+    await approve('node drain ovh2', 'empty node ovh2');
+    await world.oscar.reads('Empty, safe to switch off: ovh2', 'the cluster has no quorum');
+  }
+  packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';
+  await approve('node reboot ovh2', 'reboot node ovh2');
+  await goesOff('ovh2');
+  await timePasses(5);
+  expect(posted()).not.toMatch(/Quorum LOST|NO quorum|Must NOT go off|critical/);
+  expect(world.guest(102)).toMatchObject({ node: 'ovh1', running: true });
+});
+
 test('the quorum that two nodes lose by an approved update raises no alarm', async () => {
   const spec = demoWorld('9.2');
   const guests = spec.guests?.filter(({ node }) => node === 'ovh1');
