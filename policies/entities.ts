@@ -127,6 +127,7 @@ export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<s
     proven: circumstances.proven,
     reason: circumstances.reason,
     noOtherApprover: circumstances.noOtherApprover ?? false,
+    keepsLostChanges: circumstances.keepsLostChanges ?? false,
     readonly: circumstances.readonly,
     early: circumstances.early,
   };

@@ -60,6 +60,8 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'snapshot.keep', risk: 'routine', on: ANY_RESOURCE },
   { action: 'backup.test', risk: 'routine', on: ANY_RESOURCE },
   { action: 'ceph.unset', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'ha.set', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'replication.disable', risk: 'routine', on: ANY_RESOURCE },
   { action: 'person.add', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'person.prove', risk: 'control', on: ['Request'] },
   { action: 'factor.reset', risk: 'disruptive', on: ANY_RESOURCE },
@@ -193,6 +195,7 @@ function actionDeclarations(
     proven: flag,
     reason: text,
     noOtherApprover: flag,
+    keepsLostChanges: flag,
     readonly: flag,
     early: flag,
   });

@@ -27,12 +27,14 @@ unless { context.approvals.operator >= 1 || (context.noOtherApprover && context.
 // Disruptive work needs the approval of one other operator or admin.
 // A person who links their own account may prove instead that it is theirs.
 // A person who is linked already may not: a thief of their chat account could link them to another account.
+// Keeping a failed node's changes stops and deletes nothing, and cannot wait, so the requester confirms it.
 @id("team.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
 unless
 {
   context.approvals.operator >= 1 ||
   (context.noOtherApprover && context.typed) ||
+  (context.keepsLostChanges && context.confirmed && [Action::"replication.disable", Action::"ha.set"].contains(action)) ||
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 

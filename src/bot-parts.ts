@@ -120,6 +120,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
   const isUnchecked = (id: string) => isRequestUnchecked(store, id);
   const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
   const messages = new RequestMessages({
+    chats,
     config,
     store,
     people,

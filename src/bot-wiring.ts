@@ -119,8 +119,9 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const { setups, offerChecks, planning, messages, override, requests, changeHold, isUnchecked } = pipeline;
   const spellForShortMenu = shortMenuSpelling(registry.menu);
   const downtime = new DowntimeTracker(store, clock);
-  const reminders = new Reminders({ config, store, people, planning, messages, isUnchecked, clock });
+  const reminders = new Reminders({ config, store, people, planning, messages, isUnchecked, clock, chats });
   const lapses = new ResultRechecks({
+    isUnchecked,
     config,
     store,
     registry,

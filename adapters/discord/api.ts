@@ -108,6 +108,8 @@ export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordL
     user: (id: string) => asBot<APIUser>(rest.get(Routes.user(checkSnowflake(id)))),
     member: (guild: string, user: string) =>
       asBot<APIGuildMember>(rest.get(Routes.guildMember(checkSnowflake(guild), checkSnowflake(user)))),
+    roleMemberCounts: (guild: string) =>
+      asBot<Record<string, number>>(rest.get(`/guilds/${checkSnowflake(guild)}/roles/member-counts`)),
     close(): void {
       closeRest(rest);
       closeRest(restWithoutRetries);

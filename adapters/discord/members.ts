@@ -18,7 +18,7 @@ export function createRoleLookup(
   api: DiscordApi,
   guildId: string,
   clock: Clock,
-): Pick<Chat, 'groupsOf' | 'lastKnownGroupsOf'> {
+): Pick<Chat, 'groupsOf' | 'lastKnownGroupsOf' | 'sizeOfGroup'> {
   const lookups = new Map<string, Lookup>();
   const lastAnswers = new Map<string, { readonly at: number; readonly roles: ReadonlySet<string> }>();
 
@@ -47,6 +47,12 @@ export function createRoleLookup(
   }
 
   return {
+    async sizeOfGroup(group) {
+      const counts = await api.roleMemberCounts(guildId).catch((error) => {
+        throw failedFromDiscordError(error, 'Members of Discord roles not counted');
+      });
+      return group === guildId ? undefined : counts[group];
+    },
     async groupsOf(userId, groups) {
       checkSnowflake(userId);
       forgetExpired();

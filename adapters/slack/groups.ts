@@ -64,6 +64,7 @@ export function groupLookup(api: SlackApi, now: () => number) {
   };
 
   return {
+    sizeOfGroup: async (group: string) => (await membersOf(group)).size,
     async groupsOf(userId: string, groups: readonly string[]): Promise<readonly string[]> {
       const isMember = await Promise.all(groups.map(async (group) => (await membersOf(group)).has(userId)));
       return groups.filter((_, index) => isMember[index]);

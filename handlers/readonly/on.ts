@@ -62,7 +62,7 @@ export const readonlyOn = defineCommand({
       );
     }
     const scope = cluster === undefined ? ' cluster:all' : '';
-    lines.push(cardText`To end it: ${asCode(`${root}readonly off${scope}`)}`);
+    lines.push(cardText`An admin can end it: ${asCode(`${root}readonly off${scope}`)}`);
     return { title: `Read-only mode ON: ${cluster ?? 'every cluster'}`, tone: 'warning', lines };
   },
 });

@@ -21,7 +21,7 @@ export const readonlyShow = defineCommand({
       title: 'Read-only mode is ON',
       tone: 'warning',
       facts: readOnlyHolds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: [quoted(says)] })),
-      hints: [cardText`${asCode(`${root}readonly off`)} ends what was turned on in chat`],
+      hints: [cardText`An admin can end what was turned on in chat: ${asCode(`${root}readonly off`)}`],
     };
   },
 });

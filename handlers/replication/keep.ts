@@ -32,6 +32,8 @@ type KeepIntent = {
   /** The ids of the jobs that the run disables. */
   readonly jobs: readonly string[];
   readonly holds: readonly HaHold[];
+  /** No failure of the node is known. A new job looks like lost changes, and must not spare `ha set` its approval. */
+  readonly isWithoutOutage?: true;
 };
 
 const MAX_NAMED = 8;
@@ -56,11 +58,25 @@ export const replicationKeep = defineCommand({
   version: 1,
   plan,
   preview,
+  async whyNeedless({ intent: { node, vmids } }, reader) {
+    const copies = await readOldCopies(reader, await unlessFailed(() => readHaView(reader)), node, vmids);
+    const areAll = (fits: (copy: JudgedCopy) => boolean) =>
+      vmids.every((vmid) => copies.some(({ judged }) => judged.vmid === vmid && fits(judged)));
+    if (areAll(isCopyKept)) return `the lost changes on ${node} are kept already`;
+    if (
+      !areAll(
+        (copy) => copy.nodeIs === 'joined' && (isCopyKept(copy) || ['overwritten', 'in-use'].includes(copy.state)),
+      )
+    )
+      return undefined;
+    if (areAll(({ state }) => state === 'overwritten')) return `the lost changes on ${node} have been overwritten`;
+    return `${node} is back, and the disks that were at risk there are overwritten or in use again`;
+  },
   progress({ intent: { node } }, { state }) {
     if (state !== 'failed' && state !== 'in-doubt') return {};
     return {
       lines: [
-        `The lost changes may still be overwritten. If ${node} is still away, do not start or reconnect it yet.`,
+        `Any lost changes that are left may be overwritten. If ${node} is still away, do not start or reconnect it yet.`,
         cardText`When the cause is fixed, this does the rest: ${commandText('replication keep', { node })}`,
       ],
     };
@@ -92,7 +108,7 @@ async function plan(
     // The jobs are disabled even if HA cannot be read. The result then promises nothing.
     unlessFailed(() => readHaView(everything)),
   ]);
-  const node = requireNode(nodes, wanted.node, what, 'node').name;
+  const { name: node, online } = requireNode(nodes, wanted.node, what, 'node');
   const chosen = new Set(guests.map(({ vmid }) => vmid));
   // A job that has run or was disabled meanwhile stays in the plan, so that the others need no new approval.
   const copies = (await readOldCopies(everything, ha, node)).filter(
@@ -115,12 +131,21 @@ async function plan(
   if (steps.length === 0) refuseWithoutSteps(copies, held.holds, what);
   const [first, ...others] = copies;
   const vmids = copies.map(({ guest }) => guest.vmid);
+  const hasFailed = previous?.intent.holds.length
+    ? !previous.intent.isWithoutOutage
+    : !online || (await context.outage(node));
   return {
     refusal: what,
     // A site may let people act on their own guests, but on no node.
     target: first && others.length === 0 ? guestTarget(first.guest) : { kind: 'node', id: node, name: node, node },
     title: `Keep the lost changes on ${node}`,
-    intent: { node, vmids, jobs: jobs.map(({ id }) => id), holds: held.holds },
+    intent: {
+      node,
+      vmids,
+      jobs: jobs.map(({ id }) => id),
+      holds: held.holds,
+      ...(held.holds.length > 0 && !hasFailed && { isWithoutOutage: true }),
+    },
     notes: removals.length > 0 ? removals.map(cardTextAsString) : undefined,
     steps: thenCheckOldCopies(steps, [node], vmids),
     locks: [...new Set([...jobs.map(({ guest }) => guestLock(reader.name, guest)), ...held.locks])],

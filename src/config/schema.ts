@@ -168,6 +168,8 @@ const chatServices = {
   discord: discord.optional().describe('Discord.'),
 } satisfies Record<ChatService, z.ZodType>;
 
+export const DEFAULT_REQUEST_HOURS = 1;
+
 export const configSchema = z.strictObject({
   ...chatServices,
   clusters: z
@@ -274,8 +276,10 @@ export const configSchema = z.strictObject({
     .prefault({})
     .describe('What one account may do, so that a stolen one cannot block the bot for others.'),
   requestHours: quantitySetting('h', z.number().min(0.1).max(168))
-    .prefault(1)
-    .describe('Hours after which a request without approval expires.'),
+    .optional()
+    // Editors and the manual show the default, but it is not filled in. Zod would drop a plain `default` here.
+    .meta({ _prefault: DEFAULT_REQUEST_HOURS })
+    .describe('Hours after which a request without approval expires. If unset, one with a set time waits until then.'),
   store: z
     .union(
       [

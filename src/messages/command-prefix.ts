@@ -174,6 +174,7 @@ export function chatWithPrefix(chat: Chat, root: string, parts: OutgoingParts): 
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),
+    sizeOfGroup: async (group) => chat.sizeOfGroup?.(group),
     connectionFailure: () => chat.connectionFailure?.(),
     examine: async (channels) => chat.examine?.(channels),
     findSecondCopy: async () => chat.findSecondCopy?.(),

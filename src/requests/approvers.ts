@@ -1,4 +1,8 @@
-import { joinWithOr, type People } from '../access/people.ts';
+import { joinWithOr, type People, roleTable } from '../access/people.ts';
+import type { Config } from '../config/schema.ts';
+import type { Chat } from '../core/chat/chat.ts';
+import { isChatService, PLATFORMS } from '../core/chat/platforms.ts';
+import { unlessFailed } from '../core/failure.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { Planning } from './planning.ts';
@@ -47,4 +51,42 @@ export function describeApprovers(request: RequestRecord, role: string, parts: A
   const except = peopleNotToMention(request, role, parts);
   const names = people.namesWithRole(role, except);
   return names.length > 0 ? joinWithOr(names) : people.describeRoleHolders(role, except);
+}
+
+export type CountingParts = { readonly config: Config; readonly people: People; readonly chats?: readonly Chat[] };
+
+/** Whether too few people have a role that must approve. It only words the card, and never lowers what is needed. */
+export async function lacksApprovers(request: RequestRecord, needs: readonly PolicyNeed[], parts: CountingParts) {
+  for (const { role, need, have } of needs.filter((one) => one.kind === 'approvals')) {
+    const isShort = () => hasFewerHolders(role, need - have, excludedApprovers(request), parts);
+    if (await unlessFailed(isShort)) return true;
+  }
+  return false;
+}
+
+/** Somebody in two groups counts twice, so a shortage is certain. Throws Failed if a group cannot be read. */
+async function hasFewerHolders(role: string, wanted: number, excluded: readonly string[], parts: CountingParts) {
+  const { chats, config, people } = parts;
+  if (!chats) return false;
+  const except = [...new Set(excluded.map((id) => people.currentId(id)))];
+  const giving = new Set([role]);
+  for (const given of giving)
+    for (const [name, { includes }] of Object.entries(roleTable(config)))
+      if (includes.includes(given)) giving.add(name);
+  let count = Object.entries(config.people)
+    .filter(([id, { roles }]) => !except.includes(id) && roles.some((held) => giving.has(held)))
+    .filter(([, entry]) =>
+      chats.some(({ platform }) => people.withoutDeparted([entry[platform] ?? []].flat(), platform)[0]),
+    ).length;
+  for (const chat of chats) {
+    if (count >= wanted || !isChatService(chat.platform)) continue;
+    const { groupsSetting } = PLATFORMS[chat.platform];
+    const groups = [...new Set([...giving].flatMap((name) => config.roles[name]?.[groupsSetting] ?? []))];
+    for (const group of groups) {
+      count += (await chat.sizeOfGroup?.(group)) ?? Number.POSITIVE_INFINITY;
+      for (const account of except.flatMap((id) => people.accountsOf(id)[chat.platform] ?? []))
+        count -= (await chat.groupsOf(account, [group])).length;
+    }
+  }
+  return count < wanted;
 }

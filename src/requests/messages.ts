@@ -1,4 +1,3 @@
-import type { People } from '../access/people.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
@@ -31,7 +30,7 @@ import {
   LOCK_HOLDING_STATES,
   requestsSharingLocks,
 } from '../runs/queue.ts';
-import { describeApprovers, lacksOtherAdmin } from './approvers.ts';
+import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin } from './approvers.ts';
 import { requestCard } from './cards/cards.ts';
 import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
 import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
@@ -50,8 +49,7 @@ const REDRAW_WITHIN_MS = toMs(DAY);
 const ENDED_STATES = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'] as const;
 const STATES_THAT_NEED_PEOPLE: ReadonlySet<RequestState> = new Set(['waiting', 'failed', 'in-doubt']);
 
-export interface RequestMessagesParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log'> {
-  readonly people: People;
+export interface RequestMessagesParts extends Pick<BasicParts, 'store' | 'clock' | 'log'>, CountingParts {
   readonly registry: CommandRegistry;
   readonly planning: Planning;
   readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
@@ -270,6 +268,7 @@ export class RequestMessages {
       verdict: { ...verdict, why: verdict.why || (this.#parts.whyHeld?.(request.plan) ?? '') },
       isHiddenFromApprovers: needsApproval && isOnlyInDirectMessage,
       lacksOtherAdmin: lacksOtherAdmin(request, verdict.needs, people),
+      tooFewUnder: (await lacksApprovers(request, verdict.needs, this.#parts)) ? config.policy.preset : undefined,
       steps,
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),

@@ -25,7 +25,7 @@ const PROVE = 'prove by a signature that the account is theirs';
 /** Says who asked, who has voted so far, what is still missing, and until when. */
 export function statusLine(
   request: RequestRecord,
-  scene: Voters & Pick<RequestCardContext, 'now' | 'zone' | 'lacksOtherAdmin'>,
+  scene: Voters & Pick<RequestCardContext, 'now' | 'zone' | 'lacksOtherAdmin' | 'tooFewUnder'>,
 ): CardText {
   const { needs } = scene.verdict;
   const requester = scene.nameOf(request.requester);
@@ -41,7 +41,7 @@ export function statusLine(
   if (votes.length > 0) sentences.push(`${votes.join(', ')}.`);
   if (approvals.length > 0) {
     const byRole = approvals.map((need) => `${countMissing(need)} (${need.role})`).join(' and ');
-    if (scene.lacksOtherAdmin) sentences.push(cardText`This needs ${byRole} before ${until}.`);
+    if (scene.lacksOtherAdmin || scene.tooFewUnder) sentences.push(cardText`This needs ${byRole} before ${until}.`);
     else sentences.push(cardText`${whoCanApprove(approvals, scene)} ${until}.`);
     if (approvals.length > 1) sentences.push('An approval counts for each role of the person who gives it.');
     if (whoseFactor(needs) === 'approvers') sentences.push('Each approval needs a second factor.');

@@ -22,6 +22,7 @@ export interface JudgedRequest
   extends Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'> {
   /** The request is running, and `plan` holds only its next steps. */
   readonly isPart?: boolean;
+  readonly partOf?: RequestRecord['plan'];
   /** Only the answer is read, so a refusal need not ask about each guest again to name it. */
   readonly needsNoReasons?: boolean;
 }
@@ -37,6 +38,9 @@ interface Judging {
 
 /** No policy may ask for more approvals (policies/needs.ts). */
 const MAX_APPROVALS = 9;
+
+const keepsLostChanges = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
+  whole.command === 'replication keep' && !Reflect.get(whole.intent, 'isWithoutOutage');
 
 /** Asks the policies about every aspect of a plan, with the votes that count. */
 export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judging: Judging): PolicyVerdict {
@@ -56,6 +60,7 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
       ...asked.context,
       ...tally,
       noOtherApprover: judging.noOtherApprover,
+      keepsLostChanges: keepsLostChanges(request),
       confirmed: tally.confirmed || (isPartOfRiskier && tally.approvers > 0),
       ...grantedByOverride(counted, request.fingerprint, config),
       reason: requesterReason({ options, requester, votes: counted }),

@@ -1,11 +1,17 @@
-import { toSeconds } from '../core/basics/time-units.ts';
+import { DAY, toSeconds } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
-import { describeApprovers, lacksOtherAdmin, peopleNotToMention } from './approvers.ts';
+import {
+  type CountingParts,
+  describeApprovers,
+  lacksApprovers,
+  lacksOtherAdmin,
+  peopleNotToMention,
+} from './approvers.ts';
 import { statusLine } from './missing-votes.ts';
 import { personLosingAccess } from './removal-rules.ts';
 import type { RequestsParts } from './requests.ts';
@@ -13,9 +19,10 @@ import type { RequestsParts } from './requests.ts';
 export type RemindersParts = Pick<
   RequestsParts,
   'config' | 'store' | 'clock' | 'people' | 'planning' | 'messages' | 'isUnchecked'
->;
+> &
+  CountingParts;
 
-type Stage = 'remind' | 'escalate';
+type Stage = 'reminder' | 'escalate' | `reminder-${number}`;
 
 /**
  * A request that nobody answers gets one reminder below its card, and later its card is posted where alerts go. The stored
@@ -42,12 +49,17 @@ export class Reminders {
     this.#reached = reached;
   }
 
-  #dueStage({ cluster, createdAt }: RequestRecord): Stage | undefined {
+  #dueStage({ cluster, createdAt, plan }: RequestRecord): Stage | undefined {
     const { clock, config } = this.#parts;
     const rules = config.clusters[cluster]?.approvals;
     const waited = toSeconds(clock.now() - createdAt);
     if (!rules || waited < Math.min(rules.remind, rules.escalate)) return undefined;
-    return waited >= rules.escalate ? 'escalate' : 'remind';
+    if (!plan.at) return waited >= rules.escalate ? 'escalate' : 'reminder';
+    // A request with a set time may wait for a week, and gets one of these a day.
+    const first = Math.min(rules.remind, rules.escalate);
+    const day = Math.floor((waited - first) / DAY);
+    if (day === Math.ceil((rules.escalate - first) / DAY)) return 'escalate';
+    return day === 0 ? 'reminder' : `reminder-${day}`;
   }
 
   /** Resolves false if the stage cannot be dealt with now, so that a later tick tries again. */
@@ -63,10 +75,12 @@ export class Reminders {
     // A plan that only its requester has to confirm is nobody else's business.
     if (role === undefined && !request.votes.some(({ kind }) => kind === 'approve')) return true;
     // There is nobody to remind, and the card says so.
-    if (stage === 'remind' && lacksOtherAdmin(request, needs, people)) return true;
+    if (stage !== 'escalate' && lacksOtherAdmin(request, needs, people)) return true;
+    if (stage !== 'escalate' && (await lacksApprovers(request, needs, this.#parts)))
+      return messages.draw(request.id).then(() => true);
     const mentionsIn = (place: ChatPlace) => this.#accountsToMention(request, role, place);
-    if (stage === 'remind')
-      return messages.postBelow(request, 'reminder', (place) => this.#reminderCard(request, needs, mentionsIn(place)));
+    if (stage !== 'escalate')
+      return messages.postBelow(request, stage, (place) => this.#reminderCard(request, needs, mentionsIn(place)));
     if (role === undefined) return true;
     const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
     await messages.escalate(request, (place) => {

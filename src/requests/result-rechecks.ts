@@ -7,14 +7,17 @@ import type { ChangeCommand, ResultLapse } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { escalationPlaces, placeKey } from '../messages/places.ts';
+import { isRecovery } from '../runs/queue.ts';
 import { readStoredLapse, standingResultsLike, storeLapse } from './cards/ended-results.ts';
 import type { RequestMessages, RequestMessagesParts } from './messages.ts';
+import { whyRecoveryIsNeedless } from './plan-facts/needless-recovery.ts';
 
 export interface ResultRechecksParts
   extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'>,
     Pick<RequestMessagesParts, 'registry' | 'people' | 'planning' | 'outbox'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly messages: RequestMessages;
+  readonly isUnchecked?: (id: string) => Promise<boolean>;
 }
 
 type ResultCheck = NonNullable<ChangeCommand['recheck']>;
@@ -24,6 +27,7 @@ const CHECK_EVERY_MS = 15_000;
 /**
  * People act on a result such as "may go off" hours after it was posted. So the bot checks it again for as long
  * as it stands. Once it is no longer true, the card says so, and since an edit notifies nobody, a new message does too.
+ * The same round ends the waiting requests that have lost their purpose.
  */
 export class ResultRechecks {
   readonly #parts: ResultRechecksParts;
@@ -59,6 +63,27 @@ export class ResultRechecks {
         if (request?.endedAt !== undefined) await this.#checkResult(request, command.recheck);
       }
     }
+    for (const request of await store.requests({ states: ['waiting'] })) await this.#endIfNeedless(request);
+  }
+
+  async #endIfNeedless(request: RequestRecord): Promise<void> {
+    const { clock, clusters, isUnchecked, messages, registry, store } = this.#parts;
+    const { id, plan } = request;
+    const command = registry.commands.get(request.command) as ChangeCommand | undefined;
+    const whyNeedless = isRecovery(request) ? whyRecoveryIsNeedless : command?.whyNeedless;
+    const cluster = clusters.get(request.cluster);
+    if (!whyNeedless || !cluster || (await isUnchecked?.(id))) return;
+    const why = await whyNeedless(plan, cluster.reader()).catch((error) => this.#logIfBug(request, error));
+    if (!why) return;
+    const [at, note] = [clock.now(), `this request no longer applies: ${why}`];
+    const entry = { at, id, kind: 'outcome', who: 'bot', body: { state: 'withdrawn', note } };
+    await store.changeRequestState(id, ['waiting'], 'withdrawn', { endedAt: at, note }, [entry]);
+    await messages.changed(id);
+  }
+
+  #logIfBug({ id }: RequestRecord, error: unknown): undefined {
+    if (!(error instanceof Failed))
+      this.#parts.log.error({ run: id, error: String((error as Error).stack) }, 'a request could not be checked again');
   }
 
   async #checkResult(request: RequestRecord, check: ResultCheck): Promise<void> {
@@ -89,7 +114,7 @@ export class ResultRechecks {
     check: ResultCheck,
     before: ResultLapse | undefined,
   ): Promise<ResultLapse | undefined> {
-    const { clusters, log, people, planning } = this.#parts;
+    const { clusters, people, planning } = this.#parts;
     const everything = clusters.get(request.cluster)?.reader();
     if (!everything) return before;
     try {
@@ -97,8 +122,7 @@ export class ResultRechecks {
       const reader = planning.viewFor(person, request.place, everything);
       return await check.findLapse(request.plan, { reader, everything, before });
     } catch (error) {
-      if (!(error instanceof Failed))
-        log.error({ run: request.id, error: String((error as Error).stack) }, 'a result could not be checked again');
+      this.#logIfBug(request, error);
       return before;
     }
   }

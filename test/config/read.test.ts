@@ -42,7 +42,6 @@ describe('a config that is right', () => {
       everyone: 'none',
       policy: { preset: 'team' },
       readonly: false,
-      requestHours: 1,
       store: { file: '/etc/bascule/var/bascule.sqlite' },
       log: 'info',
     });

@@ -95,6 +95,12 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'one account floods',
   },
   {
+    claim: 'Other changes to HA still need approval',
+    file: 'test/attacks/alone.attack.test.ts',
+    test: 'keeping lost changes spares nothing else',
+  },
+  { claim: 'A lack of approvers does not let', file: 'test/attacks/alone.attack.test.ts', test: 'an emptied group' },
+  {
     claim:
       'The person whose SSH access, GitHub link or second factor is being removed cannot approve, deny or cancel that request',
     file: 'test/attacks/own-removal.attack.test.ts',

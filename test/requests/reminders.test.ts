@@ -19,12 +19,15 @@ interface Scene {
 }
 
 const REMINDS = 'reminder Still waiting oscar';
+const forLater = { request: sample({}, { at: { epochMs: Date.UTC(2027, 0, 20), zone: 'UTC' } }) };
 const onlyConfirm = { needs: [{ kind: 'confirmation' }] satisfies PolicyNeed[] };
 
 // biome-ignore format: this is a table
 test.each<[string, Scene, number[], string[]]>([
   ['nothing is due yet', {}, [99], []],
   ['each is posted once', {}, [100, 199, 200, 300], [REMINDS, 'escalated oscar']],
+  ['one with a set time gets one message on its first day', forLater, [100, 200, 86_499], [REMINDS]],
+  ['and one on each further day', forLater, [100, 86_500, 90_000, 172_900, 180_000], [REMINDS, 'escalated oscar', 'reminder-2 Still waiting oscar']],
   ['the bot was away for the reminder', {}, [200], ['escalated oscar']],
   ['the reminder is due at once', { rules: { remind: 0 } }, [0], ['reminder Please decide oscar']],
   ['the reminder would come later', { rules: { remind: 500 } }, [200, 500], ['escalated oscar']],

@@ -19,7 +19,7 @@ const WAYS: Readonly<Record<string, (world: World, terminal: Terminal, request: 
   'a killed terminal': (_, terminal) => terminal.isKilled(),
   'a denial': (world, _, { id }) => world.oscar.denies(undefined, id),
   'a cancelled request': (world, _, { id }) => world.alice.cancels(id),
-  'an expired request': async (world) => world.clock.passes(world.config.requestHours * 3_600_000),
+  'an expired request': async (world) => world.clock.passes(3_600_000),
   'a restart of the bot without a terminal': async (world, terminal) => {
     await terminal.isKilled();
     await world.restart();

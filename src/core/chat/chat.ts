@@ -134,6 +134,8 @@ export interface Chat {
    * something, and for nothing else.
    */
   lastKnownGroupsOf(userId: string, groups: readonly string[]): readonly string[];
+  /** Counts the members of a group. Throws Failed, or resolves undefined, if the platform does not say. */
+  sizeOfGroup?(group: string): Promise<number | undefined>;
   /**
    * Says why no commands or clicks arrive. It returns undefined while they do, and during the first
    * {@link RECONNECT_GRACE_MS} after the connection was cut.

@@ -276,6 +276,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   readonly endedBy?: string;
   /** It is for a result that may stop being true before that command runs. */
   readonly recheck?: ResultRecheck<I>;
+  /** Says why a waiting request has lost its purpose, which ends it. What cannot be read is never a reason. */
+  whyNeedless?(plan: Plan<I>, reader: PlanContext['everything']): Promise<string | undefined>;
 }
 
 /** Checks again and again whether the result of a run is still true. */

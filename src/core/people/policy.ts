@@ -74,6 +74,8 @@ export interface PolicyCircumstances {
   readonly reason: string;
   /** An admin asks only to end somebody's access, and the config has no third person who could approve. */
   readonly noOtherApprover?: boolean;
+  /** The whole request only keeps the changes on a failed node from being overwritten. */
+  readonly keepsLostChanges?: boolean;
   /** Read-only mode is on. */
   readonly readonly: boolean;
   /** It is true for the first question, before there is a plan. Only refusals that no approval can lift count then. */

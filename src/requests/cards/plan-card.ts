@@ -33,6 +33,8 @@ export interface RequestCardContext {
   readonly isHiddenFromApprovers?: boolean;
   /** An admin must approve it, and the requester is the only one. */
   readonly lacksOtherAdmin?: boolean;
+  /** The site's preset, if too few people have the role that must approve. */
+  readonly tooFewUnder?: string | undefined;
   /** Buttons that would refuse whoever presses them. */
   readonly refusedButtons?: ReadonlySet<ButtonVerb> | undefined;
   /** What the policies say of the request as it stands. */

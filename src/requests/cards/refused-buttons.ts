@@ -1,4 +1,5 @@
 import type { People } from '../../access/people.ts';
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
@@ -14,7 +15,7 @@ export interface RefusedButtonsParts {
 
 const DECISIONS = ['approve', 'deny', 'break-glass'] as const;
 
-/** Policies may depend on the clock, and the card stays until the request expires. So they are asked about so many times. */
+/** Policies may depend on the clock, and the card stays until the request expires. They are asked about each hour, and at least so often. */
 const SAMPLED_TIMES = 4;
 
 /** Finds the buttons of a waiting request that would refuse whoever presses them in that place, now and until it expires. */
@@ -25,16 +26,16 @@ export function buttonsRefusedToAll(
   { override, people, planning }: RefusedButtonsParts,
 ): ReadonlySet<ButtonVerb> {
   const remainingMs = Math.max(0, request.expiresAt - now);
-  const times = Array.from({ length: SAMPLED_TIMES }, (_, n) => now + (remainingMs * n) / SAMPLED_TIMES);
+  const length = Math.max(SAMPLED_TIMES, Math.ceil(remainingMs / toMs(HOUR)));
+  const times = Array.from({ length }, (_, n) => now + (remainingMs * n) / length);
   const everybody = people.possibleClickers;
   const somebodyMay = (verb: (typeof DECISIONS)[number]): boolean => {
     if (verb === 'break-glass' && override.refusalWithoutAlertChannel(request.cluster)) return false;
     const except = verb === 'approve' ? excludedApprovers(request) : [];
-    return everybody.some(
-      (person) =>
-        !except.includes(person.id) &&
-        // A second factor is assumed, since somebody who lacks one is shown how to get it.
-        times.some((at) => planning.mayDecide(verb, request, person, place, true, at).answer !== 'denied'),
+    const others = everybody.filter(({ id }) => !except.includes(id));
+    // A second factor is assumed, since somebody who lacks one is shown how to get it.
+    return times.some((at) =>
+      others.some((person) => planning.mayDecide(verb, request, person, place, true, at).answer !== 'denied'),
     );
   };
   return new Set(DECISIONS.filter((verb) => !somebodyMay(verb)));

@@ -7,6 +7,7 @@ import type { ButtonVerb } from '../../core/store/store.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../../core/text/common-words.ts';
 import { capitalize } from '../../core/text/format.ts';
+import { isRecovery } from '../../runs/queue.ts';
 import { REVOKING_ACTIONS } from '../changed-plans/as-approved.ts';
 import { statusLine } from '../missing-votes.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -22,6 +23,7 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   const lines = [...planText.lines];
   if (scene.lacksOtherAdmin)
     lines.push(cardText`There is no other admin to approve this. Next: ${adviceForOnlyAdmin(request, scene)}`);
+  else if (scene.tooFewUnder) lines.push(...tooFewApproversLines(request, scene));
   else if (scene.isHiddenFromApprovers)
     lines.push(
       'Nobody else sees this card. Next: ask in a channel, or ask an admin to add one under alerts: in the config',
@@ -41,6 +43,21 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
     actions: waitingActions(request, scene),
     footer: requestFooter(request, scene),
   };
+}
+
+function tooFewApproversLines(request: RequestRecord, scene: RequestCardContext): CardText[] {
+  const approvals = scene.verdict.needs.filter((need) => need.kind === 'approvals');
+  const needsSeveral = approvals.some(({ need }) => need > 1);
+  const lack = needsSeveral ? 'Too few people may approve this' : 'Nobody may approve this';
+  if (request.action === 'factor.reset') return [cardText`${lack}. Next: ${adviceForOnlyAdmin(request, scene)}`];
+  const roles = approvals.map(({ role }) => role).join(' and ');
+  const lines: CardText[] = [`${lack}. Next: give another person the role ${roles}.`];
+  // The presets ask only for operators. What a site's own policy asks for holds under each of them.
+  if (roles === 'operator' && scene.tooFewUnder !== 'solo' && (!needsSeveral || scene.tooFewUnder === 'strict'))
+    lines.push(
+      cardText`To work alone, set ${asCode('policy.preset')} to ${asCode('solo')} in the config and restart the bot.`,
+    );
+  return lines;
 }
 
 function adviceForOnlyAdmin({ action, plan, risk }: RequestRecord, scene: RequestCardContext): CardText {
@@ -85,7 +102,8 @@ function waitingActions(request: RequestRecord, { refusedButtons, verdict }: Req
   // What cannot be approved just now can be denied all the same.
   if (needsApproval || why !== '') buttons.push({ verb: 'deny', label: 'Deny' });
   buttons.push({ verb: 'withdraw', label: CANCEL_REQUEST });
-  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', isInDetails: true });
+  const isInDetails = isRecovery(request) ? undefined : true;
+  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', isInDetails });
   return buttons
     .filter(({ verb }) => !refusedButtons?.has(verb))
     .map(({ verb, ...action }) => ({ ref: buttonRef(request.id, verb, request.fingerprint), ...action }));

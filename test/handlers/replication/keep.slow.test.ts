@@ -20,7 +20,8 @@ async function goesOn(seconds: number): Promise<void> {
 
 async function approve(command: string): Promise<void> {
   const { id } = await world.becomes('waiting', command);
-  await world.nina.clicks('Approve', id);
+  if (command === 'replication keep') await world.oscar.runsIt(id);
+  else await world.nina.clicks('Approve', id);
   const stateAfterRound = async () => {
     if (command === 'ct recover') world.simulator.haRound();
     world.clock.passes(500);
@@ -59,7 +60,7 @@ test.for([
   expect([...world.simulator.world.state.jobs.values()].filter(({ disable }) => !disable)).toEqual([]);
 });
 
-test('one approval also covers the guests that need no change of HA', async () => {
+test('one confirmation also covers the guests that need no change of HA', async () => {
   const demo = demoWorld('9.2');
   await open({
     ...demo,
@@ -82,7 +83,7 @@ test('a request that fails halfway says that the node must still stay away', asy
   await goesOn(240);
   world.simulator.onRequest({ method: 'PUT', path: /replication/ }, { kind: 'answer', status: 403, reason: 'Denied' });
   await world.oscar.says('replication keep ovh2 vmid:103');
-  await world.nina.clicks('Approve', (await world.becomes('waiting')).id);
+  await world.oscar.runsIt((await world.becomes('waiting')).id);
   await world.becomes('failed');
   await world.oscar.reads('FAILED', 'If ovh2 is still away, do not start or reconnect it', 'keep node:ovh2');
 });

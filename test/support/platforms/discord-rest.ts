@@ -106,6 +106,19 @@ const placeRoutes: Route[] = [
       inGuild(world, at[0]!) ? { status: 200, json: roles(world) } : refuse(404, 10004, 'Unknown Guild'),
   },
   {
+    operation: 'count-role-members',
+    method: 'GET',
+    path: /^\/guilds\/(\d+)\/roles\/member-counts$/,
+    run: ({ at }, world) => {
+      if (!inGuild(world, at[0]!)) return refuse(404, 10004, 'Unknown Guild');
+      const held = [...world.members.values()].flatMap((member) => [...member.roles]);
+      const ids = roles(world)
+        .map(({ id }) => id)
+        .filter((id) => id !== world.guildId);
+      return { status: 200, json: Object.fromEntries(ids.map((id) => [id, held.filter((one) => one === id).length])) };
+    },
+  },
+  {
     operation: 'get-member',
     method: 'GET',
     path: /^\/guilds\/(\d+)\/members\/(\d+)$/,

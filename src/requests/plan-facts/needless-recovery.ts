@@ -1,0 +1,11 @@
+import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import type { Plan } from '../../core/plans/plan.ts';
+
+/** Says why a guest need no longer be started on another node. */
+export async function whyRecoveryIsNeedless({ steps, target }: Plan, reader: ClusterReader) {
+  const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
+  const back = nodes.find(({ name, online }) => online && steps.some(({ whileOff }) => whileOff?.node === name));
+  if (back) return `${back.name} is back`;
+  const guest = guests.find(({ vmid }) => vmid === target.vmid);
+  return guest?.status === 'running' && guest.node !== target.node ? 'the guest runs on another node now' : undefined;
+}
