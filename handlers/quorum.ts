@@ -1,8 +1,10 @@
+import { lacksQuorumAsExpected } from '../src/core/alerts/accepted.ts';
 import { nextStep } from '../src/core/alerts/advice.ts';
 import type { Incident } from '../src/core/alerts/incident.ts';
 import type { Advice, Card, CardText } from '../src/core/chat/card.ts';
 import type { Membership } from '../src/core/cluster/cluster.ts';
 import { describeVoteCount } from '../src/core/cluster/membership.ts';
+import { adviceForOneOfTwo, REBOOT_LOSES_QUORUM } from '../src/core/cluster/regain-quorum.ts';
 import { defineCommand, type ReadContext } from '../src/core/commands/command.ts';
 import type { QuorumFacts } from '../src/core/node-program/nodes.ts';
 import { cardText } from '../src/core/text/card-text.ts';
@@ -38,7 +40,12 @@ export const quorum = defineCommand({
     ]);
     const votes = await readVotes(membership, early, context);
     const down = downLinks(membership, votes, answerOf(open) ?? []);
-    return quorumCard({ membership: withTwoNodeRule(membership, votes), votes, down }, details ?? false, context);
+    const isExpected = !membership.quorate && answerOf(await attempt(() => lacksQuorumAsExpected(alerts, reader.name)));
+    return quorumCard(
+      { membership: withTwoNodeRule(membership, votes), votes, down, isExpected },
+      details ?? false,
+      context,
+    );
   },
 });
 
@@ -89,8 +96,12 @@ function withTwoNodeRule(membership: Membership, votes: Votes): Membership {
   return hasRule ? { ...membership, needed: votes.facts.needed } : membership;
 }
 
-const mayHaveTwoNodeRule = ({ membership: { members, expected, present, quorate }, votes }: QuorumState): boolean =>
-  !('facts' in votes) && quorate && members.length === 2 && expected === 2 && present === 2;
+/** Two nodes never have a vote to spare, so that is no reason to warn. */
+const isCompletePair = ({ members, expected, present }: Membership): boolean =>
+  members.length === 2 && present === expected;
+
+const mayHaveTwoNodeRule = ({ membership, votes }: QuorumState): boolean =>
+  !('facts' in votes) && membership.quorate && isCompletePair(membership) && membership.expected === 2;
 
 function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
   if (!('facts' in votes) || !votes.facts.links) return downLinksInAlerts(open, undefined);
@@ -115,6 +126,7 @@ interface QuorumState {
   readonly membership: Membership;
   readonly votes: Votes;
   readonly down: readonly DownLink[];
+  readonly isExpected?: boolean;
 }
 
 function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone, usesHa }: ReadContext): Card {
@@ -123,7 +135,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone,
   const cut = forecastLinkCut(membership, sites, mayReset);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
-  const next = blocked ? CHECK_NETWORK : adviceFor(state);
+  const next = adviceForOneOfTwo(membership, mayReset) ?? (blocked ? CHECK_NETWORK : adviceFor(state));
   const summary = [votesText(membership), unreachableText(membership), qdeviceText(membership, votes)];
   const lines: CardText[] = [
     summary.filter((text) => text !== '').join(' '),
@@ -138,11 +150,13 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone,
     lines.push(cut.says);
     detailLines.push(`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`);
   }
-  if (next) lines.push(nextStep(next));
+  if (membership.quorate && membership.present < membership.needed) lines.push(REBOOT_LOSES_QUORUM);
+  if (next && !state.isExpected) lines.push(nextStep(next));
   detailLines.push(...corosyncCountLines(votes));
   if (details) detailLines.push(...missingCountLines(votes));
   const table = details && 'facts' in votes ? membersTable(votes.facts) : undefined;
   const body = { lines, table, details: detailLines, nodes: 'any' as const };
+  if (state.isExpected) return { title: `No quorum, as expected: cluster ${reader.name}`, tone: 'plain', ...body };
   if (blocked) return { title: `NO quorum on ${blocked}: cluster ${reader.name}`, tone: 'bad', ...body };
   return { title: titleOf(state, reader.name), tone: toneOf(state), ...body };
 }
@@ -160,6 +174,8 @@ function titleOf(state: QuorumState, cluster: string): string {
   const but = down.length > 0 ? `, but ${countOf(down.length, 'link')} DOWN` : '';
   if ('failed' in votes && mayHaveTwoNodeRule(state))
     return `${QUORUM_OK}${but}, may need both nodes: cluster ${cluster}`;
+  if (spare === 0 && isCompletePair(membership) && membership.expected === 2)
+    return `${QUORUM_OK}${but}, needs both nodes: cluster ${cluster}`;
   const canLose = spare === 0 ? 'NO more nodes' : countOf(spare, 'more node');
   return `${QUORUM_OK}${but}, can lose ${canLose}: cluster ${cluster}`;
 }
@@ -258,7 +274,7 @@ const membersTable = ({ members }: QuorumFacts): Card['table'] => ({
 function toneOf({ membership, down }: QuorumState): Card['tone'] {
   if (!membership.quorate) return 'bad';
   const isAlone = membership.members.length <= 1;
-  if (!isAlone && nodesThatMayFail(membership) === 0) return 'warning';
+  if (!isAlone && !isCompletePair(membership) && nodesThatMayFail(membership) === 0) return 'warning';
   const lacksNode = membership.cutOff.length > 0 || membership.members.some((member) => !member.online);
   if (lacksNode || down.length > 0 || membership.qdevice?.connected === false) return 'warning';
   return 'good';

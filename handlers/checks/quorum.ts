@@ -1,4 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
+import { adviceForOneOfTwo, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 
@@ -16,13 +17,16 @@ export const quorumCheck = defineCheck({
   },
 });
 
-async function assertQuorum({ reader }: PlanContext, what: string): Promise<void> {
-  const { quorate, present, needed, asked } = await reader.membership();
+async function assertQuorum({ reader, everything }: PlanContext, what: string): Promise<void> {
+  const membership = await reader.membership();
+  const { quorate, present, needed, asked } = membership;
   if (quorate) return;
+  const advice = adviceForOneOfTwo(membership, await mayUseHa(everything));
   fail('no-quorum', {
     what,
     why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
-    next: 'bring a node or the network link back; until then nothing can be changed',
+    next: advice?.says ?? 'bring a node or the network link back; until then nothing can be changed',
     needs: 'any',
+    otherwise: advice?.otherwise,
   });
 }

@@ -1,4 +1,4 @@
-import { mayNodeBeOff } from '../../src/core/alerts/accepted.ts';
+import { lacksQuorumAsExpected, mayNodeBeOff } from '../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../src/core/alerts/alert-keys.ts';
 import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
@@ -75,14 +75,16 @@ export const clusterStatus = defineCommand({
         `Proxmox gets no report from pvestatd on ${unreported.join(', ')}. Guests there may run as before.`,
       );
 
-    const isPartlyUnread = 'failed' in services || 'failed' in jobs || states.unreachable.length > 0;
+    const isAsExpected = !membership.quorate && (await lacksQuorumAsExpected(alerts, reader.name));
+    // Without quorum a node does not report on its replication jobs.
+    const isPartlyUnread = 'failed' in services || 'failed' in jobs || (states.unreachable.length > 0 && !isAsExpected);
     const outcomes = summarizeOutcomes(judged, { now: clock.now(), zone });
     const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts]), ...expected];
     const bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
     const disabled = known.filter((job) => job.disabled);
     const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
     let tone: Tone = outcomes.tone === 'good' && disabled.length > 0 ? 'plain' : outcomes.tone;
-    if (!membership.quorate) tone = 'bad';
+    if (!membership.quorate && !isAsExpected) tone = 'bad';
     else if (down.length > off.length || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
     const haFact = { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) };
@@ -103,7 +105,8 @@ export const clusterStatus = defineCommand({
         hints,
       };
     }
-    const quorum = membership.quorate ? QUORUM_OK : 'NO quorum';
+    const noQuorum = isAsExpected ? 'No quorum, as expected' : 'NO quorum';
+    const quorum = membership.quorate ? QUORUM_OK : noQuorum;
     const facts: Fact[] = [];
     if (membership.quorate)
       facts.push({ label: 'Can lose', value: countOf(nodesThatMayFail(membership), 'more node') });
@@ -112,7 +115,7 @@ export const clusterStatus = defineCommand({
         off.includes(node) ? { label: node.name, value: 'unreachable, as expected' } : nodeFact(node),
       ),
       guestsFact,
-      haFact,
+      ...(nodes.length === 2 && answerOf(services)?.length === 0 ? [] : [haFact]),
       {
         label: 'Replication',
         value: describeAttempt(jobs, () =>

@@ -1,5 +1,6 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Guest, Node, ReplicationJob } from '../../src/core/cluster/cluster.ts';
+import { REBOOT_LOSES_QUORUM } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanBody, PlanContext } from '../../src/core/commands/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
@@ -51,6 +52,8 @@ export type RecoverIntent = NodeSeenOff & {
   readonly lock: string | null;
 };
 
+const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, stands: 'in-summary' } as const;
+
 export async function planRecovery(
   guest: Guest,
   wanted: RecoveryRequest,
@@ -61,8 +64,9 @@ export async function planRecovery(
   const label = guestLabel(guest);
   const what = `${label} was not started on another node`;
   const nodes = await everything.nodes();
+  const membership = await reader.membership();
   const guards = [
-    requireQuorum(await reader.membership(), what),
+    await requireQuorum(membership, what, context),
     await requireNodeUnreachable(guest, what, context),
     await requireNotManagedByHa(guest, what, context),
   ];
@@ -88,6 +92,7 @@ export async function planRecovery(
     observations: [
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
+      ...(membership.present < membership.needed ? [FORCED_QUORUM] : []),
     ],
     risks: [...lostChangesDangers(copy, from, zone), ...newer],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),

@@ -1,6 +1,7 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest, Membership } from '../../src/core/cluster/cluster.ts';
+import { adviceToGoOnAlone, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
@@ -20,18 +21,20 @@ import { isSeenExample } from '../options/index.ts';
  * 9.2).
  */
 
-export function requireQuorum(membership: Membership, what: string): PlanGuard {
+export async function requireQuorum(
+  membership: Membership,
+  what: string,
+  { everything }: PlanContext,
+): Promise<PlanGuard> {
   if (membership.quorate) return 'quorate';
-  const { asked, present, needed } = membership;
+  const { asked, present, needed, members } = membership;
+  const others = members.filter(({ name }) => name !== asked);
+  const { says, otherwise } = adviceToGoOnAlone(asked, others, await mayUseHa(everything));
   return fail('no-quorum', {
     what,
     why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
-    next: [
-      'bring another node or the network back.',
-      `Only if you have seen that all the other nodes are off: on ${asked}, pvecm expected 1.`,
-      'If one of them still runs, the same guests then run twice and their data is damaged.',
-      'Any guests that HA manages may start there within 2 min.',
-    ].join(' '),
+    next: says,
+    otherwise,
     needs: 'any',
   });
 }

@@ -1,3 +1,4 @@
+import { nextStep } from '../../src/core/alerts/advice.ts';
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardFact, Fact } from '../../src/core/chat/card.ts';
@@ -13,6 +14,7 @@ import type {
 } from '../../src/core/cluster/cluster.ts';
 import type { LastSeenCluster } from '../../src/core/cluster/last-seen.ts';
 import type { HistoryPeriod } from '../../src/core/cluster/load-history.ts';
+import { adviceForOneOfTwo } from '../../src/core/cluster/regain-quorum.ts';
 import type { CardWithOffers, ReadContext } from '../../src/core/commands/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { describeUnknownHaState, haServiceFor, haSid } from '../../src/core/ha/ha.ts';
@@ -169,12 +171,13 @@ export async function showGuest(
 
   const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
-  const isSingleNode = nodes.length === 1 && answerOf(services)?.length === 0 && answerOf(jobs)?.length === 0;
-  if (!isSingleNode)
-    facts.push(
-      { label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) },
-      { label: 'Replication', value: describeAttempt(jobs, (all) => replicationText(all, states, guest, now)) },
-    );
+  const lacksHa = nodes.length <= 2 && answerOf(services)?.length === 0;
+  if (!lacksHa) facts.push({ label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) });
+  if (nodes.length > 1 || answerOf(jobs)?.length !== 0)
+    facts.push({
+      label: 'Replication',
+      value: describeAttempt(jobs, (all) => replicationText(all, states, guest, now)),
+    });
   if (zfsCopy) {
     const late = zfsCopy.state === 'old' ? 'late: ' : '';
     facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
@@ -192,6 +195,9 @@ export async function showGuest(
     offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
     private: true,
   };
+  const membership = offline.has(guest.node) ? answerOf(await attempt(() => reader.membership())) : undefined;
+  const advice = membership && adviceForOneOfTwo(membership, context.usesHa?.());
+  if (advice) return { ...card, lines: ['The cluster has no quorum.', nextStep(advice)] };
   if ('failed' in detail) return card;
   const lines = bindMountWarning(detail.value, 'all');
   return lines.length > 0 ? { ...card, lines } : card;

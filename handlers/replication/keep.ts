@@ -118,7 +118,7 @@ async function plan(
   if (!copies.some(({ mayHaveLostChanges }) => mayHaveLostChanges))
     fail('conflict', {
       what,
-      why: `No lost changes of a guest that you may see were found on ${node}: the guests are still there or back, or replication has run since`,
+      why: `No lost changes of a guest that you may see were found on ${node}: the guests are still there or back, their old disks are gone, or replication has run since`,
       next: commandText('replication list', {}),
     });
   const jobs = copies

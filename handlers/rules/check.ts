@@ -2,7 +2,7 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import type { SystemReport } from '../../src/core/systems/systems.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf } from '../../src/core/text/format.ts';
+import { countOf, listFirstNames } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
@@ -66,6 +66,9 @@ function cardOf(
 
   const logins = describeLoginFix(nodes.checked);
   const lines: CardText[] = [...gaps, ...nodes.gaps];
+  const keeping = guestReport.facts.keeping?.map(({ id }) => id) ?? [];
+  if (keeping.length > 0)
+    lines.push(`Not counted: disabled replication that may keep lost changes (${listFirstNames(keeping, 8)}).`);
   const code: string[] = [];
   if (fixable && lacksQuorum) lines.push('Nothing can be fixed until the cluster has quorum again.');
   else if (fixable)

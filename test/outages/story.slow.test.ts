@@ -9,6 +9,8 @@ const SAMPLE = [1, 2, 3, 77, 82, 95, 174];
 const RUN_UNDER_WAY = 225_402_115;
 /** In this one the node returns and replicates just before it is fenced, so the failover loses nothing. */
 const NOTHING_LOST = 282_740_570;
+/** In this one a second failover takes a recovered guest back to its original disks, to which no job leads. */
+const BACK_ON_OLD_DISKS = 282_740_500;
 
 // biome-ignore format: this is a table
 const SORTS_OF_CLAIM = [
@@ -23,7 +25,7 @@ const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
 if (askedFor === undefined) {
   test('the cards are true in a sample of outages that tests every sort of claim', async () => {
     const met = new Set<string>();
-    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST].map(scenarioOf)) {
+    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST, BACK_ON_OLD_DISKS].map(scenarioOf)) {
       const { violations, confirmed } = await playOutage(scenario);
       expect.soft(violations, describeScenario(scenario)).toEqual([]);
       for (const sort of confirmed) met.add(sort);

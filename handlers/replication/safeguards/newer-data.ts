@@ -1,6 +1,6 @@
 import type { ClusterReader, Guest, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
+import { hasNoDisk, otherNodeOfJob, readLocalDisks } from '../../../src/core/ha/old-copies.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
@@ -53,31 +53,6 @@ async function findLostDisk(
   if (answerOf(there)?.length === 0) return undefined;
   if ('failed' in here || 'failed' in there) return 'unlisted';
   return there.value.some((volid) => !here.value.includes(volid)) ? 'lost-disk' : undefined;
-}
-
-/**
- * An empty list proves this only if our token sees the guest's own disks, and their storages are active on that node.
- */
-async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
-  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
-  const answers = await attempt(() =>
-    Promise.all([
-      readLocalDisks(guest, everything),
-      readLocalDisks({ ...guest, node }, everything),
-      everything.storages(node),
-    ]),
-  );
-  if ('failed' in answers) return false;
-  const [here, there, storages] = answers.value;
-  const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
-  const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
-  return isListed && there.length === 0;
-}
-
-/** Replication leaves shared storages alone, so they are not asked. */
-async function readLocalDisks(guest: Guest, everything: ClusterReader): Promise<readonly string[]> {
-  const local = (await everything.storages(guest.node)).filter(({ shared }) => !shared).map(({ id }) => id);
-  return everything.disksOf(guest, local);
 }
 
 /**

@@ -21,6 +21,8 @@ export interface RuleFacts {
   readonly unread: number;
   readonly services: readonly HaService[];
   readonly jobs: readonly ReplicationJob[];
+  /** These jobs are disabled and have not run from their guest's node, as `recover` leaves them to keep lost changes. */
+  readonly keeping?: readonly ReplicationJob[];
   /** The backup jobs are undefined where the token may not see them. */
   readonly backups: readonly BackupJob[] | undefined;
   /** The key is the node; one that did not answer is missing. The list is empty, without asking, where no guest can lack replication. */
@@ -48,5 +50,16 @@ export async function readRuleFacts(
     mapWithLimit(listed, (guest) => attempt(() => reader.guestDetailFromConfig(guest))),
   ]);
   const guests = answers.flatMap((answer) => answerOf(answer) ?? []);
-  return { guests, unread: listed.length - guests.length, services, jobs, backups, storages };
+  const keeping = replicates ? await findKeepingJobs(reader, jobs, guests) : [];
+  return { guests, unread: listed.length - guests.length, services, jobs, keeping, backups, storages };
+}
+
+async function findKeepingJobs(reader: ClusterReader, jobs: readonly ReplicationJob[], guests: readonly Guest[]) {
+  const hosts = new Map(guests.map(({ vmid, node }) => [vmid, node]));
+  const disabled = jobs.filter((job) => job.disabled);
+  const nodes = new Set(disabled.flatMap(({ guest }) => hosts.get(guest) ?? []));
+  const states = [...(await askEachNode([...nodes], (name) => reader.replicationState(name))).values()].flat();
+  const notRun = new Set(states.filter(({ lastSync }) => lastSync === 0).map(({ id }) => id));
+  // A job that has not turned round yet leads to the guest's own node.
+  return disabled.filter(({ id, guest, target }) => notRun.has(id) || target === hosts.get(guest));
 }

@@ -110,14 +110,17 @@ const ZFS_COPY_PROBLEMS = {
 };
 
 /** Only ZFS disks of a node itself can be replicated. */
-function replicationBreach(guest: GuestDetail, { jobs, storages, services, sent }: RuleFacts): Breach | undefined {
+function replicationBreach(
+  guest: GuestDetail,
+  { jobs, keeping, storages, services, sent }: RuleFacts,
+): Breach | undefined {
   const { vmid, node, volumes } = guest;
   const local = (storages.get(node) ?? []).filter(({ shared, type }) => !shared && type === 'zfspool');
   if (!volumes.some(({ replicate, storage }) => replicate && local.some(({ id }) => id === storage))) return undefined;
   const ownJobs = (byGuest(jobs).get(vmid) ?? []).filter(({ removing }) => !removing);
   const [firstJob] = ownJobs;
   if (firstJob) {
-    if (ownJobs.some(({ disabled }) => !disabled)) return undefined;
+    if (ownJobs.some((job) => !job.disabled || keeping?.includes(job))) return undefined;
     // Somebody may have disabled it to save what only the other node still has: that is for people to decide.
     return { rule: 'replication', says: `replication ${firstJob.id} is disabled`, fixable: false };
   }

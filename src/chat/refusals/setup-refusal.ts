@@ -1,8 +1,10 @@
 import { missingOptions, type ParsedCommand } from '../../commands/parse.ts';
-import type { Card } from '../../core/chat/card.ts';
+import { adviceLines } from '../../core/alerts/advice.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import { adviceForOneOfTwo, mayUseHa } from '../../core/cluster/regain-quorum.ts';
 import type { ByHandGuest } from '../../core/commands/by-hand.ts';
-import { Failed } from '../../core/failure.ts';
+import { Failed, unlessFailed } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { initStepsFor, type SetupObstacle } from '../../core/site/init-steps.ts';
 import { setupRefusalCard } from '../../messages/fit-card.ts';
@@ -36,7 +38,18 @@ export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, par
   const guest = await findNamedGuest(asked, parts);
   const byHand = await parts.setups.byHand(cluster, parsed, guest);
   const nodes = [guest?.node, parsed.options['node'], parsed.options['target']].flatMap((node) => node ?? []);
-  return { ...setupRefusalCard(parsed.command, { obstacle, byHand }), nodes };
+  const card = setupRefusalCard(parsed.command, { obstacle, byHand });
+  // The node of the guest is known only if Proxmox answers.
+  const first = byHand && guest?.node ? await quorumLines(cluster, parts) : [];
+  return { ...card, lines: [...first, ...(card.lines ?? [])], nodes };
+}
+
+async function quorumLines(cluster: string, { clusters }: Parts): Promise<CardText[]> {
+  const reader = clusters.get(cluster)?.reader();
+  const membership = await unlessFailed(async () => reader?.membership());
+  if (!reader || !membership || membership.quorate) return [];
+  const advice = adviceLines(adviceForOneOfTwo(membership, await mayUseHa(reader)), 'First: ');
+  return ['The cluster has no quorum, so nothing can be changed by hand either.', ...advice];
 }
 
 const TYPE_OF_NOUN = { ct: 'lxc', vm: 'qemu' } as const;

@@ -2,7 +2,7 @@ import { worded } from './advice.ts';
 import { ALERT_KEYS } from './alert-keys.ts';
 import type { Exception } from './exception-record.ts';
 import { applyExceptions } from './exceptions.ts';
-import { type AlertReader, isAboutSilentCluster } from './incident.ts';
+import { type AlertReader, type Incident, isAboutSilentCluster } from './incident.ts';
 import type { News } from './news.ts';
 import type { StoragePlace } from './outcome.ts';
 
@@ -22,6 +22,14 @@ export const mayNodeBeOff = (exceptions: readonly Exception[], node: string): bo
 export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...facts }: StoragePlace): boolean {
   const incident = ['storage', facts.server ? `pbs:${facts.server}` : node, facts.storage].filter(Boolean).join('/');
   return applyExceptions(exceptions, alertOf({ kind: 'storage-offline', incident, node, facts })) !== undefined;
+}
+
+export const isAboutLostQuorum = ({ key }: Pick<Incident, 'key'>): boolean => key === 'quorum';
+
+/** Whether quorum is lost only because of nodes that may be off. */
+export async function lacksQuorumAsExpected(alerts: AlertReader, cluster: string): Promise<boolean> {
+  const alert = (await alerts.list({ cluster, states: ['open'] })).find(isAboutLostQuorum);
+  return alert !== undefined && isAccepted(await alerts.exceptions(cluster), alert);
 }
 
 /** Whether the cluster does not answer, and the team has said that it may be off. */

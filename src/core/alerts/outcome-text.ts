@@ -70,6 +70,8 @@ export function summarizeOutcomes(
     return { tone: 'plain', headline, ...words };
   }
   if (excused.length > 0) return { tone: 'plain', headline: `${countOf(excused.length, 'check')} PENDING`, ...words };
+  if (all.some(({ awaitsQuorum }) => awaitsQuorum))
+    return { tone: 'plain', headline: 'checks are paused until quorum is back', ...words };
   return { tone: 'good', headline: undefined, ...words };
 }
 

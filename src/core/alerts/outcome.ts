@@ -47,6 +47,8 @@ export type ShownOutcome = Outcome & {
   readonly alert?: string;
   /** It is not good, but the team has said that this is intended. */
   readonly isAccepted?: boolean;
+  /** It cannot be checked while quorum is lost on purpose. Nobody must act, but no card may be green. */
+  readonly awaitsQuorum?: true;
   /** It is judged by the last listing of this storage or server. */
   readonly lastListingOf?: string;
 };

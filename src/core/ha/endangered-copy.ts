@@ -18,7 +18,7 @@ export type CopyPlace = {
 
 export type JudgedCopy = CopyPlace & {
   /** With `in-use`, the guest was put back on these disks without a replication, so it has the changes again. */
-  readonly state: 'kept' | 'to-be-overwritten' | 'overwritten' | 'in-use' | 'unknown';
+  readonly state: 'kept' | 'to-be-overwritten' | 'overwritten' | 'in-use' | 'gone' | 'unknown';
   /** These will or may overwrite the copy once its node has rejoined. */
   readonly threats: readonly CopyThreat[];
   readonly haReasons?: readonly HaMoveReason[];
@@ -53,6 +53,6 @@ export const isCopyAtRisk = ({ threats }: JudgedCopy): boolean => threats.length
 export const forbidsRejoin = (copy: JudgedCopy): boolean => copy.nodeIs === 'away' && isCopyAtRisk(copy);
 
 /** Whether the node may still have changes that the guest lacks. */
-export const mayHoldChanges = ({ state }: JudgedCopy): boolean => state !== 'overwritten' && state !== 'in-use';
+export const mayHoldChanges = ({ state }: JudgedCopy): boolean => !['overwritten', 'in-use', 'gone'].includes(state);
 
 export const isCopyKept = ({ state }: JudgedCopy): boolean => state === 'kept';

@@ -7,12 +7,13 @@ import { type HaView, haMoveTo, haPlacementOf } from './ha-moves.ts';
 const DOUBTS = {
   'being-written': 'a replication or a move to that node is under way',
   'failed-run': 'a replication failed while it was writing there',
+  unlisted: 'the storage there cannot be listed',
   unreported: 'the guest’s node does not say whether replication has run',
 };
 
 export interface CopyFacts {
   /** This has happened to the disks since the guest left them. */
-  readonly seen: 'untouched' | 'overwritten' | 'in-use' | 'job-removed' | keyof typeof DOUBTS;
+  readonly seen: 'untouched' | 'overwritten' | 'in-use' | 'gone' | 'job-removed' | keyof typeof DOUBTS;
   /** The jobs that copy to the node, or will once they have turned round. */
   readonly jobs: readonly { readonly disabled?: boolean; readonly removing?: boolean }[];
   /** A run still tries to reach the absent node. Disabling its job does not end it, and it copies if the node returns. */
@@ -27,7 +28,7 @@ export interface CopyFacts {
 /** `ha` is undefined if it could not be read. */
 export function judgeCopy(place: CopyPlace, facts: CopyFacts, ha: HaView | undefined): JudgedCopy {
   const { seen, jobs, dueAt } = facts;
-  if (seen === 'overwritten' || seen === 'in-use') return { ...place, state: seen, threats: [] };
+  if (seen === 'overwritten' || seen === 'in-use' || seen === 'gone') return { ...place, state: seen, threats: [] };
   const untraceable = { ...place, state: 'unknown', threats: [] } as const;
   if (place.nodeIs === 'removed') return { ...untraceable, doubt: 'the node has left the cluster' };
   if (seen === 'job-removed') return { ...untraceable, doubt: 'the replication job was removed' };

@@ -50,8 +50,11 @@ export async function readOldCopies(
     const states = online.has(guest.node) ? await readStates(reader, guest.node) : undefined;
     const stateOf = (job: ReplicationJob) => states?.find(({ id }) => id === job.id);
     const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
-    const seen = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
-    const mayHaveLostChanges = (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
+    const byRuns = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
+    const seemsKept = byRuns === 'untouched' && jobs.some(({ disabled }) => disabled);
+    const seen = seemsKept && (await within(STATE_WAIT_MS, hasNoDisk(guest, node, reader))) ? 'gone' : byRuns;
+    const mayHaveLostChanges =
+      seen !== 'gone' && (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
     const isRunWaiting =
       !online.has(node) && mayHaveLostChanges && jobs.some((job) => job.disabled && stateOf(job)?.running);
     const isHostAway = !online.has(guest.node);
@@ -62,6 +65,31 @@ export async function readOldCopies(
   const awaited = ha && nodeIs === 'away' ? findAwaitedNodes(ha, node, known) : undefined;
   const place = { node, nodeIs, ...(awaited && { awaited }) } as const;
   return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, ...place }, copy, ha) }));
+}
+
+/**
+ * An empty list proves this only if our token sees the guest's own disks, and their storages are active on that node.
+ */
+export async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+  const answers = await unlessFailed(() =>
+    Promise.all([
+      readLocalDisks(guest, everything),
+      readLocalDisks({ ...guest, node }, everything),
+      everything.storages(node),
+    ]),
+  );
+  if (!answers) return false;
+  const [here, there, storages] = answers;
+  const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
+  const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
+  return isListed && there.length === 0;
+}
+
+/** Replication leaves shared storages alone, so they are not asked. */
+export async function readLocalDisks(guest: Guest, everything: ClusterReader): Promise<readonly string[]> {
+  const local = (await everything.storages(guest.node)).filter(({ shared }) => !shared).map(({ id }) => id);
+  return everything.disksOf(guest, local);
 }
 
 function readStates(reader: ClusterReader, node: string) {

@@ -27,7 +27,9 @@ export function copyStateLines(copies: Copies, speaker: Speaker = {}): CardText[
 function describeCopies(copy: JudgedCopy, guests: readonly GuestName[], speaker: Speaker): CardText {
   const { node, state, dueAt, nodeIs, threats, doubt } = copy;
   const names = namesOfGuests(guests);
-  // These three say nothing about changes that were lost and are still missing, so they make no claim.
+  // These say nothing about changes that were lost and are still missing, so they make no claim.
+  if (state === 'gone')
+    return cardText`${node} came back without the disks of ${names}, so the lost changes are not there.`;
   if (state === 'in-use') {
     if (speaker.isLossUnproven) return cardText`The disks on ${node} are the current ones of ${names}.`;
     return cardText`The disks on ${node}, with the changes that were lost, are used again by ${names}.`;

@@ -1,4 +1,4 @@
-import { isAccepted, mayStorageBeAway } from '../../core/alerts/accepted.ts';
+import { isAboutLostQuorum, isAccepted, mayStorageBeAway } from '../../core/alerts/accepted.ts';
 import type { Exception } from '../../core/alerts/exception-record.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { isAboutSilentCluster } from '../../core/alerts/incident.ts';
@@ -27,8 +27,7 @@ export function currentOutcomes(
 ): ShownOutcome[] {
   const alerts = new Map(open.flatMap((alert) => openMembers(alert).map(({ incident }) => [incident, alert])));
   const accepted = new Set(open.filter((alert) => isAccepted(exceptions, alert)));
-  const lastKnown = [...accepted].some(isAboutSilentCluster) && parts.outcomes?.(cluster)?.all.map(whileClusterIsOff);
-  return (lastKnown || trustedOutcomes(parts, cluster)).map((judged) => {
+  return (lastKnownOutcomes(parts, cluster, [...accepted]) ?? trustedOutcomes(parts, cluster)).map((judged) => {
     const mayBeAway = judged.ifAway && mayStorageBeAway(exceptions, judged.ifAway.place);
     const outcome = mayBeAway ? byLastListing(judged) : judged;
     if (outcome.state === 'good' || isAboutWholeQuestion(outcome)) return outcome;
@@ -40,6 +39,20 @@ export function currentOutcomes(
     const isIntended = isByAlert || (!isToldAsOld && isAccepted(exceptions, outcome));
     return { ...outcome, ...(alert && { alert: alert.id }), ...(isIntended && { isAccepted: true }) };
   });
+}
+
+function lastKnownOutcomes({ outcomes, isSilent }: IncidentParts, cluster: string, accepted: readonly Incident[]) {
+  if (accepted.some(isAboutSilentCluster)) return outcomes?.(cluster)?.all.map(whileClusterIsOff);
+  if (!accepted.some(isAboutLostQuorum) || isSilent?.(cluster)) return undefined;
+  return outcomes?.(cluster)?.all.map(whileQuorumIsLost);
+}
+
+/** Guests run on without quorum, but monitoring does not believe what their node says of them. */
+function whileQuorumIsLost(outcome: Outcome): ShownOutcome {
+  const shown = whileClusterIsOff(outcome);
+  return shown.isAccepted
+    ? { ...shown, state: 'unknown', why: 'not checked without quorum', awaitsQuorum: true }
+    : shown;
 }
 
 /** Nothing runs on a cluster that is off on purpose, but its backups still grow old. */

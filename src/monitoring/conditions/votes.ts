@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { worded } from '../../core/alerts/advice.ts';
 import { endsAs } from '../../core/alerts/news.ts';
 import { DAY } from '../../core/basics/time-units.ts';
+import { REBOOT_LOSES_QUORUM } from '../../core/cluster/regain-quorum.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
@@ -82,12 +83,16 @@ export function unexpectedVotes(memory: VotesMemory): Trouble<Told>[] {
     return nodes.length > 0 ? [{ ...trouble, parts: nodes, ...worded(changed, [needed]) }] : [];
 
   const danger = 'Nodes that are cut off may then have quorum too, and start guests a second time.';
-  const words = worded(`Expected votes LOWERED: corosync expects ${lowered} of ${total}`, [danger], {
-    id: 'restore-expected-votes',
-    says: cardText`when all nodes are back, run on one of them: ${asCode(`pvecm expected ${total}`)}`,
-    needs: [],
-    further: nodes.length > 0 ? [changed, needed] : [],
-  });
+  const words = worded(
+    `Expected votes LOWERED: corosync expects ${lowered} of ${total}`,
+    [danger, REBOOT_LOSES_QUORUM],
+    {
+      id: 'restore-expected-votes',
+      says: cardText`when all nodes are back, run on one of them: ${asCode(`pvecm expected ${total}`)}`,
+      needs: [],
+      further: nodes.length > 0 ? [changed, needed] : [],
+    },
+  );
   return [{ ...trouble, parts: ['expected votes', ...nodes], ...words }];
 }
 

@@ -25,6 +25,7 @@ import { endangeredJobsToAsk } from './ha/aftermath.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { failedHaTaskLogsToAsk } from './ha/failed-tasks.ts';
 import { haDetector } from './ha/index.ts';
+import { diskListsToAsk } from './ha/old-disks.ts';
 import { haConfigToAsk } from './ha/view.ts';
 import { notificationsDetector } from './notifications.ts';
 import { quorumDetector } from './quorum.ts';
@@ -98,6 +99,7 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
     ...failoverConfigsToAsk(ha, at),
     ...haConfigToAsk(ha, at),
     ...failedHaTaskLogsToAsk(ha),
+    ...diskListsToAsk(ha, at),
     ...endangeredJobsToAsk(ha, at),
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),

@@ -8,10 +8,12 @@ import {
   PROVEN_WELL,
 } from '../../core/alerts/news.ts';
 import type { HaReset } from '../../core/alerts/news-facts.ts';
-import type { Advice } from '../../core/chat/card.ts';
+import type { Advice, CardText } from '../../core/chat/card.ts';
+import { adviceToGoOnAlone } from '../../core/cluster/regain-quorum.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
-import { nodePart } from '../../core/text/parts.ts';
+import { formatAge, formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
+import { guestPart, nodePart, timePart } from '../../core/text/parts.ts';
+import { guestList } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 
@@ -23,6 +25,9 @@ export const BELIEVE_MINORITY_AFTER = 25;
 const POLL_TAKES = 5;
 /** After more seconds than these without an answer, quorum may have been back for long. */
 const LONGEST_POLL_GAP = 30;
+/** A replication job that was not listed for so many seconds may have been removed, with its replica. */
+const JOB_LISTED_WITHIN = 900;
+const MAX_GUEST_LINES = 8;
 
 export interface QuorumMemory {
   /** The names of all members, online or not. */
@@ -53,7 +58,7 @@ export const quorumDetector: Detector<QuorumMemory> = {
   readAnswer,
 };
 
-function readAnswer(memory: QuorumMemory, observation: Observation, { cluster }: DetectorWorld): DetectedNews[] {
+function readAnswer(memory: QuorumMemory, observation: Observation, world: DetectorWorld): DetectedNews[] {
   if (observation.status === 0) delete memory.offlineFor?.[observation.via];
   if (observation.status !== 200) return [];
   const path = pathWithoutQuery(observation.endpoint);
@@ -61,7 +66,9 @@ function readAnswer(memory: QuorumMemory, observation: Observation, { cluster }:
   if (path === HA_STATUS_ENDPOINT) seeHa(memory, observation);
   const quorate = isQuorateByAnswer(observation);
   if (quorate === undefined) return [];
-  return quorate ? seeQuorateNode(memory, observation, cluster) : seeNodeWithoutQuorum(memory, observation, cluster);
+  return quorate
+    ? seeQuorateNode(memory, observation, world.cluster)
+    : seeNodeWithoutQuorum(memory, observation, world);
 }
 
 function seeHa(memory: QuorumMemory, { data }: Observation): void {
@@ -116,7 +123,7 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
   return [{ ...end, ...PROVEN_WELL, ...words, facts: { asked: [via] } }];
 }
 
-function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
+function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, world: DetectorWorld): DetectedNews[] {
   const hadQuorumInThisPoll = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < POLL_TAKES;
   memory.deniedAt = at;
   // The status of HA shows that this node is up, but not whom it reaches.
@@ -132,6 +139,12 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
 
   const haReset = forecastHaReset(memory, missing);
   const means = haReset === 'no' ? 'Guests on nodes that are up keep running.' : HA_MAY_RESET;
+  const isOneOfTwo = members.length === 2 && missing.length === 1;
+  const guests = isOneOfTwo
+    ? missing.flatMap((node) => strandedGuestLines(node, memory.quorateAt ?? since, world))
+    : [];
+  const others = missing.map((name) => ({ name, online: false }));
+  const advice = isOneOfTwo ? adviceToGoOnAlone(via, others, haReset !== 'no') : howToRegainQuorum(missing);
   return [
     {
       kind: 'quorum-lost',
@@ -141,7 +154,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
       at,
       startedAt: since,
       nodes: missing.length > 0 ? missing : undefined,
-      ...worded(quorumLostTitle(withoutQuorum, isMajority, cluster), [means], howToRegainQuorum(missing)),
+      ...worded(quorumLostTitle(withoutQuorum, isMajority, world.cluster), [means, ...guests], advice),
       facts: {
         asked: withoutQuorum,
         members: members.length > 0 ? members : undefined,
@@ -150,6 +163,25 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
       },
     },
   ];
+}
+
+/** Without quorum the node gets no alert of its own, so this one says what was on it at `seenAt`. */
+function strandedGuestLines(node: string, seenAt: number, { guests, syncs, nodes, limits }: DetectorWorld): CardText[] {
+  if (Object.keys(guests).length === 0) return [`It is unknown which guests are on ${node}.`];
+  const own = Object.values(guests).filter((guest) => guest.node === node);
+  const stopped = own.filter(({ status, lastStatus = status }) => lastStatus === 'stopped');
+  const running = own.filter((guest) => !stopped.includes(guest));
+  const replicas = Object.values(syncs).filter(({ target, at }) => target !== node && seenAt - at < JOB_LISTED_WITHIN);
+  const lines = running.slice(0, MAX_GUEST_LINES).map((guest) => {
+    const replica = replicas.find((one) => one.guest === guest.vmid);
+    if (!replica) return cardText`${guestPart(guest)} was on ${node}, and has no known replica.`;
+    const at = replica.lastSync + (nodes[node]?.skew ?? 0);
+    const age = formatAge(Math.max(0, seenAt - at));
+    return cardText`${guestPart(guest)} was on ${node}. Its replica was ${age} old, from ${timePart(at, limits.zone)}.`;
+  });
+  if (running.length > lines.length) lines.push(cardText`Also on ${node}: ${guestList(running.slice(lines.length))}`);
+  if (stopped.length > 0) lines.push(cardText`Already stopped on ${node}: ${guestList(stopped)}`);
+  return lines;
 }
 
 function quorumLostTitle(withoutQuorum: readonly string[], isMajority: boolean, cluster: string): string {

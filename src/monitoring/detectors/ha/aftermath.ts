@@ -116,7 +116,8 @@ export function followFailoverAftermath(context: HaContext): void {
     for (const ofOutage of outages) reportCopies(context, node, ofOutage);
     const afterReturn = observed.filter(({ job }) => job.backAt !== undefined);
     followCleanup(context, node, aftermath, afterReturn);
-    for (const { id } of outages.filter((ofOutage) => ofOutage.every(isFinished)).flat()) delete aftermath.jobs[id];
+    const mayForget = (one: Observed) => isFinished(one) && !isStartingFrom(memory, one);
+    for (const { id } of outages.filter((ofOutage) => ofOutage.every(mayForget)).flat()) delete aftermath.jobs[id];
     if (Object.keys(aftermath.jobs).length === 0) delete byNode[node];
   }
 }
@@ -131,6 +132,12 @@ function observeAndRemember(context: CopyContext, followed: FollowedCopy): Obser
   }
   if (job.disabled && copy.threats.includes('ha')) job.hadToLeaveHa = true;
   return { ...followed, copy };
+}
+
+/** Until the guest runs, the copy may be the only sign that its disks are on that node. */
+function isStartingFrom(memory: HaMemory, { node, job }: Observed): boolean {
+  const move = memory.services[sidOfVmid(memory, job.vmid)]?.move;
+  return job.fate === 'in-use' && move?.to === node && move.endedAt === undefined;
 }
 
 function isFinished({ job, copy }: Observed): boolean {

@@ -5,6 +5,7 @@ import { type CopyFacts, judgeCopy } from '../../../core/ha/judge-copy.ts';
 import { findAwaitedNodes } from '../../../core/ha/rejoin.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
 import { type EndangeredJob, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
+import { findLossOfOldDisks } from './old-disks.ts';
 
 /** Gathers what monitoring has seen of an endangered copy, and of the settings that keep it. */
 
@@ -49,6 +50,7 @@ export function noteFateOfCopy(context: HaContext, copy: FollowedCopy): void {
   if (hasReplicatedThere(memory, copy)) job.fate ??= 'overwritten';
   else if (host === node) job.fate ??= cameHomeWithoutDisks(context, copy) ? 'in-use' : 'overwritten';
   job.host = host;
+  if (findLossOfOldDisks(memory, node, job) === 'gone') job.fate ??= 'gone';
   if (job.fate && !job.disabled && job.backAt !== undefined) job.replicatesAgain = true;
 }
 
@@ -126,7 +128,7 @@ function findWrites(memory: HaMemory, { node, job }: FollowedCopy, nodeIs: Endan
   const service = serviceOf(memory, job.vmid);
   const isComingHome = service?.leaving !== undefined && (service.target ?? node) === node;
   if (nodeIs === 'joined' && (isComingHome || (job.run?.target === node && job.run.isRunning))) return 'being-written';
-  return job.wasWrittenTo ? 'failed-run' : 'untouched';
+  return job.wasWrittenTo ? 'failed-run' : (findLossOfOldDisks(memory, node, job) ?? 'untouched');
 }
 
 /** Returns the guest's settings that allow HA to move it. */
@@ -160,6 +162,8 @@ function protectsAnother(memory: HaMemory, { vmid, disabled }: EndangeredJob): b
   const group = disabled ? undefined : serviceOf(memory, vmid)?.group;
   return followedCopies(memory).some(({ node, job: other }) => {
     if (other.fate || wasJobRemoved(other) || !(node in memory.nodes)) return false;
+    // Nothing will ever overwrite a copy that was given up while its job leads to a third node.
+    if (other.wasLeftDisabled && !other.disabled && other.run && other.run.target !== node) return false;
     return other.vmid === vmid || (group !== undefined && serviceOf(memory, other.vmid)?.group === group);
   });
 }

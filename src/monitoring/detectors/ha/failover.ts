@@ -24,7 +24,7 @@ import {
   type RescueJob,
   sidOfVmid,
 } from './memory.ts';
-import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
+import { describeWhereDisksAre, findJobOfOldDisks, findMissingDisks, type MissingDisks } from './missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from './start-error.ts';
 import { haViewOf } from './view.ts';
 
@@ -77,7 +77,7 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
 function whenGuestLeftKeptDisks(memory: HaMemory, job: string, node: string): number | undefined {
   const kept = memory.aftermath?.[node]?.jobs[job];
   const replica = memory.replicas[job];
-  if (!kept || kept.fate === 'overwritten' || kept.wasWrittenTo || replica?.source !== node) return undefined;
+  if (!kept || (kept.fate && kept.fate !== 'in-use') || kept.wasWrittenTo || replica?.source !== node) return undefined;
   // A person may have moved the guest before its node was missed, which HA never does.
   const isByHa = memory.services[sidOfVmid(memory, kept.vmid)] !== undefined;
   return (isByHa ? kept.lostAt : undefined) ?? toBotClock(memory, node, replica.lastSync);
@@ -88,7 +88,12 @@ function findJobOfMove(memory: HaMemory, vmid: number, { from, to }: Pick<HaMove
   const findIn = (jobs: HaMemory['jobs'], node: string) =>
     Object.entries(jobs).find(([, { guest, target }]) => guest === vmid && target === node)?.[0];
   // A job that has turned round already leads to the node that the guest left.
-  return findIn(memory.replicas, to) ?? findIn(memory.jobs, to) ?? findIn(memory.jobs, from);
+  return (
+    findIn(memory.replicas, to) ??
+    findIn(memory.jobs, to) ??
+    findIn(memory.jobs, from) ??
+    findJobOfOldDisks(memory, vmid, to)
+  );
 }
 
 /** Makes the move of a guest whose node went away. */

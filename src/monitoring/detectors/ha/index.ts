@@ -27,6 +27,7 @@ import { seeFailoverConfig } from './disk-checks.ts';
 import { seeFailedHaTaskLog } from './failed-tasks.ts';
 import { seeHaArmedState, seeHaMaster } from './master.ts';
 import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './memory.ts';
+import { chooseDiskLists, DISK_LIST_PATH, seeDiskList } from './old-disks.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
 import { seeHaServices } from './services.ts';
 import { refineMovesByTasks, seeClusterTasks } from './tasks.ts';
@@ -58,6 +59,7 @@ export const haDetector: Detector<HaMemory> = {
   readsEndpoint: (endpoint) =>
     CLUSTER_PATHS.includes(pathWithoutQuery(endpoint)) ||
     isHaConfigEndpoint(endpoint) ||
+    DISK_LIST_PATH.test(endpoint) ||
     GUEST_CONFIG_PATH.test(endpoint) ||
     guestTaskOfLog(endpoint) !== undefined ||
     NODE_REPLICATION_PATH.test(pathWithoutQuery(endpoint)),
@@ -75,6 +77,7 @@ export const haDetector: Detector<HaMemory> = {
     const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
     if (endpoint.startsWith('/cluster/')) seeHaConfig(memory, observation, isAnswered && !isFrozen);
     if (endpoint === '/cluster/replication' && memory.aftermath) memory.jobsAskedAt = at;
+    seeDiskList(memory, observation);
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
     else if (endpoint === '/cluster/tasks' && !isFrozen) finishCatchUp(withClusterTime(context));
     if (quorate === false) withdrawFailoverPromises(withClusterTime(context));
@@ -95,6 +98,7 @@ function seeTrustedAnswer(context: HaContext, { endpoint, data }: Observation, q
     catchUpWithUptimes(withClusterTime(context), memory.catchUp, data);
   else if (path === '/cluster/replication') seeConfiguredReplicas(context, data);
   else if (quorate === true && !isOutdated(memory, path, data)) seeQuorateStatus(context, path, data);
+  if (path === '/cluster/resources') chooseDiskLists(memory, data);
   if (memory.aftermath) followFailoverAftermath(context);
 }
 

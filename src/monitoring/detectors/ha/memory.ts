@@ -171,7 +171,7 @@ export interface EndangeredJob {
   /** A run failed during its transfer, and so may have rolled the old disks back. */
   wasWrittenTo?: true;
   /** What has become of the old disks. */
-  fate?: 'overwritten' | 'in-use';
+  fate?: 'overwritten' | 'in-use' | 'gone';
   /** The job was enabled after that. If it is disabled later, that is not because of this outage. */
   replicatesAgain?: true;
   /** The copy as it was last reported. */
@@ -281,6 +281,7 @@ export interface HaMemory {
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
   /** When the list of all jobs was last asked for. */
   jobsAskedAt?: number;
+  diskLists?: Record<string, { storage: string; askedAt?: number; vmids?: number[] }>;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;
   config?: HaConfigMemory;

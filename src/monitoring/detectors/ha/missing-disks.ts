@@ -86,7 +86,7 @@ function isNodeUp({ nodes }: HaMemory, name: string): boolean {
 }
 
 /** From a dead node HA takes only the config. From a living one it takes the disks along. */
-function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[], { move }: HaServiceMemory): boolean {
+function wasTakenFromItsDisks(memory: HaMemory, jobs: readonly JobEntry[], { move }: HaServiceMemory): boolean {
   if (move?.kind !== 'failover' || move.to === move.from || move.endedAt !== undefined) return false;
   // Only local disks are replicated, so a job stands in for a config that could not be read in time.
   const isConfigOverdue = move.failed === true || move.disksAskedAt !== undefined;
@@ -94,9 +94,15 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
     move.disks?.some(({ shared, leftOut }) => !shared && !leftOut) ?? (isConfigOverdue && jobs.length > 0);
   // A job whose copy HA starts from is reversed, and leads to the old node from then on.
   const usableTargets = move.failed ? [move.to, move.from] : [...move.tried, move.from];
-  const hasCopy = jobs.some(([id, { target }]) => usableTargets.includes(target) || replicas[id]?.target === move.to);
-  return hasLocalDisks && !hasCopy;
+  const hasCopy = jobs.some(
+    ([id, { target }]) => usableTargets.includes(target) || memory.replicas[id]?.target === move.to,
+  );
+  return hasLocalDisks && !hasCopy && !jobs.some(([, { guest }]) => findJobOfOldDisks(memory, guest, move.to));
 }
+
+/** A node still has the disks that a guest left there in an earlier outage, even if its job now leads elsewhere. */
+export const findJobOfOldDisks = ({ aftermath }: HaMemory, vmid: number, node: string): string | undefined =>
+  Object.entries(aftermath?.[node]?.jobs ?? {}).find(([, job]) => job.vmid === vmid && job.fate !== 'gone')?.[0];
 
 export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
   const { on, only, from, copies } = missing;

@@ -2,6 +2,7 @@ import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { Observation } from '../../../core/alerts/news.ts';
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { NODE_ANSWER_STATUS, parseNodeQuestion, wasUnreadable } from '../../systems/readings.ts';
+import { DISK_LIST_PATH } from '../ha/old-disks.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 
 /** Says for each question of monitoring what is not monitored without its answer. One without a row gets the defaults. */
@@ -119,7 +120,7 @@ function questionToCluster(endpoint: string): QuestionFields | undefined {
   }
   const wholePath = pathWithoutQuery(endpoint.replace('?disk=/dev', ''));
   const [, node, path] = /^\/(?:nodes\/([^/]+)\/)?(.+)$/.exec(wholePath) ?? [];
-  if (!path) return undefined;
+  if (!path || DISK_LIST_PATH.test(endpoint)) return undefined;
   // Several nodes are asked in turn, and one answer is enough.
   if (path.endsWith('ceph/status')) return { ...CEPH, id: 'ceph', source: 'nodes' };
 

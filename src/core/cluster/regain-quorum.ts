@@ -1,0 +1,40 @@
+import type { Advice } from '../chat/card.ts';
+import { unlessFailed } from '../failure.ts';
+import { asCode, cardText } from '../text/card-text.ts';
+import { nodePart } from '../text/parts.ts';
+import type { ClusterReader } from './cluster.ts';
+import type { ClusterMember, Membership } from './membership.ts';
+
+/** Words how to go on with one node. The bot never forces quorum, since only a person can see that the others are off. */
+
+export const REBOOT_LOSES_QUORUM =
+  'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there.';
+
+/** The advice is one line, so that no step is left standing where a card withdraws it. */
+export function adviceToGoOnAlone(
+  survivor: string,
+  others: readonly Pick<ClusterMember, 'name' | 'online'>[],
+  usesHa = true,
+): Advice {
+  const missing = others.filter(({ online }) => !online).map(({ name }) => name);
+  const areOff = others.length === 1 ? `${others[0]?.name} is` : 'all the other nodes are';
+  const byHa = usesHa ? ' Any guests that HA manages may start there within 2 min.' : '';
+  const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
+  const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;
+  const start = cardText`Start each missing guest there with ${asCode('{root}recover')}.`;
+  const otherwise = cardText`To go on with ${survivor} alone: (1) ${check} (2) ${force} (3) ${start} ${REBOOT_LOSES_QUORUM}`;
+  const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can. ${otherwise}`;
+  return { id: 'regain-quorum', says, needs: missing, otherwise };
+}
+
+/** In a larger cluster the unreachable nodes may have quorum among themselves, so the steps are not volunteered. */
+export function adviceForOneOfTwo({ quorate, members }: Membership, usesHa?: boolean): Advice | undefined {
+  const survivor = members.find(({ online }) => online);
+  const missing = members.find(({ online }) => !online);
+  if (quorate || members.length !== 2 || !survivor || !missing) return undefined;
+  return adviceToGoOnAlone(survivor.name, [missing], usesHa);
+}
+
+/** HA is mentioned unless it is seen to manage nothing, so `reader` must show all guests. */
+export const mayUseHa = async (reader: Pick<ClusterReader, 'haServices'>): Promise<boolean> =>
+  (await unlessFailed(() => reader.haServices()))?.length !== 0;
