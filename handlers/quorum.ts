@@ -150,7 +150,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone,
     lines.push(cut.says);
     detailLines.push(`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`);
   }
-  if (membership.quorate && membership.present < membership.needed) lines.push(REBOOT_LOSES_QUORUM);
+  if (membership.quorate && membership.present < membership.needed) lines.push(`${REBOOT_LOSES_QUORUM}.`);
   if (next && !state.isExpected) lines.push(nextStep(next));
   detailLines.push(...corosyncCountLines(votes));
   if (details) detailLines.push(...missingCountLines(votes));

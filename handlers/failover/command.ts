@@ -93,6 +93,7 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
   const lines: CardText[] = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
   if (jobs.length > 0) lines.push(`${staysDisabled(jobs)}.`);
+  lines.push(...plan.observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`));
   const cardWith = (title: string, next?: CardText) =>
     checksOldCopies(plan)
       ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })

@@ -52,7 +52,7 @@ export type RecoverIntent = NodeSeenOff & {
   readonly lock: string | null;
 };
 
-const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, stands: 'in-summary' } as const;
+const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, stands: 'in-summary', isInResult: true } as const;
 
 export async function planRecovery(
   guest: Guest,

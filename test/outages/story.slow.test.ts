@@ -25,7 +25,9 @@ const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
 if (askedFor === undefined) {
   test('the cards are true in a sample of outages that tests every sort of claim', async () => {
     const met = new Set<string>();
-    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST, BACK_ON_OLD_DISKS].map(scenarioOf)) {
+    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST, ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS] : [])].map(
+      scenarioOf,
+    )) {
       const { violations, confirmed } = await playOutage(scenario);
       expect.soft(violations, describeScenario(scenario)).toEqual([]);
       for (const sort of confirmed) met.add(sort);

@@ -8,7 +8,7 @@ import type { ClusterMember, Membership } from './membership.ts';
 /** Words how to go on with one node. The bot never forces quorum, since only a person can see that the others are off. */
 
 export const REBOOT_LOSES_QUORUM =
-  'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there.';
+  'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there';
 
 /** The advice is one line, so that no step is left standing where a card withdraws it. */
 export function adviceToGoOnAlone(
@@ -22,7 +22,7 @@ export function adviceToGoOnAlone(
   const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
   const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;
   const start = cardText`Start each missing guest there with ${asCode('{root}recover')}.`;
-  const otherwise = cardText`To go on with ${survivor} alone: (1) ${check} (2) ${force} (3) ${start} ${REBOOT_LOSES_QUORUM}`;
+  const otherwise = cardText`To go on with ${survivor} alone: (1) ${check} (2) ${force} (3) ${start} ${REBOOT_LOSES_QUORUM}.`;
   const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can. ${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };
 }

@@ -85,7 +85,7 @@ export function unexpectedVotes(memory: VotesMemory): Trouble<Told>[] {
   const danger = 'Nodes that are cut off may then have quorum too, and start guests a second time.';
   const words = worded(
     `Expected votes LOWERED: corosync expects ${lowered} of ${total}`,
-    [danger, REBOOT_LOSES_QUORUM],
+    [danger, `${REBOOT_LOSES_QUORUM}.`],
     {
       id: 'restore-expected-votes',
       says: cardText`when all nodes are back, run on one of them: ${asCode(`pvecm expected ${total}`)}`,
