@@ -68,6 +68,7 @@ import { nodeUpdate } from './node/update.ts';
 import { personAdd } from './person/add.ts';
 import { personList } from './person/list.ts';
 import { personProve } from './person/prove.ts';
+import { personReadmit } from './person/readmit.ts';
 import { personRemove } from './person/remove.ts';
 import { proxyAdd } from './proxy/add.ts';
 import { proxyList } from './proxy/list.ts';
@@ -217,6 +218,7 @@ export const commands: readonly Command[] = [
   personAdd,
   personList,
   personProve,
+  personReadmit,
   personRemove,
   proxyAdd,
   proxyList,

@@ -200,6 +200,7 @@ export function assembleBot(parts: AssemblyParts): Bot {
     kubernetes: kubernetesByCluster(config),
     askAddress: probeAddress,
     wished: selftestChannelOver(config.store, store).readRequest,
+    readmissions: selftestChannelOver(config.store, store, 'readmit').readRequest,
     github,
     factors: openSecondFactors(config),
     defaults: readDefaults(config),

@@ -1,5 +1,6 @@
 import { People } from './access/people.ts';
 import { ReadOnlyMode, withReadOnlyReason } from './access/read-only.ts';
+import { denyingRemoved } from './access/removed-people.ts';
 import { SecondFactor } from './access/second-factor.ts';
 import { SeenNames } from './access/seen-names.ts';
 import type { AliasResolver } from './commands/parse.ts';
@@ -30,6 +31,7 @@ import { EmergencyOverride } from './requests/emergency-override.ts';
 import type { LastCheck } from './requests/last-check.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
+import { Removals } from './requests/removals.ts';
 import { Requests, type RequestsParts } from './requests/requests.ts';
 import { ChangeHold } from './runs/change-hold.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
@@ -56,6 +58,8 @@ export interface BotParts extends BasicParts {
   readonly askAddress?: ProbeAddress;
   /** Reads the latest request for a selftest, which `bascule selftest` writes into the store. */
   readonly wished: () => Promise<string | undefined>;
+  /** Reads the lines that `bascule readmit` has written: the run of a removal, and the account at the terminal. */
+  readonly readmissions: () => Promise<string | undefined>;
   /** With `by hand`, which tests use, no cluster is polled until `poller.poll` is called. */
   readonly polls?: 'always' | 'by hand';
   /** Whether the bot repeats the checks of itself. Otherwise they run only when `selfMonitor.pass` is called. */
@@ -88,7 +92,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
   const names = new SeenNames({ store, log });
   const people = new People(config, chats, names);
   const readOnly = new ReadOnlyMode({ config, store, clock, nameOf: (id) => people.nameOf(id) });
-  const judge = withReadOnlyReason(parts.judge, readOnly);
+  const judge = denyingRemoved(withReadOnlyReason(parts.judge, readOnly), people.removed);
   const orders = (cluster: string) => loadKeepOffOrders({ store }, cluster);
   const { commands } = registry;
   const setups = new ClusterSetups({ config, clusters, ssh, commands, clock, log, seenGuest, seenBackupJobs });
@@ -148,6 +152,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
     onNotRun,
   });
   return {
+    removals: new Removals({ ...parts, people, requests, notices, isUnchecked }),
     clusters,
     ssh,
     people,
@@ -172,7 +177,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
 
 /** What the runner needs from the rest of the bot. */
 export function makeRunnerHooks(
-  { messages, people, planning }: RequestPipeline,
+  { messages, people, planning, removals }: RequestPipeline,
   recheck: LastCheck,
   onRequestChanged: (id: string) => Promise<void>,
 ): RunnerHooks {
@@ -180,6 +185,7 @@ export function makeRunnerHooks(
     lastCheck: (request, steps) => recheck.check(request, steps),
     changed: async (id, line) => {
       if (line !== undefined) return messages.draw(id, line);
+      await removals.apply();
       await messages.changed(id);
       await onRequestChanged(id);
     },

@@ -349,6 +349,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   return {
     parts,
     startCheck,
+    removals: pipeline.removals,
     outbox,
     receiver,
     requests,

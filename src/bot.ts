@@ -143,6 +143,7 @@ export class Bot {
     await this.#wired.startCheck.begin();
     await this.#wired.readOnly.load();
     await this.#wired.names.load();
+    await this.#wired.removals.load();
     await this.#wired.spread?.refresh();
     this.#unreachablePlatforms = await connectChats({
       chats,
@@ -204,6 +205,7 @@ export class Bot {
         await this.#wired.downtime.writeSignOfLife();
         await this.#wired.startCheck.tick();
         if (await this.#wired.readOnly.tick()) await this.#wired.messages.redraw();
+        await this.#wired.removals.apply();
         await this.requests.expire();
         await this.requests.recount();
         await this.#wired.reminders.tick();

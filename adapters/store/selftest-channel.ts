@@ -19,18 +19,23 @@ export interface SelftestChannel extends Pick<Store, 'setting'> {
 
 type Settings = Pick<Store, 'setting' | 'saveSetting'>;
 
-const REQUEST_SETTING = 'selftest/wish';
+/** `bascule readmit` reaches the bot in the same way. */
+type Topic = 'selftest' | 'readmit';
 
 /** Uses a store that this process has open, and leaves it open. */
-export function selftestChannelOver(location: StoreLocation, store: Settings): SelftestChannel {
+export function selftestChannelOver(
+  location: StoreLocation,
+  store: Settings,
+  topic: Topic = 'selftest',
+): SelftestChannel {
   const shared = { setting: (name: string) => store.setting(name), close: async () => undefined };
   if ('url' in location || location.file === ':memory:')
     return {
       ...shared,
-      readRequest: () => store.setting(REQUEST_SETTING),
-      writeRequest: (text) => store.saveSetting(REQUEST_SETTING, text),
+      readRequest: () => store.setting(`${topic}/wish`),
+      writeRequest: (text) => store.saveSetting(`${topic}/wish`, text),
     };
-  const file = `${location.file}.selftest`;
+  const file = `${location.file}.${topic}`;
   return {
     ...shared,
     // An unreadable file counts as no request, and is no reason for the bot to end.
@@ -43,13 +48,13 @@ export function selftestChannelOver(location: StoreLocation, store: Settings): S
 }
 
 /** Opens the store of a running bot. Nothing is locked or migrated. */
-export function openSelftestChannel(location: StoreLocation): SelftestChannel {
+export function openSelftestChannel(location: StoreLocation, topic?: Topic): SelftestChannel {
   const db = 'url' in location ? openPostgres(location.url).db : openSqliteReadOnly(location.file);
   const settings: Settings = {
     setting: (name) => readSetting(db, name),
     saveSetting: (name, value) => saveSetting(db, name, value),
   };
-  return { ...selftestChannelOver(location, settings), close: () => db.destroy() };
+  return { ...selftestChannelOver(location, settings, topic), close: () => db.destroy() };
 }
 
 /**

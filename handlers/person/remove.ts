@@ -7,7 +7,7 @@ import type { RoleSource } from '../../src/core/people/person.ts';
 import { githubLinkLock, guestLock, type Lock } from '../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from '../../src/core/store/kept-records.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
@@ -42,12 +42,13 @@ import {
   uncheckedSudoOfRevoked,
 } from '../ssh/grants/revoke-lines.ts';
 import { findKeysInVms } from './leaving/keys-in-vms.ts';
+import { planLockout } from './leaving/lockout.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
 
 export const personRemove = defineCommand({
   name: 'person remove',
-  summary: 'Remove all SSH access of somebody who leaves, on every cluster, and their GitHub link',
+  summary: 'Lock somebody who leaves out of Bascule, and remove all their SSH access and their GitHub link',
   examples: ['person remove person:@alice'],
   options: { person: personOption },
   positional: ['person'],
@@ -57,7 +58,12 @@ export const personRemove = defineCommand({
   plan,
   preview: (plan) =>
     previewCard(plan, removalLines(plan.intent), {
-      details: ['Home folders stay. If one part fails, the others are done all the same.'],
+      details: [
+        'Home folders stay. If one part fails, the others are done all the same.',
+        ...(plan.intent.locksOut
+          ? [cardText`To let them back in: ${commandText('person readmit', { person: plan.target.id })}`]
+          : []),
+      ],
     }),
   result: (plan, run) =>
     revocationResult(plan, run, {
@@ -103,6 +109,9 @@ async function plan(
   const { cancels, facts, steps, unknown } = planCancellations(requested, removals, context, what);
   const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
+  // A request of an earlier version does only what was approved.
+  const locksOut = who !== undefined && (!context.previous || 'locksOut' in context.previous.intent);
+  const lockout = locksOut ? await planLockout(id, name, sources, context) : undefined;
   const vms = await findKeysInVms({ id, login }, context);
   const left = [
     ...keysInVmsLines(vms.found),
@@ -112,36 +121,42 @@ async function plan(
     ...unmanaged.flatMap((found) =>
       found.left.map((line) => `${NOT_REMOVED}${line}. Next: {root}ssh import, then run this again`),
     ),
-    ...notRemovedElsewhere(id, elsewhere, who, records, sources),
+    ...notRemovedElsewhere(elsewhere, who, records, sources),
   ];
-  if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
+  if (!locksOut) for (const source of sources) if (source.roles.length > 0) left.push(remainingRolesLine(id, source));
+  if (!locksOut && (await context.factor(id)))
+    left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
   const unseen = unmanaged.flatMap((found) => found.unseen);
   const unread = [...new Set(unmanaged.flatMap((found) => found.unread))];
   const unchecked = [
     ...unreadKeyFacts(unread),
     ...uncheckedFacts([...unseen.map(describeUnseenGuest), ...vms.unseen], sources),
   ];
-  if (steps.length === 0) {
+  if (steps.length === 0 && !lockout) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
+    if (locksOut) found.unshift(`${name} is already locked out of Bascule`);
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
     fail('not-found', { what, why, next: cardText`see who has access: ${asCode(`${root}person list`)}` });
   }
   const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
-  const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strayRemoval.ends];
+  const ends = [...(lockout?.ends ?? []), ...linesOfAllClusters(perCluster, clock.now(), zone), ...strayRemoval.ends];
   if (hasLink) ends.push('The link to GitHub is removed');
   const revocations = perCluster.flatMap((onCluster) => onCluster.revocations);
   const andLink = hasLink ? ' and the GitHub link' : '';
+  const guests = countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)));
   return {
     target: { kind: 'person', id, name },
-    title: `Remove all access: ${name}, ${countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)))}${andLink}`,
-    intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }) },
-    observations: [...facts, ...unchecked, ...uncheckedSudoOfRevoked(revocations)],
+    title: `Remove all access: ${name}${steps.length > 0 ? `, ${guests}${andLink}` : ''}`,
+    intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }), ...(locksOut && { locksOut }) },
+    observations: [...(lockout?.facts ?? []), ...facts, ...unchecked, ...uncheckedSudoOfRevoked(revocations)],
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger),
       ...revocations.flatMap(({ risks }) => risks),
       ...strayRemoval.risks,
+      ...(lockout?.risks ?? []),
     ],
-    steps,
+    // The lockout comes first, because it needs no node.
+    steps: [...(lockout?.steps ?? []), ...steps],
     ...(cancels && { cancels }),
     locks: removalLocks(id, perCluster, strays),
   };
@@ -222,7 +237,6 @@ const linkedLogin = (records: readonly KeptRecord[]): string | undefined =>
 
 /** Names what this plan cannot remove, so that somebody does it. */
 function notRemovedElsewhere(
-  id: string,
   elsewhere: number,
   who: { readonly id: string; readonly github?: string } | undefined,
   records: readonly KeptRecord[],
@@ -235,7 +249,6 @@ function notRemovedElsewhere(
     lines.push(`${NOT_REMOVED}access on other clusters, which you may not see or are not in the config`);
   if (isLinkedInConfig && !sources.some(({ from }) => from === 'config'))
     lines.push(`${NOT_REMOVED}their entry in the config, under people: ${who.id}. Next: an admin removes it`);
-  for (const source of sources) if (source.roles.length > 0) lines.push(remainingRolesLine(id, source));
   return lines;
 }
 

@@ -40,6 +40,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'ssh import': by('import|adopt SSH|key|PERSON', 'existing'),
   'person add': by('link|connect|register|onboard|invite {person}, NEW|link PERSON|github, github !key {person} {github}, CHANGE|NEW|link|connect github !key {github} person:me', 'set login username'),
   'person list': by('PERSON, SSH|grants ?, who SSH, SHOW SSH can', 'github linked', '{person}'),
+  'person readmit': by('readmit|reinstate'),
   'person remove': by('offboard|unlink, DELETE PERSON, DELETE|left|leave|quit {person}', 'company everywhere'),
   'person prove': by('prove', 'github'),
   '2fa reset': by('reset|DELETE|lost 2fa|mfa|totp|factor|twofactor|authenticator|phone', 'second'),

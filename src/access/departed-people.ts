@@ -53,7 +53,7 @@ async function examinePerson(id: string, grants: readonly Grant[], parts: Depart
   const isDropped = !entry && Object.keys(people.accountsOf(id)).length === 0;
   if (left.length === 0 && failure) return { about, state: 'unknown', says: failure.why, remedy: failure.next };
   if (left.length === 0 && !isDropped) return { about, state: 'ok', says: 'no chat says that they have left' };
-  const roles = entry?.roles.filter((role) => role !== 'viewer') ?? [];
+  const roles = entry?.roles.filter((role) => role !== 'viewer' && !people.removed.has(id)) ?? [];
   const hasSsh = grants.length > 0;
   if (!hasSsh && roles.length === 0) return { about, state: 'ok', says: 'they have left, and can change nothing' };
 
@@ -91,7 +91,7 @@ async function askChats(id: string, { chats, people }: DepartureParts) {
       failure = error.failure;
     }
     // While a chat cannot be asked, its last answer holds.
-    if (people.withoutDeparted([account], chat.platform).length === 0) left.push(chat.platform);
+    if (people.hasLeft(chat.platform, account)) left.push(chat.platform);
   }
   return { left, failure };
 }

@@ -8,6 +8,7 @@ import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
+import { RemovedPeople } from './removed-people.ts';
 import { SeenNames } from './seen-names.ts';
 
 /** Each built-in role includes these others, whether the config says so or not. */
@@ -70,6 +71,7 @@ function describeDoubt({ unknown }: GroupRoles, held: readonly string[]): string
 
 /** Knows who is who, and which roles they hold. Only the stable ids of platforms identify anybody; names are for display. */
 export class People {
+  readonly removed: RemovedPeople = new RemovedPeople(this);
   readonly #config: Pick<Config, 'people' | 'roles' | 'everyone'>;
   readonly #chats: ReadonlyMap<Platform, Chat>;
   readonly #roleTable: ReturnType<typeof roleTable>;
@@ -115,6 +117,7 @@ export class People {
     // Somebody who is looked up by id, or met in an event of Slack, comes with their id in place of a name.
     if (!entry && actor.name !== actor.id && actor.name !== id) this.#names.learn(id, actor.name);
     const person = { id, name: this.nameOf(id), roles, accounts };
+    if (this.removed.has(id)) return { person: { ...person, roles: [] } };
     const doubt = describeDoubt(groups, roles);
     return doubt === undefined ? { person } : { person, doubt };
   }
@@ -220,10 +223,15 @@ export class People {
   }
 
   withoutDeparted(mentions: readonly string[], platform: Platform): readonly string[] {
-    return mentions.filter((account) => !this.#departed.has(`${platform}:${account}`));
+    return mentions.filter((one) => !this.hasLeft(platform, one) && !this.removed.has(`${platform}:${one}`));
   }
 
-  #hasLeftEveryChat(id: string): boolean {
+  hasLeft(platform: Platform, account: string): boolean {
+    return this.#departed.has(`${platform}:${account}`);
+  }
+
+  #isGone(id: string): boolean {
+    if (this.removed.has(id)) return true;
     const accounts = Object.entries(this.accountsOf(id)).filter(([platform]) => this.#chats.has(platform as Platform));
     return accounts.length > 0 && accounts.every(([platform, account]) => this.#departed.has(`${platform}:${account}`));
   }
@@ -239,8 +247,7 @@ export class People {
 
   #listedWithRole(role: string, except: readonly string[]) {
     return Object.entries(this.#config.people).filter(
-      ([id, entry]) =>
-        !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role) && !this.#hasLeftEveryChat(id),
+      ([id, entry]) => !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role) && !this.#isGone(id),
     );
   }
 
@@ -281,6 +288,11 @@ export class People {
    * may be among them. So a made-up person stands for each group role, and one more for all of them together.
    */
   get possibleClickers(): readonly Person[] {
+    return this.configuredClickers.filter(({ id }) => !this.removed.has(id));
+  }
+
+  /** The same, with those who were removed. */
+  get configuredClickers(): readonly Person[] {
     const groups = PLATFORM_IDS.flatMap((platform) => this.#groupsByRole(platform)).filter(([, ids]) => ids.length > 0);
     const groupRoles = [...new Set(groups.map(([role]) => role))];
     const rolesOfEveryone = this.#config.everyone === 'viewer' ? ['viewer'] : [];

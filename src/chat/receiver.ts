@@ -1,3 +1,4 @@
+import { YOU_WERE_REMOVED } from '../access/removed-people.ts';
 import { checkOptions, type ParsedCommand, parseCommandText, parseStructuredCommand } from '../commands/parse.ts';
 import { adviceOf } from '../core/alerts/advice.ts';
 import { applyOrdersToCard } from '../core/alerts/keep-off.ts';
@@ -205,18 +206,18 @@ export class ChatReceiver implements ChatListener {
     return isFreshAnswer(offer, clock.now()) || notices.stillShows(offer);
   }
 
-  prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
-    return this.#forms.prompt(press);
+  async prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
+    return this.#isRemoved(press.actor) ? undefined : this.#forms.prompt(press);
   }
 
-  form(text: string, who: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {
-    return this.#forms.open(text, who);
+  async form(text: string, who: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {
+    return this.#isRemoved(who.actor) ? undefined : this.#forms.open(text, who);
   }
 
   async check(filled: FilledForm): Promise<FieldErrors> {
     try {
       if (this.#limits.countUse(this.#personIdOf(filled.actor), 'completions')) return {};
-      return await this.#forms.check(filled);
+      return this.#isRemoved(filled.actor) ? {} : await this.#forms.check(filled);
     } catch (error) {
       // The form is then sent unchecked, and the answer to it says what is wrong.
       if (!(error instanceof Failed)) this.#parts.log.warn({ error: String(error) }, 'a form could not be checked');
@@ -227,7 +228,7 @@ export class ChatReceiver implements ChatListener {
   async complete(query: CompletionQuery): Promise<readonly CompletionChoice[]> {
     try {
       if (this.#limits.countUse(this.#personIdOf(query.actor), 'completions')) return [];
-      return await this.#completer(query);
+      return this.#isRemoved(query.actor) ? [] : await this.#completer(query);
     } catch (error) {
       const cause = error instanceof Failed ? error.failure : String(error);
       this.#parts.log.warn({ error: cause, option: query.option }, 'suggestions failed');
@@ -238,6 +239,7 @@ export class ChatReceiver implements ChatListener {
   /** The cards of a person's home tab: the requests that wait for them, their roles, and the help. */
   async home(actor: Actor): Promise<readonly Card[]> {
     if (actor.platform === 'bot') return [];
+    if (this.#isRemoved(actor)) return [failureCard(YOU_WERE_REMOVED)];
     const exceeded = this.#limits.countUse(this.#personIdOf(actor), 'completions');
     if (exceeded) return [failureCard(exceeded.failure)];
     const place: ChatPlace = { platform: actor.platform, channel: 'home' };
@@ -267,7 +269,7 @@ export class ChatReceiver implements ChatListener {
     return cards;
   }
 
-  /** False if the person is over their rate limit, or if this delivery came before: platforms retry and replay. */
+  /** False over the rate limit, or if this delivery came before: platforms retry. Throws for a removed person. */
   async #admit(
     kind: RateLimitKind,
     { actor, delivery, place, reply }: IncomingCommand | ButtonClick,
@@ -279,7 +281,11 @@ export class ChatReceiver implements ChatListener {
     const exceeded = this.#limits.countUse(account, kind);
     if (!exceeded) {
       await this.#entryQueue.enter();
-      return store.firstSeen(id, clock.now());
+      const isNew = await store.firstSeen(id, clock.now());
+      if (!isNew || !this.#isRemoved(actor)) return isNew;
+      const body = { why: YOU_WERE_REMOVED.why, actor: { ...actor }, place: { ...place } };
+      await store.audit([refusalRecord({ at: clock.now(), id, kind: 'refused', who: account, body })]);
+      throw new Failed(YOU_WERE_REMOVED);
     }
     if (exceeded.isFirst) {
       log.warn({ account, kind }, 'one account sends too much; the rest is refused for a moment');
@@ -288,6 +294,10 @@ export class ChatReceiver implements ChatListener {
     }
     if (exceeded.shouldReply) await reply(failureCard(exceeded.failure));
     return false;
+  }
+
+  #isRemoved({ platform, id }: Actor): boolean {
+    return this.#parts.people.removed.has(`${platform}:${id}`);
   }
 
   /** A person's accounts on several platforms share one id. Finding it asks no platform. */

@@ -124,6 +124,14 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     examples: ['bascule enrol alice', 'bascule enrol --list', 'bascule enrol alice --remove'],
     run: async (words, options) => (await import('./enrol.ts')).runEnrol(words, options),
   },
+  readmit: {
+    group: RUN,
+    words: 'PERSON',
+    says: 'Lets a person who was removed use the bot again.',
+    options: { config },
+    examples: ['bascule readmit alice'],
+    run: async (words, options) => (await import('./readmit.ts')).runReadmit(words, options),
+  },
 };
 
 const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService}`, CliVerb>> = {

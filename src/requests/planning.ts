@@ -40,7 +40,7 @@ import { withUnseenPools } from './plan-facts/unseen-pools.ts';
 import { windowEndFacts } from './plan-facts/window-end.ts';
 import { planForGuests } from './plan-for-guests.ts';
 import { type JudgedRequest, judgeDecision, judgePlan, whyScheduleIsStuck } from './plan-verdict.ts';
-import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess } from './removal-rules.ts';
+import { isAdminAloneWithRemoval, ownRemovalRefusal, personLosingAccess, withSecondPerson } from './removal-rules.ts';
 
 export { commandPrefixAt, type PlanningParts } from './plan-facts/plan-context.ts';
 
@@ -253,7 +253,8 @@ export class Planning {
     const { config, judge, people, registry } = this.#parts;
     const noOtherApprover = isAdminAloneWithRemoval(request, scene.person, people);
     const label = (guest: ChangedGuest) => this.labelGuest(guest, scene.person, scene.place);
-    return judgePlan(request, votes, { commands: registry.commands, config, judge, scene, label, noOtherApprover });
+    const judging = { commands: registry.commands, config, judge, scene, label, noOtherApprover };
+    return withSecondPerson(judgePlan(request, votes, judging), request.plan, scene.person, votes);
   }
 
   /** Names a guest as `CT 103 robotoff`, unless this person may not see it. */

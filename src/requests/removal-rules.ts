@@ -3,12 +3,15 @@ import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { isRecordWrite, type Plan, type PlannedStep } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
-import { FACTOR_RESET_RECORDS } from '../core/store/kept-records.ts';
+import type { RequestRecord, Vote } from '../core/plans/request.ts';
+import { FACTOR_RESET_RECORDS, REMOVAL_RECORDS } from '../core/store/kept-records.ts';
 import { knownChanges } from '../runs/queue.ts';
 
 /** `partOf` is the whole plan, where `plan` holds only the next steps of a run. */
 type WithPlan = { readonly plan: Plan; readonly partOf?: Plan };
+
+const readmits = ({ call }: PlannedStep): boolean =>
+  isRecordWrite(call) && call.shelf === REMOVAL_RECORDS && call.value === null;
 
 const endsRecord = ({ call }: PlannedStep): boolean =>
   isRecordWrite(call) && (call.value === null || call.shelf === FACTOR_RESET_RECORDS);
@@ -18,7 +21,7 @@ export function personLosingAccess({ plan: own, partOf: plan = own }: WithPlan):
   const { intent, target } = plan.members?.[0] ?? plan;
   // No step says who owns keys that have no grant. In a plan about one guest, only the intent names that person.
   const person: unknown = target.kind === 'person' ? target.id : Reflect.get(intent, 'person');
-  if (typeof person !== 'string') return undefined;
+  if (typeof person !== 'string' || plan.steps.some(readmits)) return undefined;
   return onlyEndsAccess(knownChanges({ plan })) || plan.steps.every(endsRecord) ? person : undefined;
 }
 
@@ -27,7 +30,22 @@ export function isAdminAloneWithRemoval(request: WithPlan, requester: Person, pe
   const subject = personLosingAccess(request);
   if (subject === undefined || !requester.roles.includes('admin')) return false;
   const involved = [requester.id, people.currentId(subject)];
-  return people.possibleClickers.every(({ id, roles }) => involved.includes(id) || !roles.includes('operator'));
+  return people.configuredClickers.every(({ id, roles }) => involved.includes(id) || !roles.includes('operator'));
+}
+
+/** Whatever the policies permit, only an admin acts alone in readmitting somebody, or in locking out a higher role. */
+export function withSecondPerson(
+  verdict: PolicyVerdict,
+  plan: Plan,
+  asker: Person,
+  votes: readonly Vote[],
+): PolicyVerdict {
+  if (plan.target.kind !== 'person' || verdict.answer === 'denied' || asker.roles.includes('admin')) return verdict;
+  const isNeeded = plan.steps.some(readmits) || plan.risks.some(({ code }) => code === 'higher-role');
+  const isGiven = votes.some(({ kind, person }) => person !== asker.id && ['approve', 'break-glass'].includes(kind));
+  if (!isNeeded || isGiven || verdict.needs.some(({ kind }) => kind === 'approvals')) return verdict;
+  const approval = { kind: 'approvals', role: 'operator', have: 0, need: 1 } as const;
+  return { ...verdict, answer: 'needs', needs: [...verdict.needs, approval] };
 }
 
 /** Nobody judges their own removal, whatever the policies permit. Whoever asked for it may still cancel it. */

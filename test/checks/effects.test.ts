@@ -23,7 +23,20 @@ const both = (...verbs: string[]) => verbs.flatMap((verb) => [`ct ${verb}`, `vm 
 type Row = readonly [titles: readonly string[], effects: readonly EffectName[], stoppedBy: readonly DefaultCheck[]];
 const TABLE: readonly Row[] = [
   // These change only records of the bot, or a flag of Ceph.
-  [['factor reset', 'alert silence', 'alert unsilence', 'person add', 'ssh keep', 'ceph noout', 'ceph unset'], [], []],
+  [
+    [
+      'factor reset',
+      'alert silence',
+      'alert unsilence',
+      'person add',
+      'person readmit',
+      'ssh keep',
+      'ceph noout',
+      'ceph unset',
+    ],
+    [],
+    [],
+  ],
   // Access ends whatever is broken, and what cannot be written now is queued.
   [['ssh revoke', 'person remove'], ['ends-access'], []],
   [['ssh grant', 'ssh extend', 'ssh adopt'], ['gives-access'], []],

@@ -132,7 +132,17 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'an operator alone',
   },
   {
-    claim: 'A removal in chat changes no role, so a change that needed two people still needs two',
+    claim: 'only an admin can act alone in locking out somebody',
+    file: 'test/attacks/removed-person.attack.test.ts',
+    test: 'even with solo',
+  },
+  {
+    claim: 'Their waiting and timed requests end and their votes are dropped',
+    file: 'test/attacks/removed-person.attack.test.ts',
+    test: 'a removal ends their requests',
+  },
+  {
+    claim: 'A removal lowers no requirement: a change that needed two people still needs two',
     file: 'test/requests/removal-in-small-teams.slow.test.ts',
     test: 'lifts no rule',
   },

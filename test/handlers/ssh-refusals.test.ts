@@ -96,7 +96,7 @@ const table: readonly Row[] = [
   ['a Linux name of somebody else', 'person add', { ...bob, name: 'carol-hub' }, nothing, 'conflict', /accounts of Carol are called carol-hub/, /name:/],
   ['a link of the config', 'person add', { person: '@alice', github: 'bob-hub' }, nothing, 'conflict', /The config links Alice to Alice-Hub/, /admin/],
   ['a link that is there', 'person add', bob, (there) => { there.people[1]!.github = 'bob-hub'; there.kept = [linkEntry('bob', 'bob-hub', 8)] }, 'conflict', /linked like that already/, /ssh keys/],
-  ['removing somebody who has nothing', 'person remove', { person: '@bob' }, nothing, 'not-found', /neither SSH access nor a GitHub link/, /person list/],
+  ['removing somebody unknown who has nothing', 'person remove', { person: '@nobody' }, nothing, 'not-found', /neither SSH access nor a GitHub link/, /person list/],
 ];
 
 describe('refusals', () => {

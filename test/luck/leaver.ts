@@ -1,3 +1,4 @@
+import { readmit } from '../../src/cli/readmit.ts';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { requestCardKey } from '../../src/messages/keys.ts';
 import type { World } from '../support/fakes/bot-world.ts';
@@ -55,7 +56,21 @@ export class Leaver {
       (one) => isMeant(one.vmid) && hasOscarsKey(simulator, one),
     );
     if (isGreen && open) throw new Error(`${id} is green, but Oscar's key is in ${open.vmid}`);
+    const isLockedOut = (await store.keptRecord('removals', 'oscar')) !== undefined;
+    if (state === 'done' && isLockedOut !== (removal?.command === 'person remove'))
+      throw new Error(`after ${id}, Oscar is ${isLockedOut ? '' : 'not '}locked out`);
+    if (isLockedOut) await this.#readmit();
     return hasEndedOne;
+  }
+
+  /** The rest of the story needs Oscar. */
+  async #readmit(): Promise<void> {
+    const { clock, config, slack, store } = this.#world;
+    await readmit('oscar', config);
+    await slack.waitFor(async () => {
+      clock.passes(1000);
+      return (await store.keptRecords('removals')).length === 0;
+    }, 'Oscar to be readmitted');
   }
 
   async #askForAccess(): Promise<void> {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
+import { readmit } from '../../src/cli/readmit.ts';
 import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
 import { ownRemovalRefusal } from '../../src/requests/removal-rules.ts';
 import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -85,6 +86,9 @@ test('under strict, a person is removed from several guests although they have s
   expect(notices()).toHaveLength(2);
   await world.alice.says('readonly off');
   await world.alice.reads('Read-only mode OFF');
+  await readmit('oscar', world.config);
+  world.clock.passes(5000);
+  await world.alice.reads('Readmitted');
 });
 
 test('a list of guests is confirmed in the same way', async () => {

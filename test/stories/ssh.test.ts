@@ -292,18 +292,18 @@ describe('a link', () => {
     for (const vmid of [103, 104]) expect(passwd(vmid)).not.toContain('vera-hub');
     expect(wayIn()).not.toContain('vera');
     expect([...(await book()), ...(await book(GITHUB_LINK_RECORDS))]).toEqual([]);
-    await world.oscar.reads('but NOT everywhere', 'their role viewer in the config, under people: vera');
+    await world.oscar.reads('All access removed', 'vera can do nothing in Bascule');
     await world.oscar.says('ssh grant person:@vera vmid:103');
     await world.oscar.reads('vera is not linked to a GitHub login', 'ssh grant person:vera vmid:103 github:…');
   });
 });
 
-test('who leaves and is an operator by a group still is one, and the card says so', async () => {
+test('who leaves and is an operator by a group is locked out, and the card says so', async () => {
   await open({ config: { roles: { operator: { slackGroups: ['S000OPS'] } } } });
   world.slack.group('S000OPS', ['U0MALLORY']);
   await approved('person add person:slack:U0MALLORY github:mallory-hub', 'link mallory');
   await approved('person remove person:slack:U0MALLORY', 'remove all access: mallory');
-  await world.oscar.reads('but NOT everywhere', 'their role operator, from a group on Slack');
+  await world.oscar.reads('All access removed', 'mallory can do nothing in Bascule');
 });
 
 test('another host key stops all work on that node and raises the alarm once, where alerts go', async () => {

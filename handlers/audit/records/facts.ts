@@ -65,6 +65,7 @@ const KIND_WORDS: Readonly<Record<string, string>> = {
   refused: 'REFUSED',
   'not-planned': 'not possible',
   'not-understood': 'not understood',
+  readmitted: 'readmitted at the terminal',
   'too-much': 'TOO MUCH AT ONCE',
 };
 

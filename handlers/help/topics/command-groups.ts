@@ -21,7 +21,7 @@ export const LOOK_ALIKES: readonly Readonly<Record<string, string>>[] = [
   { 'backup delete': 'deletes one backup', 'backup remove': 'removes a backup job, and keeps its backups' },
   { 'backup run': 'backs up now', 'backup add': 'creates a job', 'backup cover': 'adds guests to a job' },
   { 'alert ack': 'ends reminders', 'alert snooze': 'pauses them', 'alert silence': 'holds back new alerts too' },
-  { 'ssh revoke': 'ends SSH access', 'person remove': 'ends it on every cluster, and unlinks GitHub' },
+  { 'ssh revoke': 'ends SSH access', 'person remove': 'ends it everywhere, and locks them out of Bascule' },
   { 'update list': 'shows packages', 'update check': 'tests for the next major version', 'node update': 'installs' },
   { deny: 'refuses a request', 'run cancel': 'withdraws or stops one', 'task stop': 'ends a task of Proxmox' },
 ];

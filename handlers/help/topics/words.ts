@@ -38,7 +38,7 @@ export const TOPICS: readonly Topic[] = [
   topic('guest container lxc ls', 'list, ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
   topic('backup vzdump pbs', 'backup list, backup run, ct restore, vm restore, backup test, backup jobs'),
   topic('job schedule nightly prune retention', 'backup jobs, backup add, backup schedule, backup remove, backup retention, backup cover, replication list'),
-  topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person list'),
+  topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person readmit, person list'),
   topic('permission right role allowed', 'whoami, can'),
   topic('approve approval pending request waiting', 'approval list, approval show, deny, run cancel'),
   topic('who history audit changed', 'audit show, task list, approval list, ssh who'),

@@ -13,6 +13,8 @@ import { NOT_REMOVED } from './revoke-lines.ts';
 export type RevokeIntent = {
   readonly person: string;
   readonly name: string;
+  /** The person cannot use Bascule afterwards. A `person remove` of an earlier version left their roles in effect. */
+  readonly locksOut?: true;
   /** What the plan removes. */
   readonly ends: readonly string[];
   /** What the plan cannot remove. */

@@ -5,6 +5,7 @@ import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { makeLog } from '../../core/log.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import { REMOVAL_RECORDS } from '../../core/store/kept-records.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { NO_SUCH_TABLE, peekAtRecords } from '../peek-at-records.ts';
 import { openChats } from '../start.ts';
@@ -17,7 +18,9 @@ export async function departureFindings(config: Config): Promise<DoctorFinding[]
   const about = 'people who have left';
   try {
     const kept = { entries: (kind: string) => peekAtRecords(store, kind) };
-    const found = await examinePeople({ config, chats, kept, people: new People(config, chats), clock: systemClock });
+    const people = new People(config, chats);
+    people.removed.load(await kept.entries(REMOVAL_RECORDS));
+    const found = await examinePeople({ config, chats, kept, people, clock: systemClock });
     const byReason = new Map(found.filter(({ state }) => state === 'unknown').map((one) => [one.says, one]));
     const warnings = found.filter(({ state }) => state === 'warning');
     return [

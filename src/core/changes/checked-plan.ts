@@ -101,7 +101,8 @@ async function draftPlan(
 }
 
 export function onlyEndsAccess(changes: readonly PlanChange[]): boolean {
-  const endsAccess = (change: PlanChange) => change.kind === 'access' && change.how === 'end';
+  const endsAccess = (change: PlanChange) =>
+    change.kind === 'record' ? change.does.includes('ends-access') : change.kind === 'access' && change.how === 'end';
   const isPartOfEnding = (change: PlanChange) =>
     endsAccess(change) || change.kind === 'jump-keys' || change.kind === 'record';
   return changes.some(endsAccess) && changes.every(isPartOfEnding);

@@ -19,7 +19,7 @@ import type { AuditEntry, RequestRecord, RunRecord } from '../plans/request.ts';
 import type { Defaults } from '../site/house-rules.ts';
 import type { BotLocation, ClusterSite } from '../site/locations.ts';
 import type { AuditFilter } from '../store/audit-chain.ts';
-import type { KeptRecords } from '../store/kept-records.ts';
+import type { KeptRecord, KeptRecords } from '../store/kept-records.ts';
 import type { FoundRows, RequestFilter } from '../store/store.ts';
 import type { StoreDoubt } from '../store/store-doubt.ts';
 import type { SystemName } from '../systems/systems.ts';
@@ -149,6 +149,12 @@ export interface PlanContext<I extends Intent = AnyIntent>
   readonly records: Pick<RequestHistory, 'run' | 'request' | 'requests'>;
   /** Where a person's roles come from. Roles that everybody has are left out. */
   rolesOf(person: string): Promise<readonly RoleSource[]>;
+  /** Who is locked out of Bascule and by which records, and the accounts that a new record must name. */
+  readonly removed: {
+    has(person: string): boolean;
+    recordsOf(person: string): readonly KeptRecord[];
+    accountsOf(person: string): string[];
+  };
   /** Every configured cluster that the asker may see, for plans that reach beyond one, such as `person remove`. */
   readonly clusters: readonly ReachableCluster[];
   /** The Backup Servers of the config, if the asker may see their cluster. */

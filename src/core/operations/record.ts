@@ -2,7 +2,7 @@ import { accessChangeByRecord, personOfRecord } from '../changes/access-changes.
 import type { PlanChange } from '../changes/change.ts';
 import { accessChange } from '../changes/common-changes.ts';
 import { canonicalJson, type Effect, type Json, type PlannedStep, type RecordWrite } from '../plans/plan.ts';
-import { DRAIN_RECORDS, GITHUB_LINK_RECORDS } from '../store/kept-records.ts';
+import { DRAIN_RECORDS, GITHUB_LINK_RECORDS, REMOVAL_RECORDS } from '../store/kept-records.ts';
 import type { StepDetails } from './node-verb.ts';
 import type { Operation } from './operation.ts';
 
@@ -60,5 +60,6 @@ function recordChange(call: RecordWrite, undoCall: Effect | undefined): PlanChan
   const how = accessChangeByRecord(call, undoCall);
   const givenTo = how === 'give' || shelf === GITHUB_LINK_RECORDS ? personOfRecord(call) : undefined;
   if (how) return accessChange({ cluster, vmid: Number(nodeOrVmid), how, givenTo });
-  return { kind: 'record', shelf, givenTo, does: [], skips: { quorum: 'only the store of the bot changes' } };
+  const does = shelf === REMOVAL_RECORDS && value !== null ? (['ends-access'] as const) : [];
+  return { kind: 'record', shelf, givenTo, does, skips: { quorum: 'only the store of the bot changes' } };
 }

@@ -219,6 +219,7 @@ export const PLAN_DANGER_CODES = {
   stopped: ['serious', 'The change of access waits until the guest or the jump host can be reached.'],
   'others-access': ['caution', 'The requester removes somebody else’s access.'],
   relink: ['serious', 'The person was linked to another GitHub account.'],
+  'higher-role': ['serious', 'The person to be locked out may have a role that the requester lacks.'],
   queued: ['note', 'The change was approved while the guest was stopped.'],
   ended: ['note', 'The time limit of the access, or of Ceph’s `noout`, has passed.'],
   'only-removals': ['note', 'Keys are only removed.'],

@@ -45,6 +45,9 @@ export const QUEUED_GRANT_RECORDS = 'queue';
 export const IGNORED_KEY_CHANGE_RECORDS = 'kept';
 /** The ids of second factors that no longer count. The key is the person's id. */
 export const FACTOR_RESET_RECORDS = 'factor-resets';
+/** Who is locked out of Bascule. The key is the person's id, and each account is written as `<platform>:<id>`. */
+export const REMOVAL_RECORDS = 'removals';
+export const removalSchema = z.object({ accounts: z.array(z.string()) });
 
 /** The nodes that were drained and have not returned. The key is `<cluster>/<node>`. */
 export const DRAIN_RECORDS = 'drains';

@@ -115,6 +115,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     github: { keys: (login, options) => github.keys(login, options) },
     factor: parts.factor,
     rolesOf: (person) => people.roleSourcesOf(person),
+    removed: people.removed,
     findPerson: personFinder(people, kept, asking.place.platform, asking.person.id),
     people: () => listKnownPeople(people, kept),
     backupServers: Object.entries(config.pbs)

@@ -78,7 +78,7 @@ describe('person remove', () => {
     expect(JSON.stringify(plan)).not.toContain('wiki');
   });
 
-  test('names what lets them go on giving orders to the bot: roles, wherever they come from, and a second factor', async () => {
+  test('of an earlier version locks nobody out, and names the roles and the second factor that stay', async () => {
     const roles = [
       { from: 'config', roles: ['operator'] },
       { from: 'slack', roles: ['admin'] },
@@ -89,8 +89,9 @@ describe('person remove', () => {
       'person remove',
       { person: 'alice' },
       fourNodes(),
-      around(accessGranted(), { roles, factors }),
+      around(accessGranted(), { roles, factors, previous: { intent: {}, steps: [] } as never }),
     );
+    expect(plan.steps.map(({ name }) => name)).not.toContain('lockout');
     expect(plan.intent['left']).toEqual([
       'NOT removed: their role operator in the config, under people: alice. Next: an admin removes it',
       'NOT removed: their role admin, from a group on Slack. Next: remove them from that group',

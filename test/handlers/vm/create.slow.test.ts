@@ -343,7 +343,7 @@ describe('vm create', () => {
     await open();
     await create('vm create builder ovh1 start:no protection:no replicate:no');
     await world.alice.says('person remove person:@oscar');
-    await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'their role operator');
+    await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'can do nothing in Bascule');
     await world.oscar.says('rename builder runner');
     await world.oscar.reads('new SSH host keys');
     await world.oscar.runsIt('runner');

@@ -30,7 +30,7 @@ import type { Person, RoleSource } from '../../../src/core/people/person.ts';
 import type { Enrolment } from '../../../src/core/people/second-factors.ts';
 import type { Intent, Plan } from '../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
-import type { KeptRecords } from '../../../src/core/store/kept-records.ts';
+import type { KeptRecord, KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -157,6 +157,7 @@ export interface Around {
   readonly monitoring?: ReadContext['monitoring'];
   readonly people?: Awaited<ReturnType<PlanContext['people']>>;
   readonly factors?: Readonly<Record<string, Enrolment>>;
+  readonly removal?: KeptRecord;
   readonly roles?: readonly RoleSource[];
 }
 
@@ -197,6 +198,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     asker: around.asker ?? alice,
     factor: async (person) => around.factors?.[person],
     rolesOf: async () => around.roles ?? [],
+    removed: { has: () => !!around.removal, recordsOf: () => [around.removal ?? []].flat(), accountsOf: () => [] },
     clock: clockAt(around.now),
     root: '/pve ',
     zone: 'Europe/Paris',

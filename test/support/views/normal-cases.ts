@@ -143,6 +143,11 @@ export const normal: Readonly<Record<string, Normal>> = {
   ],
   'backup run': [{ vmid: '103' }, (world) => world.backups.push(backup(103, 30))],
   'person add': [{ person: '@bob', github: 'bob-hub', name: 'bob' }, () => {}, inside(access())],
+  'person readmit': [
+    { person: '@alice' },
+    () => {},
+    { ...inside(access()), removal: { shelf: 'removals', key: 'alice', value: { accounts: [] }, run: 'r-1', at: 0 } },
+  ],
   'person remove': [{ person: '@alice' }, () => {}, inside(leaver())],
   'ssh extend': [{ person: '@alice', vmid: '103', expires: '2d' }, () => {}, inside(accessGranted())],
   'ssh grant': [{ person: '@alice', vmid: '103', expires: '2h', sudo: 'yes' }, () => {}, inside(access())],
