@@ -152,7 +152,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
     onNotRun,
   });
   return {
-    removals: new Removals({ ...parts, people, requests, notices, isUnchecked }),
+    removals: new Removals({ ...parts, people, requests, messages, notices, isUnchecked }),
     clusters,
     ssh,
     people,

@@ -94,7 +94,7 @@ export class ReadOnlyMode {
       fail('conflict', {
         what: 'Read-only mode NOT changed: it would end sooner',
         why: this.#describe(before),
-        next: cardText`give a later end or none; ${asCode('{root}readonly off')} ends it now`,
+        next: cardText`give a later end or none; an admin can end it now with ${asCode('{root}readonly off')}`,
       });
     await this.#write(key, { ...hold }, this.#auditEntry('readonly', hold.by, { on: true, ...hold }));
     this.#byCommand.set(key, hold);

@@ -27,6 +27,10 @@ export class RemovedPeople {
     this.#all = records.map((record) => ({ record, ids: [record.key, ...removalSchema.parse(record.value).accounts] }));
   }
 
+  get ids(): readonly string[] {
+    return this.#all.flatMap(({ ids }) => ids);
+  }
+
   has(id: string): boolean {
     return this.recordsOf(id).length > 0;
   }

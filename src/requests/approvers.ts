@@ -68,7 +68,7 @@ export async function lacksApprovers(request: RequestRecord, needs: readonly Pol
 async function hasFewerHolders(role: string, wanted: number, excluded: readonly string[], parts: CountingParts) {
   const { chats, config, people } = parts;
   if (!chats) return false;
-  const except = [...new Set(excluded.map((id) => people.currentId(id)))];
+  const except = [...new Set([...excluded, ...people.removed.ids].map((id) => people.currentId(id)))];
   const giving = new Set([role]);
   for (const given of giving)
     for (const [name, { includes }] of Object.entries(roleTable(config)))

@@ -4,11 +4,13 @@ import { type KeptRecord, REMOVAL_RECORDS } from '../core/store/kept-records.ts'
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
+import type { RequestMessages } from './messages.ts';
 import type { Requests } from './requests.ts';
 
 interface RemovalsParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly people: People;
   readonly requests: Requests;
+  readonly messages: RequestMessages;
   readonly notices: Notices;
   readonly isUnchecked: (id: string) => Promise<boolean>;
   readonly readmissions: () => Promise<string | undefined>;
@@ -18,6 +20,7 @@ interface RemovalsParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
 export class Removals {
   readonly #parts: RemovalsParts;
   readonly #queue = new KeyedQueue();
+  #drawnFor = '';
 
   constructor(parts: RemovalsParts) {
     this.#parts = parts;
@@ -33,10 +36,15 @@ export class Removals {
   }
 
   async apply(): Promise<void> {
-    if ((await this.load()).length === 0) return;
+    if ((await this.load()).length === 0 && this.#drawnFor === '') return;
     await this.#queue.run('apply', async () => {
       await this.#endRequestsAndVotes();
       await this.#readmitForTerminal();
+      // Waiting cards name those who can approve.
+      const { messages, people, store } = this.#parts;
+      if (people.removed.ids.join() === this.#drawnFor) return;
+      this.#drawnFor = people.removed.ids.join();
+      for (const { id } of await store.requests({ states: ['waiting'] })) await messages.draw(id);
     });
   }
 

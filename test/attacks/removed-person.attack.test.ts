@@ -1,7 +1,7 @@
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
 import { readmit } from '../../src/cli/readmit.ts';
-import type { Name, World } from '../support/fakes/bot-world.ts';
+import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 import { attacksOn } from './attack.ts';
 
@@ -10,6 +10,7 @@ const REMOVED = 'Your access was removed';
 const BY_NAME = '@id("site.oscar") permit (principal == Person::"oscar", action in Action::"read", resource);';
 const attack = attacksOn(
   {
+    watch: true,
     config: {
       roles: { operator: { slackGroups: ['S000OPS'] } },
       policy: { preset: 'team', directory: site({ 'site.cedar': BY_NAME }) },
@@ -79,9 +80,9 @@ attack('another name in the config gives none of their accounts a role or a ment
 });
 
 attack('a role from a group ends too, until a readmission is approved', async ({ world, says }) => {
-  await approve(world, 'nina', await ask(world, 'mallory', 'person remove slack:U0MALLORY'));
+  await approve(world, 'nina', await ask(world, 'mallory', 'person remove person:slack:U0MALLORY'));
   await says('mallory', 'ct list', REMOVED);
-  await approve(world, 'nina', await ask(world, 'alice', 'person readmit slack:U0MALLORY'));
+  await approve(world, 'nina', await ask(world, 'alice', 'person readmit person:slack:U0MALLORY'));
   await says('mallory', 'whoami', 'operator');
 });
 
@@ -113,10 +114,13 @@ attack('even with solo, one operator neither locks out an admin nor readmits any
   }
 });
 
-attack('a cluster that is down holds no removal back', async ({ world, says }) => {
+test('a cluster that is down holds no removal back', async ({ onTestFinished }) => {
+  const world = await openWorld();
+  onTestFinished(() => world.close());
   for (const node of world.simulator.nodes) await world.simulator.unplug(node);
   await ask(world, 'alice', 'person remove @vera');
-  await world.alice.confirms('vera');
+  await world.nina.clicks('Approve');
   await world.becomes('done', 'person remove');
-  await says('vera', 'whoami', REMOVED);
+  await world.vera.says('whoami');
+  await world.vera.reads(REMOVED);
 });

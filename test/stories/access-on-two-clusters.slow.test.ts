@@ -24,6 +24,6 @@ test('access to a VM of the second cluster ends while the first is silent, and t
   for (const node of world.simulator.nodes) await world.simulator.unplug(node);
   await world.alice.says('person remove @oscar cluster:lab');
   await world.nina.clicks('Approve');
-  await world.alice.reads('Access removed, but NOT everywhere', 'Could not be read: the guests of off.');
+  await world.alice.reads('Access removed, NOT checked everywhere', 'Could not be read: the guests of off.');
   expect(accounts()).not.toContain('oscar-hub:');
 });

@@ -68,7 +68,7 @@ export const sideCopiesOf = (config: string): readonly string[] => [
   ...[savedAnswersFileOf(config)].filter(existsSync),
 ];
 
-export const STORE_ENDING = /^(\.factors|\.lock|\.selftest)?(-wal|-shm|-journal)?$/;
+export const STORE_ENDING = /^(\.factors|\.lock|\.readmit|\.selftest)?(-wal|-shm|-journal)?$/;
 
 /** The folder of the keys may hold other things too. */
 export function keyFilesIn(folder: string): readonly string[] {
