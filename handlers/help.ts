@@ -42,7 +42,7 @@ export const help = defineCommand({
   needsCluster: false,
   async answer({ command }, context) {
     const wanted = (command ?? '').toLowerCase().replace(/\s+/g, ' ').trim();
-    const allowed = await context.menu();
+    const allowed = entriesWorthShowing(await context.menu(), wanted);
     const menu = allowed.filter(({ obstacle }) => !obstacle);
     const commands = menu.filter(({ shortFor }) => !shortFor);
     if (wanted === '') return goalsCard(commands, allowed, context);
@@ -60,6 +60,14 @@ export const help = defineCommand({
 });
 
 const nounOf = (entry: MenuEntry): string => entry.name.replace(/ .*/, '');
+
+/** What the site does not have is left out, unless it was asked for by name or nothing else fits. */
+function entriesWorthShowing(all: readonly MenuEntry[], wanted: string): readonly MenuEntry[] {
+  const relevant = all.filter(({ isIrrelevant }) => !isIrrelevant);
+  if (['', 'all', 'commands'].includes(wanted) || relevant.some((entry) => nounOf(entry) === wanted)) return relevant;
+  const isNamed = all.some((entry) => [entry.name, entry.otherName, nounOf(entry)].includes(wanted));
+  return isNamed || searchHelp(wanted, relevant).entries.length === 0 ? all : relevant;
+}
 
 async function goalsCard(
   commands: readonly MenuEntry[],

@@ -27,7 +27,7 @@ const MAX_NAMED_JOBS = 5;
 
 export const clusterStatus = defineCommand({
   name: 'cluster status',
-  summary: 'Quorum, nodes, guests, HA and replication at a glance',
+  summary: 'The state of the nodes and their guests at a glance',
   examples: ['cluster status', 'cluster status off'],
   options: { cluster: clusterOption },
   positional: ['cluster'],

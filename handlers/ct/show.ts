@@ -7,7 +7,7 @@ import { ctOption } from '../options/index.ts';
 
 export const ctShow = defineCommand({
   name: 'ct show',
-  summary: 'One container: state, size, addresses, disks, HA, replication, backup',
+  summary: 'One container: state, size, addresses, disks, backups and other copies',
   examples: ['ct show 103', 'ct show 103 graph:week'],
   options: { vmid: orAddress(ctOption), graph: graphOption },
   positional: ['vmid'],

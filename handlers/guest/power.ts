@@ -1,5 +1,6 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
+import { hasVotesForHa } from '../../src/core/cluster/membership.ts';
 import {
   type ChangeCommand,
   type CommandOption,
@@ -227,7 +228,7 @@ async function planPower(
     guards: [`guest:${row.needs}`],
     observations: [
       { label: 'State', value: state },
-      { label: 'HA', value: haState },
+      ...(service || hasVotesForHa(await reader.membership()) ? [{ label: 'HA', value: haState }] : []),
     ],
     steps: [row.step(guest, seconds)],
   };

@@ -4,6 +4,7 @@ import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/
 import type { CardText, Fact } from '../../src/core/chat/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
+import { hasVotesForHa } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { ARM_HA, type HaDaemon, haSid, isHaDaemonWorking, isHaDisarmed } from '../../src/core/ha/ha.ts';
 import { type HaFailover, haFailoverOf, haPlacementOf, vmidOfService } from '../../src/core/ha/ha-moves.ts';
@@ -29,6 +30,11 @@ import { addStoredFiles } from '../guest/placement/files.ts';
 import { adviceToEnableJob } from '../replication/status/job-states.ts';
 import { readFailedStartLines } from '../task/reading/failed-starts.ts';
 
+const STAYS_DOWN = 'If a node fails, its guests stay down until somebody starts them elsewhere.';
+const NEEDS_NODES = 'HA takes a cluster with three votes, and this is a single host.';
+const NEEDS_VOTE = 'HA takes a third vote, from another node or a QDevice.';
+const HOW_TO_ADD = cardText`${commandText('ha add', { vmid: '…' })} puts a guest under HA`;
+
 export const haList = defineCommand({
   name: 'ha list',
   summary: 'Guests under HA: their state, where they may run, and whether they would start there',
@@ -50,8 +56,8 @@ export const haList = defineCommand({
       return {
         title: `No guest under HA was found: cluster ${reader.name}`,
         tone: problems.length > 0 ? 'warning' : 'plain',
-        lines: [...problems, 'If a node fails, its guests stay down until somebody starts them elsewhere.'],
-        hints: [cardText`${commandText('ha add', { vmid: '…' })} puts a guest under HA`],
+        lines: [...problems, membership.members.length === 1 ? NEEDS_NODES : STAYS_DOWN],
+        hints: membership.members.length === 1 ? [] : [hasVotesForHa(membership) ? HOW_TO_ADD : NEEDS_VOTE],
       };
     }
     const rows = await readRows(services, context);

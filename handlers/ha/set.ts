@@ -1,5 +1,6 @@
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster/cluster.ts';
+import { hasVotesForHa } from '../../src/core/cluster/membership.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
@@ -133,7 +134,9 @@ async function plan(
     return fail('conflict', {
       what,
       why: 'The guest is not under HA',
-      next: commandText('ha add', { vmid: found.vmid }),
+      next: hasVotesForHa(await everything.membership())
+        ? commandText('ha add', { vmid: found.vmid })
+        : commandText('ha list'),
     });
   assertHaGroupsMigrated(setup, what);
   if ([failback, rebalance, state, request.nodes, request.strict].every((value) => value === undefined))

@@ -9,7 +9,7 @@ import { brokenSystemLines } from './page/systems-section.ts';
 
 export const recoveryPlan = defineCommand({
   name: 'recovery plan',
-  summary: 'What to do when a node fails, as a page to print: what HA starts, and what to type for the rest',
+  summary: 'What to do when a node fails, as a page to print: how its guests come back, and from which backups',
   examples: ['recovery plan'],
   options: {},
   action: 'recovery.plan',

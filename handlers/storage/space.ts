@@ -1,9 +1,9 @@
-import type { Table } from '../../src/core/chat/card.ts';
+import type { CardText, Table } from '../../src/core/chat/card.ts';
 import type { Storage } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
@@ -167,8 +167,9 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
   const deletable = holders.filter(({ go }) => go);
   const commands = deletable.flatMap(({ go }) => go?.type ?? []);
   const isTight = fullness(found) >= TIGHT;
-  const lines = [...doubtLines(holders), ...advice(holders, commands, name)];
-  if (isTight && deletable.length === 0) lines.push(MAKE_ROOM);
+  const lines: CardText[] = [...doubtLines(holders), ...advice(holders, commands, name)];
+  if (isTight && isFilledByBackups(found, holders)) lines.push(KEEP_FEWER_BACKUPS);
+  else if (isTight && deletable.length === 0) lines.push(holdsDisks(found) ? MOVE_DISK : DELETE_FILES);
   let footer: string | undefined;
   if (found.type === 'zfspool' && !context.nodes.has(name))
     footer = `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use`;
@@ -183,7 +184,17 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
   };
 }
 
-const MAKE_ROOM = 'Next: move a guest to another storage or node, or add space.';
+const MOVE_DISK = 'Next: move a guest to another storage, or add space.';
+const DELETE_FILES = 'Next: delete files that you no longer need, or add space.';
+const KEEP_FEWER_BACKUPS = cardText`To make room, keep fewer backups or add space. ${asCode('{root}backup jobs')} shows the retention of each job.${aside` Change it with ${commandText('backup retention')}.`}`;
+
+const holdsDisks = ({ content }: Storage): boolean => content.includes('images') || content.includes('rootdir');
+
+/** A token may not see backups, so a storage without disks is judged by what it is for. */
+function isFilledByBackups(storage: Storage, holders: readonly UsageRow[]): boolean {
+  if (!holdsDisks(storage)) return storage.content.includes('backup');
+  return holders.reduce((lead, { bytes, isBackup }) => lead + (isBackup ? bytes : -bytes), 0) > 0;
+}
 
 function doubtLines(holders: readonly UsageRow[]): readonly string[] {
   const doubt = holders.find((holder) => holder.doubt)?.doubt;

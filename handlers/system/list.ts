@@ -12,7 +12,7 @@ const MAX_BUTTONS = 5;
 
 export const systemList = defineCommand({
   name: 'system list',
-  summary: 'The state of Ceph, SAN, network, VPN, storage, Kubernetes and the nodes, one line for each',
+  summary: 'The state of storage, network and the other systems that were found, one line for each',
   examples: ['system list'],
   options: {},
   action: 'system.list',

@@ -11,7 +11,7 @@ const aliasesFor = (name: SystemName, ...commands: string[]): CommandAlias[] =>
 
 export const systemShow = defineCommand({
   name: 'system show',
-  summary: 'The state of one system, such as Ceph or the network, and what to do about it',
+  summary: 'The state of one system, such as storage or the network, and what to do about it',
   examples: ['system show ceph', 'system show network'],
   options: { system: systemOption },
   positional: ['system'],

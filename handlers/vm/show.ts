@@ -7,7 +7,7 @@ import { vmOption } from '../options/index.ts';
 
 export const vmShow = defineCommand({
   name: 'vm show',
-  summary: 'One VM: state, size, addresses, disks, HA, replication, backup',
+  summary: 'One VM: state, size, addresses, disks, backups and other copies',
   examples: ['vm show 200', 'vm show 200 graph:week'],
   options: { vmid: orAddress(vmOption), graph: graphOption },
   positional: ['vmid'],

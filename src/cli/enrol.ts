@@ -27,19 +27,26 @@ const MAX_TRIES = 5;
 
 export async function runEnrol(names: readonly string[], options: OptionValues): Promise<void> {
   const config = readConfig(options.config, process.env, 'of the store');
+  await withSecondFactors(config, async (factors, account) => {
+    if (options.list) return print((await listEnrolments(factors)).join('\n'));
+    const person = findPersonId(names, config);
+    if (options.remove) return print(await removeEnrolment(factors, person, systemClock, account));
+    await enrolAtTerminal(factors, person, account);
+  });
+}
+
+export function withSecondFactors(config: Config, work: (factors: SecondFactors, account: string) => Promise<void>) {
   // Below, this would name the bot's account.
   const account = userInfo().username;
-  await withBotFileOwnership(config, 'Nobody was enrolled', async () => {
+  return withBotFileOwnership(config, 'Nobody was enrolled', async () => {
     const factors = openSecondFactors(config);
-    try {
-      if (options.list) return print((await listEnrolments(factors)).join('\n'));
-      const person = findPersonId(names, config);
-      if (options.remove) return print(await removeEnrolment(factors, person, systemClock, account));
-      await enrolAtTerminal(factors, person, account);
-    } finally {
-      await factors.close();
-    }
+    await work(factors, account).finally(() => factors.close());
   });
+}
+
+export function failWithoutCode(person: string): never {
+  const next = 'delete the new entry in the authenticator app';
+  return fail('bad-input', { what: `\n${person} was not enrolled`, why: 'no code was typed', next });
 }
 
 async function enrolAtTerminal(factors: SecondFactors, person: string, account: string): Promise<void> {
@@ -53,13 +60,7 @@ async function enrolAtTerminal(factors: SecondFactors, person: string, account: 
   const inputClosed = new AbortController();
   lines.on('close', () => inputClosed.abort());
   const ask = (question: string) =>
-    lines.question(question, { signal: inputClosed.signal }).catch(() =>
-      fail('bad-input', {
-        what: `\n${person} was not enrolled`,
-        why: 'no code was typed',
-        next: 'delete the new entry in the authenticator app',
-      }),
-    );
+    lines.question(question, { signal: inputClosed.signal }).catch(() => failWithoutCode(person));
   try {
     await enrolInteractively(factors, person, systemClock, { say: print, ask, account });
   } finally {

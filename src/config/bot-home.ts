@@ -2,9 +2,11 @@ import { hostname, networkInterfaces } from 'node:os';
 import type { BotLocation } from '../core/commands/command.ts';
 import type { Config } from './schema.ts';
 
+export const botMachine = () => ({ host: hostname(), macs: ownMacs() });
+
 /** Says on which machine the bot runs and where it keeps its data. The login to its database is left out. */
 export function botHome({ store, keys }: Pick<Config, 'store' | 'keys'>): BotLocation {
-  const home = { host: hostname(), macs: ownMacs(), keys };
+  const home = { ...botMachine(), keys };
   if ('file' in store) return { ...home, file: store.file };
   return { ...home, database: databaseOf(store.url) };
 }

@@ -21,7 +21,7 @@ export interface IncidentMessagesParts {
   readonly log: Log;
   readonly known: (command: string) => boolean;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
-  readonly setups?: Pick<ClusterSetups, 'fit'>;
+  readonly setups?: Pick<ClusterSetups, 'fit' | 'onlyHostOfBot'>;
   readonly offerChecks?: Pick<OfferChecks, 'judgeFor'>;
   readonly nameOf: (person: string) => string;
   readonly adminsOn?: AdminLookup;

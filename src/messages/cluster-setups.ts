@@ -1,3 +1,4 @@
+import { botMachine } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
@@ -8,7 +9,9 @@ import type { CardWithOffers, Command } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
+import { findOnlyHostOfBot } from '../core/site/hosts-bot.ts';
 import { initStepsFor, type SetupObstacle } from '../core/site/init-steps.ts';
+import { readAbsentTopics } from '../core/site/site-needs.ts';
 import { within } from '../core/waiting/within.ts';
 import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
@@ -41,6 +44,8 @@ const QUESTIONS = {
   rights: (reader) => reader.permissions(),
   nodeCount: async (reader) => (await reader.nodes()).length,
   hasCeph: async (reader) => (await reader.ceph()) !== undefined,
+  absentTopics: readAbsentTopics,
+  onlyHostOfBot: (reader) => findOnlyHostOfBot(reader, botMachine()),
   async programs({ name }, { config, ssh }) {
     const nodes = Object.keys(config.clusters[name]?.shell?.nodes ?? {});
     const access = ssh.get(name);
@@ -112,6 +117,20 @@ export class ClusterSetups {
     if (findSetupObstacle(command, setup))
       for (const fact of factsToRead(command, setup, false)) this.#readings.delete(`${cluster}/${fact}`);
     return this.obstacle(cluster, command);
+  }
+
+  /** Whether the command is about something that the cluster does not have. It may answer all the same. */
+  async lacksTopic(cluster: string, command: Command): Promise<boolean> {
+    await this.#read(cluster, 'nodeCount');
+    if ((this.#facts.get(cluster)?.nodeCount ?? Number.POSITIVE_INFINITY) > 2) return false;
+    await this.#read(cluster, 'absentTopics');
+    return this.#facts.get(cluster)?.absentTopics?.some((topic) => `${command.name} `.startsWith(`${topic} `)) ?? false;
+  }
+
+  /** It may read the settings of every guest, so nothing waits for it: a later call has the answer. */
+  onlyHostOfBot(cluster: string): string | undefined {
+    void this.#read(cluster, 'onlyHostOfBot');
+    return this.#facts.get(cluster)?.onlyHostOfBot;
   }
 
   /** Says how to do by hand what was typed. The caller finds the guest, among those that the person may see. */

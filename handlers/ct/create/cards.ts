@@ -65,7 +65,7 @@ export function redundancyLine({ intent }: Plan<RedundancyIntent>): string {
   const { backupJobs, bindMount, needsNoReplica, replicateTo, schedule } = intent;
   const backup = `The guest ${describeBackupJobs(backupJobs)}`;
   if (needsNoReplica === 'single-node') return `${backup}.`;
-  const sentences = [`${backup}, and is not managed by HA.`];
+  const sentences = [`${backup}, and does not fail over by itself.`];
   if (replicateTo && schedule)
     sentences.push(
       `Its ${bindMount ? 'disks are' : 'data is'} replicated to ${replicateTo} ${describeSchedule(schedule)}.`,

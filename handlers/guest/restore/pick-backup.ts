@@ -174,7 +174,7 @@ function refuseWithoutBackup(guest: Guest, node: string, all: readonly Backup[],
   return fail('not-found', {
     what,
     why: `${node} has no backup of ${guestLabel(guest)} that the bot may read${others}`,
-    next: cardText`if the backup is on another node, name that node with the node option. To see all backups: ${asCode(`{root}backup list vmid:${guest.vmid}`)}`,
+    next: cardText`${asCode(`{root}backup list vmid:${guest.vmid}`)} shows all its backups. The node option says where to read one`,
   });
 }
 

@@ -31,7 +31,7 @@ export const GOALS: readonly Goal[] = [
   goal('See what fills a disk', 'storage space'),
   goal('Restore a guest', 'restore GUEST', 'ct restore'),
   goal('See what waits for approval', 'approval list'),
-  goal('See Ceph, network and VPN', 'system list'),
+  goal('See disks, network and VPN', 'system list'),
   goal('See the load as graphs', 'show GUEST graph:week', 'ct show'),
   goal('Print what to do when a node fails', 'recovery plan'),
   {

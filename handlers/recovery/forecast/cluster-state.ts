@@ -1,7 +1,7 @@
 import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
-import type { BackupStorage, GuestDetail, Membership, Storage } from '../../../src/core/cluster/cluster.ts';
+import type { BackupStorage, GuestDetail, Membership } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type HaSetup, isHaDisarmed, type NodePreference } from '../../../src/core/ha/ha.ts';
 import { haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
@@ -20,6 +20,7 @@ import { allInSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { ANY_NODE, type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
+import { takesBackups } from '../../guest/backups.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { addStoredFiles } from '../../guest/placement/files.ts';
 
@@ -37,8 +38,10 @@ export interface RecoveryGuest {
   readonly jobs: readonly string[];
   /** Why its settings could not be read: mostly its node is away. Then `detail` has no disks. */
   readonly unread?: string;
-  /** Storage with its newest usable backup, and when that was made, epoch seconds. */
+  /** The shared storage with its newest usable backup, and when that was made, epoch seconds. */
   readonly backup?: NewestBackup;
+  /** The newest on each storage that only one node has, such as a USB disk. */
+  readonly localBackups: readonly NewestBackup[];
   /** No backup of it was seen, but a storage could not be listed, or the owner of one is unknown. */
   readonly isBackupUnknown?: boolean;
   /** Some backups under its vmid are another cluster's, or may be. */
@@ -47,6 +50,7 @@ export interface RecoveryGuest {
 
 interface NewestBackup {
   readonly storage: string;
+  readonly attachedTo?: string;
   readonly at: number;
   /** A task log says that it was made. It may be deleted since. */
   readonly isFromLog?: boolean;
@@ -80,6 +84,8 @@ export interface RecoveryState {
   /** The copies that Proxmox does not make. */
   readonly sent?: ZfsCopyReport;
 }
+
+export const usesHa = ({ holdings }: RecoveryState): boolean => holdings.ha.services.length > 0;
 
 export async function readRecoveryState(
   { reader, clock: { now }, zone, sites, bot, defaults }: RecoverySources,
@@ -128,13 +134,16 @@ export async function readRecoveryState(
       const service = findHaService(detail, holdings.ha.services);
       const home = haPlacementOf(holdings.ha, vmid) ?? ANY_NODE;
       const owners = (backups.notOurs.get(vmid) ?? []).map(({ owner }) => owner);
+      const newest = backups.newest.get(vmid) ?? [];
+      const isLocalUnread = unread !== undefined && answerOf(places)?.some(({ shared }) => !shared);
       return {
         detail,
         home: service?.requested === 'started' ? home : undefined,
         copies: copies.get(vmid) ?? new Map(),
         jobs: (jobsOf.get(vmid) ?? []).filter((job) => !job.disabled).map(({ id }) => id),
-        backup: backups.newest.get(vmid),
-        isBackupUnknown: (!backups.isComplete || owners.includes('unknown')) && !backups.newest.has(vmid),
+        backup: newest.find(({ attachedTo }) => !attachedTo),
+        localBackups: newest.filter(({ attachedTo }) => attachedTo),
+        isBackupUnknown: (!backups.isComplete || isLocalUnread || owners.includes('unknown')) && newest.length === 0,
         hasMixedBackups: owners.length > 0,
         unread,
       };
@@ -192,32 +201,28 @@ function copyText(schedule: string, health: ReplicationHealth | undefined, lastS
   return `late: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
 }
 
-/** Each storage is asked once, by a node that has it. */
-async function newestBackups(reader: RecoverySources['reader'], { nodes, storages }: FailoverFacts) {
-  const asked = new Map<string, { readonly node: string; readonly id: string }>();
-  // Only shared storages count: a backup on the node itself is lost with it.
-  for (const { name } of nodes)
-    for (const { id, shared, active, content } of storages.get(name) ?? [])
-      if (active && shared && content.includes('backup') && !asked.has(id)) asked.set(id, { node: name, id });
-  const lists = await Promise.all(
-    [...asked.values()].map(async ({ node, id }) => answerOf(await attempt(() => readKnownBackups(reader, node, id)))),
+/** A shared storage is asked once, by a node that has it. Any other is asked on each node. */
+async function newestBackups(reader: RecoverySources['reader'], { storages }: FailoverFacts) {
+  const places = [...storages].flatMap(([node, own]) =>
+    own.filter((one) => takesBackups(one) && !one.disabled).map((one) => ({ ...one, node })),
   );
-  const logged = new Set(lists.flatMap((list) => (list?.source === 'logs' ? list.backups : [])));
-  const all = lists.flatMap((list) => list?.backups ?? []);
-  const newest = new Map<number, NewestBackup>();
-  for (const [vmid, own] of Map.groupBy(all, (backup) => backup.vmid)) {
-    const best = newestUsableBackup(own);
-    if (best) newest.set(vmid, { storage: best.storage, at: best.at, isFromLog: logged.has(best) });
-  }
-  const isAway = ({ id, shared, disabled, content }: Storage) =>
-    shared && !disabled && content.includes('backup') && !asked.has(id);
-  const areAllAsked = ![...storages.values()].flat().some(isAway);
+  const distinct = Map.groupBy(places, ({ id, shared, node }) => (shared ? id : `${node}/${id}`));
+  const lists = await mapWithLimit([...distinct.values()], async (same) => {
+    const place = same.find(({ active }) => active);
+    const list = place && answerOf(await attempt(() => readKnownBackups(reader, place.node, place.id)));
+    return list && { ...list, attachedTo: place.shared ? undefined : place.node };
+  });
+  const read = lists.filter((list) => list !== undefined);
+  const newestOfEachPlace = read.flatMap(({ backups, source, attachedTo }) =>
+    [...Map.groupBy(backups, ({ vmid }) => vmid).values()]
+      .flatMap((own) => newestUsableBackup(own) ?? [])
+      .map(({ vmid, storage, at }) => ({ vmid, storage, at, attachedTo, isFromLog: source === 'logs' })),
+  );
+  newestOfEachPlace.sort((a, b) => b.at - a.at);
+  const notOurs = read.flatMap(({ backups }) => backups).filter(({ owner }) => owner);
   return {
-    newest,
-    notOurs: Map.groupBy(
-      all.filter(({ owner }) => owner),
-      ({ vmid }) => vmid,
-    ),
-    isComplete: areAllAsked && lists.every((list) => list !== undefined && list.source !== 'logs'),
+    newest: Map.groupBy(newestOfEachPlace, ({ vmid }) => vmid),
+    notOurs: Map.groupBy(notOurs, ({ vmid }) => vmid),
+    isComplete: lists.every((list) => list !== undefined && list.source !== 'logs'),
   };
 }

@@ -31,11 +31,13 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
   ];
 }
 
-function newestBackupRow({ detail, backup, isBackupUnknown }: RecoveryGuest, zone: string): readonly DocumentText[] {
-  const name = `${detail.vmid} ${detail.name}`;
-  if (!backup) return [name, [strong(isBackupUnknown ? 'unknown' : 'none found')]];
-  const source = backup.isFromLog ? ', by its task log' : '';
-  return [name, `${formatDateAndTime(toMs(backup.at), zone)} in ${backup.storage}${source}`];
+function newestBackupRow(member: RecoveryGuest, zone: string): readonly DocumentText[] {
+  const { detail, backup, localBackups, isBackupUnknown } = member;
+  const texts = [...(backup ? [backup] : []), ...localBackups].map(({ at, storage, attachedTo, isFromLog }) => {
+    const place = attachedTo ? `${storage}, attached to ${attachedTo}` : storage;
+    return `${formatDateAndTime(toMs(at), zone)} in ${place}${isFromLog ? ', by its task log' : ''}`;
+  });
+  return [`${detail.vmid} ${detail.name}`, texts.join('; ') || [strong(isBackupUnknown ? 'unknown' : 'none found')]];
 }
 
 /** Whoever has this page restores in Proxmox, which lists the backups of both guests together. */
@@ -60,7 +62,9 @@ function placeText({ id, type, settings, shared }: BackupStorage): DocumentText 
   const where = [server && `on ${server}`, location].filter(Boolean).join(', ');
   let text = type;
   if (where) text += ` ${where}`;
-  if (!shared) text += '. Each node has its own: it is lost with the node';
+  if (!shared)
+    text +=
+      '. It is attached to its host, and may be lost with it. If the disk survives, mount it on a working Proxmox VE and add it as a Directory storage for backups';
   return [strong(id), `: ${text}.`];
 }
 
@@ -70,7 +74,7 @@ function encryptionKeyBlocks(places: readonly BackupStorage[]): readonly Documen
     .map(({ id }) => ({
       text: [
         strong(`The backups in ${id} are encrypted. Without their key nobody can read them.`),
-        ' Every node has it in ',
+        ' Proxmox VE keeps it in ',
         code(`/etc/pve/priv/storage/${id}.enc`),
         '. Keep a copy of that file outside the cluster, now.',
       ],

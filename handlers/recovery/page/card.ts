@@ -5,6 +5,7 @@ import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
+import { usesHa } from '../forecast/cluster-state.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle, SINGLE_NODE_ADVICE } from './page.ts';
 
@@ -34,21 +35,24 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     lines.push(SINGLE_NODE_ADVICE, ...bindMountWarningOfAll(guests, 'recovery'), next);
     return { title: recoveryPlanTitle(plan), tone: 'plain', lines, files };
   }
+  const whoStarts = usesHa(state)
+    ? `HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')}`
+    : `you start ${countOf(total('byHand'), 'guest')}`;
   return {
     title: recoveryPlanTitle(plan),
     tone: total('stuck') > 0 ? 'warning' : 'plain',
     lines: [
       ...lines,
-      `If their node fails, HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      `If their node fails, ${whoStarts} by hand, ${total('stuck')} must wait for the node or a backup.`,
       ...bindMountWarningOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],
     table: {
-      columns: ['If this fails', 'HA starts', 'By hand', 'Must wait'],
+      columns: ['If this fails', ...(usesHa(state) ? ['HA starts'] : []), 'By hand', 'Must wait'],
       rows: nodes.map(({ down, byHa, byHand, stuck }) => [
         down.join(', '),
-        String(byHa.length),
+        ...(usesHa(state) ? [String(byHa.length)] : []),
         String(byHand.length),
         String(stuck.length),
       ]),

@@ -6,7 +6,7 @@ import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
 import { chainShellLines, linesToMoveInHa } from '../../failover/by-hand.ts';
 import { STARTS_WITH_OLD_DATA } from '../../failover/ha-forecast.ts';
-import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
+import { type RecoveryGuest, type RecoveryState, usesHa } from '../forecast/cluster-state.ts';
 import { linesToKeepOldDisks } from '../forecast/old-disks.ts';
 import { type OutageForecast, outageForecaster, type StuckAfterOutage } from '../forecast/outage.ts';
 import { backupsSection } from './backups-section.ts';
@@ -51,10 +51,11 @@ export async function recoveryPage(
   const { state, nodes, sites } = plan;
   const ofNode = (outage: OutageForecast) => outageSection(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
   const scope = state.seenBy ? `, with the guests that ${state.seenBy} may see` : '';
+  const moved = nodes.length > 1 ? ' Guests that were moved since are on another node now: use the newest plan.' : '';
   const head: DocumentBlock[] = [
     { heading: recoveryPlanTitle(plan), level: 1 },
     {
-      text: `Made ${formatIsoDateTimeWithZone(state.at, state.zone)} from the running cluster${scope}. Guests that were moved since are on another node now: use the newest plan.`,
+      text: `Made ${formatIsoDateTimeWithZone(state.at, state.zone)} from the running cluster${scope}.${moved}`,
     },
     ...(state.keepOff ?? []).map((order) => ({ text: [strong(keepOffLine(order))] })),
     ...offlineNodesNote(state),
@@ -127,11 +128,11 @@ function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlo
     { heading: 'Do this first', level: 2 },
     { steps: firstSteps(hasHa) },
     {
-      columns: ['Node', 'Log in', 'Started by HA', 'By hand', 'Must wait'],
+      columns: ['Node', 'Log in', ...(usesHa(state) ? ['Started by HA'] : []), 'By hand', 'Must wait'],
       rows: nodes.map(({ down: [name = ''], byHa, byHand, stuck }) => [
         name,
         [rootShellOn(address.get(name) ?? name, state.adminLogin)],
-        String(byHa.length),
+        ...(usesHa(state) ? [String(byHa.length)] : []),
         String(byHand.length),
         String(stuck.length),
       ]),
@@ -155,14 +156,17 @@ function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlo
 
 function outageSection(heading: string, outage: OutageForecast, state: RecoveryState): readonly DocumentBlock[] {
   const { byHa, byHand, stuck, quorate, votes, full } = outage;
-  const { needed } = state.membership;
+  const { needed, members } = state.membership;
   const isEmpty = byHa.length + byHand.length + stuck.length === 0;
   const blocks: DocumentBlock[] = [{ heading, level: 2, sheet: !isEmpty }];
+  const resets = usesHa(state)
+    ? 'Those with guests under HA restart after 60 seconds.'
+    : 'Running guests keep running.';
   if (!quorate)
     blocks.push({
       text: [
-        strong('The other nodes lose quorum'),
-        ` (${votes} of ${needed} needed votes). Those with guests under HA restart after 60 seconds. Nothing starts before you have done the step about quorum.`,
+        strong(members.length === 2 ? 'The other node loses quorum' : 'The other nodes lose quorum'),
+        ` (${votes} of ${needed} needed votes). ${resets} Nothing starts before you have done the step about quorum.`,
       ],
     });
   if (isEmpty) blocks.push({ text: 'No guest runs there: nothing to start.' });
@@ -259,7 +263,8 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is unknown.'];
   if (member.backup?.isFromLog) return [...reason, ` A task log shows a backup in ${member.backup.storage}.`];
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
-  return [...reason, ' No backup was found.'];
+  const local = member.localBackups.map(({ storage, attachedTo }) => `${storage} on ${attachedTo}`).join(', ');
+  return [...reason, local ? ` It was backed up only to local storage: ${local}.` : ' No backup was found.'];
 }
 
 /** For people who want to know what they lose before they start a replica. */
@@ -289,12 +294,12 @@ function byHandBlocks({ byHand }: OutageForecast, { membership, adminLogin }: Re
   });
 }
 
-function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
+function nodeIsBackSection({ nodes, state }: RecoveryPlan): readonly DocumentBlock[] {
   const job = nodes.flatMap(({ byHand, byHa }) => [...byHand, ...byHa]).flatMap(({ member }) => member.jobs)[0];
   const astray = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.astray);
   if (job === undefined && astray.length === 0) return [];
   const blocks: DocumentBlock[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
-  if (job !== undefined) blocks.push({ steps: moveHomeSteps(job) });
+  if (job !== undefined) blocks.push({ steps: moveHomeSteps(job, usesHa(state)) });
   for (const { member, mayStartOld } of astray)
     blocks.push({
       title: [
@@ -306,7 +311,10 @@ function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
   return blocks;
 }
 
-const moveHomeSteps = (job: string): readonly DocumentText[] => [
+const RESTORE_FAILBACK =
+  'Once replication has run, switch on again any failback or auto-rebalance that the lines switched off, under Datacenter → HA.';
+
+const moveHomeSteps = (job: string, hasHa: boolean): readonly DocumentText[] => [
   'The node does not start the guests that you moved. Leave them where they run.',
   'Its disks still have what was written after the last copy. Copy out what you need before the next step.',
   [
@@ -315,6 +323,6 @@ const moveHomeSteps = (job: string): readonly DocumentText[] => [
     '. This deletes the old changes on the node that is back.',
   ],
   'A guest that was started from a backup has its newer data on its old disks. Leave its replication off until somebody has decided which one to keep, and never run both: they have the same address.',
-  'Once replication has run, switch on again any failback or auto-rebalance that the lines switched off, under Datacenter → HA.',
+  ...(hasHa ? [RESTORE_FAILBACK] : []),
   'Then migrate the guests home in Proxmox, if you want.',
 ];

@@ -18,7 +18,7 @@ export function systemsSection({ systems, zone }: RecoveryState): readonly Docum
   return [
     { heading: 'What the guests stand on', level: 2, sheet: true },
     {
-      text: 'After an outage of several nodes, check these from top to bottom. Guests need network and storage first.',
+      text: 'After a major outage, check these from top to bottom. Guests need network and storage first.',
     },
     ...parts,
   ];

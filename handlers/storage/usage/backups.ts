@@ -24,7 +24,8 @@ export async function backupUsage(
     return { what, bytes: totalVolumeSize(group), ...(scan.storage.type === 'pbs' && { upTo: true }) };
   });
   if (own.length === 0) return rows;
-  return [...ownBackupUsage(await describeOwner(vmid, scan), own, now, scan), ...rows];
+  const ownRows = ownBackupUsage(await describeOwner(vmid, scan), own, now, scan);
+  return [...ownRows.map((row): UsageRow => ({ ...row, isBackup: true })), ...rows];
 }
 
 function ownBackupUsage(label: string, backups: readonly StoredVolume[], now: number, scan: StorageScan): UsageRow[] {

@@ -7,6 +7,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 export interface UsageRow {
   readonly what: string;
   readonly bytes: number;
+  readonly isBackup?: true;
   /** `bytes` is only its limit. What it really uses is not known. */
   readonly upTo?: true;
   /** It uses that much for sure, and perhaps more. */

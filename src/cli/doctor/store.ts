@@ -88,18 +88,29 @@ async function isSealed(store: Config['store']): Promise<boolean> {
   }
 }
 
+function readEnrolments(config: Config) {
+  const hasEnrolments = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
+  return asOwnerOfStore(config, async () => {
+    if (!hasEnrolments) return [];
+    const factors = openSecondFactors(config);
+    return factors.list().finally(() => factors.close());
+  });
+}
+
+/** Returns the first admin whose emergency override takes a second factor, unless one such person has it already. */
+export async function findAdminToEnrol(config: Config): Promise<string | undefined> {
+  const { canOverride } = secondFactorUses(config);
+  if (!canOverride || (await readEnrolments(config)).some(({ person }) => canOverride(person))) return undefined;
+  return Object.keys(config.people).find((id) => config.people[id]?.roles.includes('admin') && canOverride(id));
+}
+
 /** Checks that people who need a second factor have one, before the night on which they need it. */
 async function secondFactorFindings(config: Config): Promise<DoctorFinding[]> {
   const about = 'second factors';
   const remedy = 'bascule enrol PERSON';
   const { canOverride, commandNames } = secondFactorUses(config);
   if (commandNames.length === 0 && !canOverride) return [okFinding(about, 'no command needs one')];
-  const hasEnrolments = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
-  const enrolled = await asOwnerOfStore(config, async () => {
-    if (!hasEnrolments) return [];
-    const factors = openSecondFactors(config);
-    return factors.list().finally(() => factors.close());
-  });
+  const enrolled = await readEnrolments(config);
   const found: DoctorFinding[] = [];
   if (canOverride) {
     const says =

@@ -37,6 +37,10 @@ export class AnswerTrail {
     return undefined;
   }
 
+  get hasAnswers(): boolean {
+    return this.#given.length > 0;
+  }
+
   get isRepeating(): boolean {
     return this.#toRepeat.length > 0;
   }

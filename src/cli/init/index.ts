@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { howToCall, howToStart } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
@@ -13,6 +14,7 @@ import { allowChangesStep, missingTokensStep } from './changes.ts';
 import { chatStep } from './chat.ts';
 import { checkAndStart, type InitOutcome, serviceQuestionStep } from './finish.ts';
 import { firstHabitsStep } from './habits/index.ts';
+import { heartbeatStep } from './heartbeat.ts';
 import { otherSecretsStep } from './missing-secrets.ts';
 import { addPagerStep } from './pager.ts';
 import { approverStep, colleagueStep } from './people.ts';
@@ -27,6 +29,7 @@ import { reviewSavedAnswers, runInitSteps } from './run-steps.ts';
 import { saveLoginStep } from './save-login.ts';
 import { openSavedAnswers, type SavedAnswers } from './saved-answers.ts';
 import { wantsChanges, wantsNodeAccounts } from './scope.ts';
+import { secondFactorStep } from './second-factor.ts';
 import { firstSshStep, sshStep } from './ssh.ts';
 import { StoppedByUser } from './terminal-input.ts';
 import { separateTokenInEnvironment } from './token-in-environment.ts';
@@ -126,6 +129,7 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
     const newApprover = { ...approver, isDone: () => !run.meant.isNew || approver.isDone(draft) };
     steps.push(amendStep({ ...adding, secret: replaceSecretStep(run) }), habitsStep, chatStep, newApprover, nodesStep);
   }
+  steps.push(...precautionSteps(run, answers, draft, trail, isAllDone));
   let wantsService = options.service === true;
   if (terminal && options.service === undefined && !options['no-start'])
     steps.push(
@@ -146,6 +150,16 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
   await runInitSteps([revokeOldSecretsStep(run, switchOver)], { prompter: lastPrompter, draft, trail: lastTrail });
   const hasOldSecrets = readReplacedSecrets(draft).length > 0;
   return { wantsService, switchOver, hasOldSecrets, hasMissedAim: hasOldSecrets && usedFlags.has('replace') };
+}
+
+/** These follow a run that makes them necessary. They ask nothing where flags have answered everything else. */
+function precautionSteps(run: InitRun, answers: SavedAnswers, draft: ConfigDraft, trail: AnswerTrail, isMenu: boolean) {
+  const before = (...path: string[]) => settingAt(answers.configBefore ?? '', path);
+  const isChanged = (setting: string) => !isDeepStrictEqual(before(setting), draft.get([setting]));
+  const mayAsk = () => run.canAsk && trail.hasAnswers;
+  const isMeant = (cluster: string) => before('clusters', cluster) === undefined || (isMenu && mayAsk());
+  const hasNewApprovals = () => run.flags.changes || run.meant.isNew || ['people', 'policy'].some(isChanged);
+  return [heartbeatStep(run.file, isMeant, mayAsk), secondFactorStep(run.file, () => mayAsk() && hasNewApprovals())];
 }
 
 /** Somebody who stopped after the token of a cluster that allows changes goes on with its containers and nodes. */

@@ -20,7 +20,7 @@ export async function runInitSteps(steps: readonly InitStep[], { prompter, draft
     trail.beginStep(index);
     try {
       // This is checked only now: a new cluster has no channel for its alerts yet, even where chat was ready before.
-      if (!step.isDone(draft)) {
+      if (!step.isDone(draft) && (await step.applies?.(draft)) !== false) {
         prompter.say(`\n== ${step.heading} ==`);
         await step.run(prompter, draft);
         draft.save();

@@ -144,6 +144,8 @@ export interface InitStep {
   readonly heading: string;
   /** Whether the config has it already. Such a step is left out when `init` is taken up again. */
   isDone(draft: ConfigDraft): boolean;
+  /** Decides what the config alone does not show. */
+  applies?(draft: ConfigDraft): Promise<boolean>;
   run(prompter: Prompter, draft: ConfigDraft): Promise<void>;
 }
 

@@ -193,6 +193,8 @@ export interface MenuEntry {
   readonly typedAs?: string;
   /** Why it works on none of the clusters. Only the menu of one person says so. */
   readonly obstacle?: SetupObstacle;
+  /** No cluster has what it is about, such as Ceph or a second node. Help shows it only to those who ask for it. */
+  readonly isIrrelevant?: boolean;
   readonly summary: string;
   readonly examples: readonly string[];
   /**

@@ -33,6 +33,9 @@ export interface Membership {
 /** One node that may change things: votes, other nodes and what moves between them mean nothing there. */
 export const isSingleNode = ({ members, quorate }: Membership): boolean => members.length === 1 && quorate;
 
+/** HA helps only where quorum outlasts the loss of a vote. */
+export const hasVotesForHa = ({ expected, needed }: Membership): boolean => expected > needed;
+
 /** The API does not show corosync's own rules. They are noticed only when it has quorum without a majority. */
 export function describeVoteCount({
   expected,

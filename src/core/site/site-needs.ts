@@ -1,4 +1,6 @@
 import type { CardText } from '../chat/card.ts';
+import type { ClusterReader } from '../cluster/cluster.ts';
+import { hasVotesForHa } from '../cluster/membership.ts';
 import type { NodeProgramInfo } from '../node-program/nodes.ts';
 import { asCode, cardText } from '../text/card-text.ts';
 
@@ -7,6 +9,9 @@ export interface SiteFacts {
   readonly house?: { readonly vm?: object; readonly proxy?: object; readonly snapshots: readonly object[] };
   readonly nodeCount?: number;
   readonly hasCeph?: boolean;
+  readonly absentTopics?: readonly string[];
+  /** The only node, if the bot itself runs there. */
+  readonly onlyHostOfBot?: string;
   /** Known only if every node answered. */
   readonly programs?: readonly NodeProgramInfo[];
 }
@@ -22,7 +27,7 @@ interface SiteNeed {
 /** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
 // biome-ignore format: a table reads best with one row in two lines
 export const SITE_NEEDS = {
-  secondNode: { commands: /^((ct|vm) (migrate|recover)|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
+  secondNode: { commands: /^((ct|vm) (migrate|recover)|ha add|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
     says: { why: 'This takes a second node, and the cluster has only one node', next: cardText`an admin adds a node. Until then, keep backups on another machine: ${asCode('{root}backup list')}` } },
   ceph: { commands: /^ceph /, asks: 'hasCeph', isLacking: ({ hasCeph }) => hasCeph === false,
     says: { why: 'The node that Bascule talks to has no Ceph', next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any' } },
@@ -38,3 +43,10 @@ export const SITE_NEEDS = {
 
 export const siteNeedOf = (command: string): SiteNeed | undefined =>
   Object.values<SiteNeed>(SITE_NEEDS).find(({ commands }) => commands.test(command));
+
+/** Names the commands, or their first words, that are about something which a small site does not have. */
+export async function readAbsentTopics(reader: ClusterReader): Promise<readonly string[]> {
+  const [membership, services] = await Promise.all([reader.membership(), reader.haServices()]);
+  const ha = services.length > 0 || hasVotesForHa(membership) ? [] : ['ha'];
+  return membership.members.length === 1 ? [...ha, 'quorum', 'replication', 'node drain'] : ha;
+}

@@ -6,6 +6,7 @@ import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { checkedLines, expectedLine, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
+import { onlyHostWarning } from '../../core/site/hosts-bot.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
@@ -29,6 +30,8 @@ export interface FirstLook {
   readonly hasGap: boolean;
   readonly size: ClusterSize;
   readonly orders: NodeOrders;
+  readonly onlyHostOfBot?: string;
+  readonly hasHeartbeat?: boolean;
 }
 
 const MAX_ROWS = 30;
@@ -74,22 +77,21 @@ const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
 
 export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
 
-function cardBeforeOrders({
-  cluster,
-  existing,
-  accepted,
-  hasGap,
-  hasNewAlerts,
-  outcomes,
-  size,
-  orders,
-}: FirstLook): Card {
+function onlyHostLines({ onlyHostOfBot, hasHeartbeat }: FirstLook): CardText[] {
+  if (onlyHostOfBot === undefined) return [];
+  if (hasHeartbeat) return [`${onlyHostWarning(onlyHostOfBot)} That is left to your heartbeat service.`];
+  return [cardText`${onlyHostWarning(onlyHostOfBot)} A heartbeat service can: ${asCode('bascule init')} adds one.`];
+}
+
+function cardBeforeOrders(look: FirstLook): Card {
+  const { cluster, existing, accepted, hasGap, hasNewAlerts, outcomes, size, orders } = look;
   const problems = existing.flatMap(problemsOf);
   const intro = [
     ...outcomes.doubts,
     ...(size ? [sizeLine(size)] : []),
     ...checkedLines([outcomes.counts]),
     ...acceptedLines(accepted),
+    ...onlyHostLines(look),
     ONLY_CHANGES,
   ];
   const [first] = problems;
@@ -152,13 +154,14 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   lines.push(
     ...checkedLines(looks.map(({ outcomes }) => outcomes.counts)),
     ...acceptedLines(looks.flatMap(({ accepted }) => accepted)),
+    ...looks.flatMap(onlyHostLines),
     ONLY_CHANGES,
   );
   if (first)
     lines.push(
       cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}, or all of them with ${asCode('{root}alert list')}`,
     );
-  lines.push(commandsToTry(undefined));
+  lines.push(commandsToTry(looks.every(({ size }) => size?.nodes === 1) ? looks[0]?.size : undefined));
 
   const clusters = countOf(looks.length, 'cluster');
   if (healthy.length === looks.length)

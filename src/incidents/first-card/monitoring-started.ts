@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { z } from 'zod';
 import { isAccepted } from '../../core/alerts/accepted.ts';
 import { expectedOffers, offersForEach } from '../../core/alerts/expected-offer.ts';
@@ -8,6 +9,7 @@ import { kindWithAliases } from '../../core/alerts/news-kinds.ts';
 import { summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import { isSameHost } from '../../core/site/hosts-bot.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { storedOffer, withButtons } from '../../messages/notices.ts';
@@ -176,6 +178,14 @@ export class MonitoringStarted {
     return keyOf(cluster);
   }
 
+  /** Monitoring knows the names at once. A match by MAC address is added to the card when Proxmox has answered. */
+  #hostOfBot(cluster: string): string | undefined {
+    const { guests, nodesUp, setups } = this.#parts;
+    const [node] = nodesUp?.(cluster) ?? [];
+    const names = [node, ...(guests?.(cluster) ?? []).map(({ name }) => name)];
+    return node && names.some((name) => name && isSameHost(name, hostname())) ? node : setups?.onlyHostOfBot(cluster);
+  }
+
   async #readLook(cluster: string): Promise<FirstLook> {
     const { clock, config, isSilent, size, store } = this.#parts;
     const all = await store.incidents({ cluster, states: ['open'] });
@@ -193,6 +203,8 @@ export class MonitoringStarted {
       outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, all, exceptions), scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
+      onlyHostOfBot: size?.(cluster)?.nodes === 1 ? this.#hostOfBot(cluster) : undefined,
+      hasHeartbeat: config.deadMan !== undefined,
       orders: await this.#orders.of(cluster),
     };
   }

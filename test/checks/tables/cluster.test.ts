@@ -97,7 +97,7 @@ table(quorumMarginCheck, [
   ['does not for a VM, which goes on running', moveVm, NOTHING],
   ['warns where one of two guests is down', [moveVm, move()], TIGHT],
   ['says nothing of a single node', stop(), NOTHING, ({ world }) => world.nodes.splice(1)],
-  ['warns of two nodes', stop(), TIGHT, ({ world }) => world.nodes.splice(2)],
+  ['says nothing of two nodes that are both up', stop(), NOTHING, ({ world }) => world.nodes.splice(2)],
 ], off('ovh4'));
 
 const version = (major: number) => world({ version: { major, minor: 4, text: `${major}.4` } });

@@ -1,17 +1,13 @@
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { TOTP } from 'otpauth';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { homeLabWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
@@ -263,10 +259,19 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await changes.sees('People may now ask for changes on off.');
   await changes.answers('Who else may approve changes?', 'Oscar');
+  await changes.answers('Set up a second factor for alice now?', '');
+  await changes.answers('Code that the app shows now', 'abc');
+  await changes.sees('Wrong code.');
+  const secret = /(?:[A-Z2-7]{4} ){7}[A-Z2-7]{4}/.exec(changes.said())![0].replaceAll(' ', '');
+  await changes.answers('Code that the app shows now', new TOTP({ secret }).generate());
+  await changes.sees('Done: alice has a second factor.');
   await changes.sees('pveum user token remove bascule@pve watch');
   await changes.answers('Run it as root on', 'no');
   await changes.sees('it STILL WORKS');
   expect(await changes.ended).toBe(0);
+  expect(changes.said()).not.toContain('nobody who may use the emergency override');
+  for (const file of readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile()))
+    expect(readFileSync(join(file.parentPath, file.name), 'latin1')).not.toContain(secret);
   expect(config()).toContain('readonly: false');
   expect(readFileSync(join(folder, 'bascule.env'), 'utf8')).toContain(simulator.token('bascule@pve!operate'));
 
@@ -287,7 +292,6 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   expect(readFileSync(join(folder, 'bascule-node.sh'), 'utf8')).toMatch(/"scripts": \[\s+"[0-9a-f]{64}"/);
   expect(readdirSync(folder).filter((name) => name.includes('.old'))).toEqual(['bascule.yaml.old']);
 
-  mkdirSync(join(folder, 'var'), { mode: 0o700 });
   const running = await openStore({ file: join(folder, 'var/bascule.sqlite') });
   try {
     const beside = start();
@@ -300,4 +304,44 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   } finally {
     await running.close();
   }
+});
+
+test('on the only host it offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
+  const lab = homeLabWorld('9.2');
+  const host = await startSimulator({
+    pve: '9.2',
+    world: {
+      ...lab,
+      guests: lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest)),
+    },
+  });
+  onTestFinished(() => host.close());
+  const service = createServer(({ url }, response) => response.writeHead(url === '/ping/abc' ? 200 : 404).end());
+  onTestFinished(() => void service.close());
+  await once(service.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(service.address() as AddressInfo).port}/ping/abc`;
+
+  const person = init(
+    '--pve-address',
+    host.urls[0]!,
+    '--fingerprint',
+    host.fingerprint,
+    '--no-wake',
+    '--approver',
+    'Oscar',
+  );
+  await person.answers('How much may the bot do?', 'change');
+  await person.answers('Run it as root on', 'no');
+  await person.answers('Paste the last line', host.token('bascule@pve!operate'));
+  await person.answers('Take these?', '');
+  await person.sees('Bascule seems to run on pve, the only host');
+  await person.answers('Address of the heartbeat', `${url}d`);
+  await person.answers('Address of the heartbeat', url);
+  await person.answers('Set up a second factor', 'y');
+  await person.answers('Code that the app shows now', '');
+  await person.sees('bascule enrol alice');
+  expect(await person.ended, person.said()).toBe(0);
+  expect(readFileSync(join(folder, 'bascule.env'), 'utf8')).toContain(`HEARTBEAT_URL=${url}\n`);
+  expect(config()).toMatch(/deadMan:.*env:HEARTBEAT_URL/s);
+  expect(person.said()).not.toContain('/ping/abc');
 });

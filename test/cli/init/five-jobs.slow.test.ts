@@ -150,6 +150,7 @@ test.each([
       ['Who else may approve changes?', 'oscar'],
       ['Through which node do people log in to containers?', ''],
       ['Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes', () => expect(login.calls()).toHaveLength(1)],
+      ['Set up a second factor for', 'n'],
       ['Install the bot as a systemd service', 'n'],
     ];
     for (const [question, answer, before] of questions) {
@@ -158,7 +159,7 @@ test.each([
       await terminal.answers('', answer);
     }
     await terminal.sees('bascule is ready');
-    expect(questions.length).toBeLessThanOrEqual(15);
+    expect(questions.length).toBeLessThanOrEqual(16);
     expect(PAGE).toContain(`about ${questions.length} questions`);
     expect(terminal.said()).not.toContain(simulator.token('bascule@pve!operate').split('=')[1]);
     expect(login.calls()).toEqual(['ovh1', ...simulator.nodes].map((node) => `-l root -- ${login.addressOf(node)} sh`));

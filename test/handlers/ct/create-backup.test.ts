@@ -28,7 +28,7 @@ describe('a new container', () => {
     backupJobs.set('nightly', { ...job, id: 'nightly', vmid: '103' });
     await world.oscar.says('ct create hostname:hello node:ovh1 vmid:130');
     expect(await world.oscar.reads('create CT 130 hello')).toContain(
-      'The guest is in backup job nightly, and is not managed by HA.',
+      'The guest is in backup job nightly, and does not fail over by itself.',
     );
     const { plan } = await world.request('ct create');
     expect(plan.steps.at(-1)).toMatchObject({ name: 'backup-job', call: { verb: 'backup.cover' } });

@@ -205,3 +205,24 @@ test('a team without root logins reaches a root shell through its own login', as
   expect(page).toMatch(/`ssh -t nina@[\w.]+ sudo -i`/);
   expect(page).not.toContain('ssh root@');
 });
+
+test('a backup on a USB disk is listed, but no other node is told to restore from its own disk', async () => {
+  const usb = world();
+  for (const [node, own] of Object.entries(usb.storages))
+    usb.storages[node] = own.map((one) => ({
+      ...one,
+      shared: false,
+      disabled: one.id === 'backups' && node !== 'ovh2',
+    }));
+  const page = markdownOf(await answerOf('recovery plan', {}, usb));
+  expect(page).toContain('| 117 wiki | Sun 15 Nov 04:02 in backups, attached to ovh2 |');
+  expect(page).toContain('It was backed up only to local storage: backups on ovh2.');
+  expect(page).not.toContain('pct restore');
+});
+
+test('a cluster without HA gets a plan that does not speak of it', async () => {
+  const sites = [{ name: 'Paris', nodes: ['ovh1', 'ovh3'] }];
+  const card = await answerOf('recovery plan', {}, { ...world(), services: [], homes: [] }, { sites });
+  expect(card.lines?.[0]).toContain('you start 2 guests by hand');
+  expect(JSON.stringify(card)).not.toMatch(/\bHA\b/);
+});

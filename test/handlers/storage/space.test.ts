@@ -211,7 +211,7 @@ describe('storage space', () => {
     await world.vera.clicks('Show what fills local-zfs on ovh2');
     const full = await world.vera.reads('Storage 99 % full: local-zfs on ovh2', 'Disks of');
     expect(full).toContain('Disks of 104 mongodb');
-    expect(full).toContain('Next: move a guest to another storage or node, or add space.');
+    expect(full).toContain('Next: move a guest to another storage, or add space.');
     await world.vera.says('storage space ovh2 tank');
     expect(await world.vera.reads('There is no tank on ovh2')).toContain('storage:local-zfs');
   });

@@ -213,11 +213,14 @@ export const pagerSecretKind = pastedKind({
   },
 });
 
+export const whyHeartbeatFails = async (url: string) =>
+  whyNotAccepted([await tryAddress('the heartbeat service', url)]);
+
 export const heartbeatUrlKind = pastedKind({
   name: 'heartbeat address',
   howToMake: 'Make a new check at the heartbeat service, and copy its address. It is called once now.',
   howToRevoke: 'delete the old check at the heartbeat service, which otherwise raises its alarm',
-  examine: async ({ deadMan }) => whyNotAccepted([await tryAddress('the heartbeat service', section(deadMan).url)]),
+  examine: ({ deadMan }) => whyHeartbeatFails(section(deadMan).url),
 });
 
 export const webhookSecretKind = pastedKind({
