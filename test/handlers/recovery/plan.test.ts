@@ -212,7 +212,7 @@ test('a backup on a USB disk is listed, but no other node is told to restore fro
     usb.storages[node] = own.map((one) => ({
       ...one,
       shared: false,
-      disabled: one.id === 'backups' && node !== 'ovh2',
+      disabled: one.id === 'backups' && node !== 'ovh2' ? true : undefined,
     }));
   const page = markdownOf(await answerOf('recovery plan', {}, usb));
   expect(page).toContain('| 117 wiki | Sun 15 Nov 04:02 in backups, attached to ovh2 |');
