@@ -2,13 +2,13 @@ import { hostname } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { homeLabWorld } from '../../adapters/simulator/cluster/site-worlds.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
-import { openWorld } from '../support/fakes/bot-world.ts';
+import { OPS, openWorld } from '../support/fakes/bot-world.ts';
 
 let world: Awaited<ReturnType<typeof openWorld>>;
 beforeAll(async () => {
   const lab = homeLabWorld('9.2');
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));
-  world = await openWorld({ automations: [], simulator: { world: { ...lab, guests } } });
+  world = await openWorld({ automations: [], cluster: { alerts: [{ slack: OPS }] }, simulator: { world: { ...lab, guests } } });
 });
 afterAll(() => world.close());
 

@@ -41,7 +41,7 @@ export interface RecoveryGuest {
   /** The shared storage with its newest usable backup, and when that was made, epoch seconds. */
   readonly backup?: NewestBackup;
   /** The newest on each storage that only one node has, such as a USB disk. */
-  readonly localBackups: readonly NewestBackup[];
+  readonly localBackups?: readonly NewestBackup[];
   /** No backup of it was seen, but a storage could not be listed, or the owner of one is unknown. */
   readonly isBackupUnknown?: boolean;
   /** Some backups under its vmid are another cluster's, or may be. */

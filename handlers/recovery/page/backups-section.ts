@@ -32,7 +32,7 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
 }
 
 function newestBackupRow(member: RecoveryGuest, zone: string): readonly DocumentText[] {
-  const { detail, backup, localBackups, isBackupUnknown } = member;
+  const { detail, backup, localBackups = [], isBackupUnknown } = member;
   const texts = [...(backup ? [backup] : []), ...localBackups].map(({ at, storage, attachedTo, isFromLog }) => {
     const place = attachedTo ? `${storage}, attached to ${attachedTo}` : storage;
     return `${formatDateAndTime(toMs(at), zone)} in ${place}${isFromLog ? ', by its task log' : ''}`;
