@@ -1,7 +1,7 @@
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import { readHaService } from '../ha-and-tags.ts';
-import { hostsBot } from '../hosts-bot.ts';
 import type { SettingChange } from '../settings/row.ts';
 import type { SetPart, SetScene } from './part.ts';
 

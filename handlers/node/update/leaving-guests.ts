@@ -1,9 +1,9 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
-import { hostsBot } from '../../guest/hosts-bot.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { type StayingGuest, stuckReasons } from '../drain/consequences.ts';
 import type { DrainMove } from '../drain/placement.ts';

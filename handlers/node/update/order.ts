@@ -1,9 +1,9 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../checks/network/cards.ts';
 import { readNeighbours, readNodeAddresses } from '../../checks/network/neighbours.ts';
 import type { NetworkedGuest } from '../../guest/guest-networks.ts';
-import { hostsBot } from '../../guest/hosts-bot.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
 import type { NodeToUpdate } from './choose-nodes.ts';
 

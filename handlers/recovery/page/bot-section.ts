@@ -1,4 +1,4 @@
-import { hostsBot } from '../../guest/hosts-bot.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import type { RecoveryState } from '../forecast/cluster-state.ts';
 import { code, type DocumentBlock, strong } from './document.ts';
 

@@ -1,1 +1,0 @@
-export { hostsBot, isSameHost } from '../../src/core/site/hosts-bot.ts';
