@@ -85,6 +85,6 @@ function runGuestTask(
 ): Promise<void> {
   const ended = Promise.withResolvers<void>();
   const type = simulatedTaskType(guest, verb);
-  tasks.start({ node: guest.node, type, id: String(guest.vmid) }, (run) => work(run).finally(ended.resolve));
+  tasks.start({ node: guest.node, type, id: String(guest.vmid) }, work, ended.resolve);
   return ended.promise;
 }
