@@ -11,6 +11,7 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
+import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 import { describeUnseenGuest, findUnmanagedKeys, type StrayKeys } from '../ssh/accounts/unmanaged-keys.ts';
 import { commonGuestNoun } from '../ssh/grants/granted-guest.ts';
 import {
@@ -135,6 +136,7 @@ async function plan(
   if (steps.length === 0 && !lockout) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
     if (locksOut) found.unshift(`${name} is already locked out of Bascule`);
+    if (!who) found.unshift(whyPersonIsUnknown(wanted));
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
     fail('not-found', { what, why, next: cardText`see who has access: ${asCode(`${root}person list`)}` });
   }

@@ -20,7 +20,9 @@ export async function planLockout(id: string, name: string, sources: readonly Ro
   const mayHoldMore = sources.some(({ doubt, roles }) => doubt || roles.some((role) => !asker.roles.includes(role)));
   const says = `${name} has or may have a role that the requester lacks, so somebody else must approve.`;
   return {
-    steps: [{ ...recordStep(call, null, { name: 'lockout', says: `Locking ${name} out of Bascule` }), alone: true }],
+    steps: [
+      { ...recordStep(call, null, { name: 'lockout', says: `Locking ${name} out of Bascule` }), alone: true as const },
+    ],
     ends: [
       `${name} can do nothing in Bascule any more, whatever roles the config or a chat group gives them`,
       'Their waiting and timed requests end, and their votes no longer count',
