@@ -177,9 +177,7 @@ test('the guest 502 is not taken as mentioned where an error has that number', (
   expect(failed.table?.rows).toEqual([['502', 'failed', error]]);
 
   const lost = news({ text: `Node UNREACHABLE: ovh2\nCause: ${error}`, facts: { stillDown: [{ vmid: 502 }] } });
-  expect(drawnCard(of(lost), scene).lines).toContain(
-    'HA does not manage these guests, so they are not started elsewhere: 502',
-  );
+  expect(drawnCard(of(lost), scene).lines).toContain('These guests are not started elsewhere automatically: 502');
 });
 
 test('a pager is not told "Resolved" of a failover whose guest never started again', () => {

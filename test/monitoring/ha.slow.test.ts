@@ -82,7 +82,7 @@ describe('a failover', () => {
 
   test('lists guests that HA does not manage as still down', () => {
     expect(lost.facts?.stillDown).toEqual([{ vmid: 117, type: 'lxc', name: 'wiki' }]);
-    expect(lost.text).toContain('HA does not manage these guests, so they are not started elsewhere: 117 wiki');
+    expect(lost.text).toContain('These guests are not started elsewhere: 117 wiki');
   });
 
   test('is one incident from the first sign to the last', () => {

@@ -68,5 +68,5 @@ function unmanagedGuestLines(incident: Incident, news: News): readonly string[] 
   const guests = unmanagedGuests(incident);
   const named = new Set([news.title, ...news.lines].flatMap(vmidsIn));
   if (guests.every(({ vmid }) => named.has(vmid))) return [];
-  return [`HA does not manage these guests, so they are not started elsewhere: ${listVmidsAndNames(guests)}`];
+  return [`These guests are not started elsewhere automatically: ${listVmidsAndNames(guests)}`];
 }

@@ -89,9 +89,10 @@ export function haOutlookLines(context: HaContext, node: string, outage: NodeOut
   const byFate = Map.groupBy(outlooksOf(context, node, outage), ({ fate }) => fate);
   const lines = [...byFate].flatMap(([fate, outlooks]) => fateLines(fate, outlooks, node, stillDown));
   if (stillDown.length === 0 || byFate.has('starts')) return lines;
+  const subject = byFate.size > 0 ? 'HA does not manage these guests, so they' : 'These guests';
   return [
     ...lines,
-    cardText`HA does not manage these guests, so they are ${stated.haStart('not-start', stillDown, 'unmanaged')}: ${guestList(stillDown)}`,
+    cardText`${subject} are ${stated.haStart('not-start', stillDown, 'unmanaged')}: ${guestList(stillDown)}`,
   ];
 }
 
