@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { markdownTable } from './markdown-table.ts';
 
@@ -41,7 +41,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
 
 /** Every setting of the config, in the order of its schema. */
 export function documentedSettings(): readonly DocumentedSetting[] {
-  const root = z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }) as JsonSchema;
+  const root = configJsonSchema() as JsonSchema;
   // The forms of one block, such as alerts on three platforms, share most of their keys. The first form counts.
   const byKey = new Map<string, DocumentedSetting>();
   for (const setting of settingsOfBlock(root, '', '')) {

@@ -1,6 +1,5 @@
 // The outline is the config's JSON Schema. It says which setting a value in a file belongs to, before the file is parsed.
-import { z } from 'zod';
-import { configSchema } from './schema.ts';
+import { configJsonSchema } from './json-schema.ts';
 
 /** A setting as the JSON Schema of the config describes it. */
 export interface Setting {
@@ -24,7 +23,7 @@ let rootSettings: readonly Setting[] | undefined;
 
 /** The forms that the whole config may have. */
 export function configOutline(): readonly Setting[] {
-  rootSettings ??= formsOf(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }) as Setting);
+  rootSettings ??= formsOf(configJsonSchema() as Setting);
   return rootSettings;
 }
 

@@ -277,8 +277,7 @@ export const configSchema = z.strictObject({
     .describe('What one account may do, so that a stolen one cannot block the bot for others.'),
   requestHours: quantitySetting('h', z.number().min(0.1).max(168))
     .optional()
-    // Editors and the manual show the default, but it is not filled in. Zod would drop a plain `default` here.
-    .meta({ _prefault: DEFAULT_REQUEST_HOURS })
+    .meta({ 'x-default': DEFAULT_REQUEST_HOURS })
     .describe('Hours after which a request without approval expires. If unset, one with a set time waits until then.'),
   store: z
     .union(

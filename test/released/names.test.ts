@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { commands, schedules } from '../../handlers/index.ts';
@@ -19,6 +19,7 @@ import { testPolicies } from '../../src/cli/policy/cases.ts';
 import { CLI_VERBS } from '../../src/cli/verbs.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { isOptionRequired, makeRegistry } from '../../src/commands/registry.ts';
+import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { metricsText } from '../../src/health/metrics.ts';
@@ -87,7 +88,7 @@ describe('the config', () => {
   }
 
   test('has every setting, of the same type and with the same default', () => {
-    const today = settingsOf(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }));
+    const today = settingsOf(configJsonSchema());
     for (const [path, text] of [parse(released('settings.yaml')), ...later.map(({ settings }) => settings)].flatMap(
       Object.entries<string>,
     )) {
