@@ -168,7 +168,8 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   const oldTroubles = troubles
     .filter(({ system }) => isCheckedAfterReboot(system))
     .map(({ title }) => cardTextAsString(title));
-  const stillDown = reboot.waiting.filter(({ vmid }) => reboot.onboot[vmid] === false && reboot.ran?.includes(vmid));
+  const cutOff = reboot.was === 'outage' || reboot.was === 'crash' ? reboot.ran : [];
+  const stillDown = reboot.waiting.filter(({ vmid }) => reboot.onboot[vmid] === false && cutOff?.includes(vmid));
   const leftOff = reboot.waiting.filter(
     (guest) => shouldRunAfterReboot(reboot, guest) === false && !stillDown.includes(guest),
   );
@@ -180,7 +181,7 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   if (!hasAgent) lines.push('The node’s network, clock and other services need SSH access to be checked.');
   if (leftOff.length > 0) lines.push(cardText`Stopped, and not set to start: ${countGuests(leftOff, 'guest')}.`);
   if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
-  const check = cardText`check that before you reboot another node: ${asCode('{root}system list')}`;
+  const check = cardText`check that before the next reboot: ${asCode('{root}system list')}`;
   const end = cardText`end its maintenance mode: ${commandText('node return', { node })}`;
   let advice: Advice | undefined = inMaintenance ? { id: 'end-maintenance', says: end, needs: [node] } : undefined;
   if (hasUnknown) advice = { id: 'check-unknown', says: check, needs: [], further: advice && [nextStep(advice)] };
@@ -188,7 +189,8 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   if (stillDown.length > 0) {
     title = cardText`${node} is up after its ${eventWord(reboot)}, with ${countGuests(stillDown, 'guest')} still DOWN`;
     lines.unshift(cardText`Running until ${node} failed, but not set to start at boot: ${guestList(stillDown)}`);
-    advice ??= { id: 'start-guests', says: 'start the guests that should run.', needs: [node] };
+    const start = commandText('start', { vmid: stillDown.map(({ vmid }) => vmid).join(',') });
+    advice ??= { id: 'start-guests', says: cardText`start the guests that should run: ${start}`, needs: [node] };
   }
   return {
     kind: 'host-back',

@@ -36,6 +36,8 @@ interface LastOnline {
   leftAs?: string;
   /** These guests ran there when it was found unreachable. */
   ran?: readonly number[];
+  /** These ran there at `at`. A bot that fails with the node never finds it unreachable, and knows only this. */
+  readonly running?: readonly number[];
   /** When the node reported that uptime, if that was long before `at`. */
   readonly reportedAt?: number;
   /** The task `startall` has run there since. */
@@ -55,7 +57,7 @@ export interface NodeReboot {
   seenAt: number;
   /** The guests that were not seen running since. One that ran and stopped is no matter of the reboot. */
   waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];
-  /** The guests that ran until the node failed. */
+  /** The guests that ran until the node went down. */
   readonly ran?: readonly number[];
   /** By vmid, whether the guest is set to start at boot. */
   readonly onboot: Record<number, boolean>;
@@ -99,6 +101,7 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
     storageRows(data).filter(({ status }) => status !== 'available'),
     ({ node }) => node,
   );
+  const guests = Map.groupBy(guestRows(data), ({ node }) => node);
   for (const { node, status, uptime } of nodeRows(data)) {
     const before = up[node];
     if (before) before.leftAs = world.nodes[node]?.state ?? before.leftAs;
@@ -106,7 +109,15 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
     if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
     const bootFoundAt = before?.bootFoundAt;
-    up[node] = { at, uptime, bootFoundAt, away: Object.fromEntries(away), ...keptWhileStale(before, uptime, at) };
+    const running = guests.get(node)?.flatMap((guest) => (guest.status === 'running' ? guest.vmid : []));
+    up[node] = {
+      at,
+      uptime,
+      running,
+      bootFoundAt,
+      away: Object.fromEntries(away),
+      ...keptWhileStale(before, uptime, at),
+    };
     if (before && hasBootedSince(before, uptime, at)) {
       up[node].bootFoundAt = at;
       // A short uptime from before the outage already looks like a boot. The fresh one then shows that same boot.
@@ -133,13 +144,11 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
           unproven,
           was,
           trouble,
-          ran: before.ran,
+          ran: before.ran ?? before.running,
         };
     }
     if (reboots[node]) back.set(node, reboots[node]);
   }
-  if (back.size === 0) return;
-  const guests = Map.groupBy(guestRows(data), ({ node }) => node);
   for (const [node, reboot] of back) {
     const waited = new Set(reboot.waiting.map(({ vmid }) => vmid));
     reboot.seenAt = at;
