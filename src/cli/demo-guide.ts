@@ -61,7 +61,7 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     about: 'Say how you know that pve2 is off. Approve it as Oscar.',
     person: 'alice',
     press: 'Start 101 elsewhere',
-    happened: () => audit.has('done', 'recover'),
+    happened: () => audit.has('done', 'vm recover'),
   },
   returnStep(world, 'pve2'),
 ];
