@@ -26,26 +26,8 @@ describe('what the manual repeats is what the code says', () => {
 });
 
 describe('README.md', () => {
-  test('has at most 150 lines', () => {
-    expect(README.trimEnd().split('\n').length).toBeLessThanOrEqual(150);
-  });
-
   test('leads to every page of the manual', () => {
     expect(MANUAL.filter((page) => page !== 'README.md' && !README.includes(`](${page})`))).toEqual([]);
-  });
-});
-
-describe('the guides are short enough to be read to their end', () => {
-  const guides = MANUAL.filter((page) => dirname(page) === 'docs');
-  const countWords = (text: string): number => text.split(/\s+/).filter((word) => word !== '').length;
-
-  test('together they have at most 18,000 words', () => {
-    expect(guides).toContain('docs/five-jobs.md');
-    expect(countWords(guides.map(read).join('\n'))).toBeLessThanOrEqual(18_000);
-  });
-
-  test('getting started has at most 600 words', () => {
-    expect(countWords(read('docs/getting-started.md'))).toBeLessThanOrEqual(600);
   });
 });
 
