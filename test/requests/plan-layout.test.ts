@@ -85,12 +85,12 @@ test.each([
   expect(waitingCard(planOf(name)).tone).toBe(tone);
 });
 
-test('the emergency override is behind Details, even when a guest of a failed node is brought back', () => {
+test('the emergency override is behind Details, unless a guest of a failed node is brought back', () => {
   const mainButtons = (name: string) =>
     waitingCard(planOf(name))
       .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
       .join(' ');
-  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request]');
+  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
   expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
 });
 

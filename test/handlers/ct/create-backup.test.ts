@@ -16,7 +16,7 @@ describe('a new container', () => {
   const create = (four: ReturnType<typeof fourNodes>, more = {}) =>
     planOf('ct create', { hostname: 'hello', node: 'ovh1', ...more }, four);
   const backupIn = (plan: Plan) =>
-    /in backup job (.*), and is not|$/.exec(
+    /in backup job (.*), and does not fail over|$/.exec(
       String((commandNamed('ct create') as ChangeCommand).preview(plan).lines),
     )?.[1];
 
