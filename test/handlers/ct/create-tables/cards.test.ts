@@ -47,7 +47,7 @@ const jump = (port: number) => ({ jump: { node: 'ovh2', account: 'hop', host: 'g
 
 // biome-ignore format: this is a table
 table('the card that people approve', preview, [
-  ['it has sizes, address and settings', {}, { summary: text('2 cores', '2 GiB', /8 GiB disk, 10.1.0.100$/), lines: [text('debian-13'), text('job nightly', /HA\.$/)], details: [text('No root password'), text('10.1.0.100/24 on vmbr0, gateway 10.1.0.1'), text('local-zfs', '256 MiB'), text(/^unprivileged/, 'starts with', ', protected', 'tags chatops', 'pool chatops')] }],
+  ['it has sizes, address and settings', {}, { summary: text('2 cores', '2 GiB', /8 GiB disk, 10.1.0.100$/), lines: [text('debian-13'), text('job nightly', /fail over by itself\.$/)], details: [text('No root password'), text('10.1.0.100/24 on vmbr0, gateway 10.1.0.1'), text('local-zfs', '256 MiB'), text(/^unprivileged/, 'starts with', ', protected', 'tags chatops', 'pool chatops')] }],
   ['it claims no setting that is off', { gateway: 'none' }, { details: [ANY, text('no gateway'), ANY, 'not protected'] }, config({ unprivileged: false, onboot: false, protection: false, tags: [], pool: undefined })],
   ['it has further disks, and says that nothing starts', { mounts: [{ path: '/srv', gib: 20 }], start: false }, { summary: text('20 GiB at /srv', 'not be started') }],
   ['it says where addresses will come from', { address: 'dhcp', address6: 'auto', vlan: 20 }, { summary: text('IPv4 by DHCP and IPv6 by SLAAC in VLAN 20'), details: [ANY, text('IPv4 by DHCP', 'VLAN 20'), text('IPv6 by SLAAC'), ANY, ANY] }],
