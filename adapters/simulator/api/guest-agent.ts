@@ -20,6 +20,7 @@ const listInterfaces: Question = (guest, { world }) => {
 };
 
 const QUESTIONS: Readonly<Record<string, Question>> = {
+  ping: () => ({}),
   'get-fsinfo': fileSystemsOf,
   'network-get-interfaces': listInterfaces,
 };
@@ -28,14 +29,14 @@ function askAgent(call: RouteCall, question: Question): unknown {
   const guest = requireGuestOnNode(call, 'qemu');
   if (guest.config.agent === undefined) throw serverError('No QEMU guest agent configured\n');
   if (!guest.running) throw serverError(`VM ${guest.vmid} is not running\n`);
-  if (guest.isAgentSilent) throw serverError('QEMU guest agent is not running\n');
+  if (guest.isAgentSilent || guest.halted) throw serverError('QEMU guest agent is not running\n');
   return { result: question(guest, call) };
 }
 
 const AGENT_PRIVILEGES = { '8.4': ['VM.Monitor'], '9.2': ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] };
 
 export const guestAgentRoutes: ApiRoute[] = Object.entries(QUESTIONS).map(([name, question]) => ({
-  method: 'GET',
+  method: name === 'ping' ? 'POST' : 'GET',
   path: `/nodes/{node}/qemu/{vmid}/agent/${name}`,
   rules: { node: nodeParam, vmid: vmidParam },
   checkRights: (call) =>

@@ -168,7 +168,7 @@ export function guestResourceRow(call: RouteCall, guest: SimulatedGuest): ApiRow
     ...usage,
     maxcpu: cpuCount(reported, node.cores),
     name: configuredGuestName(reported),
-    status: reported.halted ?? powerStatus(reported),
+    status: guest.listedAs ?? reported.halted ?? powerStatus(reported),
     template: Number(guest.template),
     ...clusterFacts,
   };

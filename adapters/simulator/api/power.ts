@@ -1,3 +1,4 @@
+import { hangVm, waitForConfigLock, waitForPowerOff } from '../cluster/hung-vms.ts';
 import { applyPendingSettings } from '../cluster/pending-settings.ts';
 import { assertGuestCanStart } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -9,6 +10,7 @@ import {
   badParameters,
   guestKindLabel,
   guestPrivilegeCheck,
+  hasPrivilege,
   isParamOn,
   type RouteCall,
   requireGuestInTask,
@@ -26,11 +28,15 @@ import {
   type ParamRules,
   vmidParam,
 } from './param-rules.ts';
+import { isOwnTask } from './task.ts';
 
 /** Start, stop, shutdown and reboot of containers and VMs. */
 
 type Verb = 'start' | 'stop' | 'shutdown' | 'reboot' | 'reset' | 'resume';
-export type PowerContext = Pick<RouteCall, 'world' | 'tasks' | 'effects'> & { by: string };
+export type PowerContext = Pick<RouteCall, 'world' | 'tasks' | 'effects'> & {
+  by: string;
+  params?: RouteCall['params'];
+};
 
 const taskPrefix = (kind: SimulatedGuest['kind']) => (kind === 'lxc' ? 'vz' : 'qm');
 
@@ -83,12 +89,20 @@ export async function startGuest(context: PowerContext, guest: SimulatedGuest, r
   guest.running = true;
   guest.pid = context.tasks.nextPid();
   guest.startedAt = context.world.clock.now();
+  if (guest.hangsAtBoot) hangVm(guest);
   recordPowerChange(context, 'start', guest, run);
   await run.pass(0.2, 'started');
 }
 
 export const startGuestAsCaller = (call: RouteCall, guest: SimulatedGuest, run: TaskRun): Promise<void> =>
   startGuest({ ...call, by: call.caller.full }, guest, run);
+
+/** Without `params` it is a shutdown by the node itself, which ends in a forced stop. */
+async function waitForVm({ tasks, params }: PowerContext, guest: SimulatedGuest, run: TaskRun, verb: Verb) {
+  await waitForConfigLock(tasks, guest, run);
+  if (verb === 'stop' || verb === 'reset') return;
+  await waitForPowerOff(guest, run, Number(params?.timeout ?? 60), !params || params.forceStop === '1');
+}
 
 export async function stopGuest(
   context: PowerContext,
@@ -98,6 +112,7 @@ export async function stopGuest(
 ): Promise<void> {
   checkLock(guest);
   await run.pass(verb === 'stop' ? 0.4 : 0.8, 'stopping');
+  if (guest.kind === 'qemu') await waitForVm(context, guest, run, verb);
   if (!guest.running) return;
   context.world.reports.beforeChange(guest);
   haltGuest(guest);
@@ -115,13 +130,16 @@ function canStart(world: World, guest: SimulatedGuest): boolean {
 }
 
 /** In Proxmox the task of a reboot only stops the guest. If the start fails afterwards, the task still ends OK. */
-async function rebootGuest(context: PowerContext, guest: SimulatedGuest, run: TaskRun): Promise<void> {
+async function rebootGuest(context: PowerContext, guest: SimulatedGuest, run: TaskRun, verb: Verb): Promise<void> {
   await run.pass(0.5, 'stopping');
+  if (guest.kind === 'qemu') await waitForVm(context, guest, run, verb);
+  if (guest.hung === 'kernel') haltGuest(guest);
   applyPendingSettings(guest);
   if (!canStart(context.world, guest)) return haltGuest(guest);
   guest.running = true;
   guest.startedAt = context.world.clock.now();
   guest.pid = context.tasks.nextPid();
+  if (guest.hangsAtBoot) hangVm(guest);
   recordPowerChange(context, 'reboot', guest, run);
   await run.pass(0.3, 'started');
 }
@@ -155,7 +173,7 @@ function powerWork(call: RouteCall, guest: SimulatedGuest, verb: Verb): (run: Ta
   if (verb === 'start') return (run) => startGuest(context, guest, run);
   if (verb === 'stop' || verb === 'shutdown') return (run) => stopGuest(context, guest, run, verb);
   if (verb === 'resume') return (run) => resumeVm(context, guest, run);
-  return (run) => rebootGuest(context, guest, run);
+  return (run) => rebootGuest(context, guest, run, verb);
 }
 
 function checkSkipLock(call: RouteCall): void {
@@ -197,6 +215,15 @@ function startTaskWithoutGuest(call: RouteCall, kind: SimulatedGuest['kind'], ve
   });
 }
 
+/** It ends neither a reboot nor, without Sys.Modify, the shutdown of somebody else. */
+function overruleShutdown(call: RouteCall, { kind, vmid, node }: SimulatedGuest): void {
+  const mayStopAll = hasPrivilege(call, `/nodes/${node}`, 'Sys.Modify');
+  for (const task of call.tasks.of(node)) {
+    const isShutdown = task.type === `${taskPrefix(kind)}shutdown` && task.id === String(vmid);
+    if (isShutdown && (mayStopAll || isOwnTask(call, task))) call.tasks.interrupt(task.upid);
+  }
+}
+
 function startPowerTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: Verb): string {
   checkSkipLock(call);
   const found = call.state.guests.get(Number(call.params.vmid));
@@ -208,6 +235,7 @@ function startPowerTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: Ver
     if (verb === 'start') return requestHaState(call, guest, 'started');
     if (verb === 'stop' || verb === 'shutdown') return requestHaState(call, guest, 'stopped');
   }
+  if (isParamOn(call, 'overrule-shutdown')) overruleShutdown(call, guest);
   if (kind === 'qemu' && verb === 'start' && guest.running) {
     return call.tasks.start(taskSpec(call, 'qmstart', guest.vmid), async () => {
       throw new Error(`VM ${guest.vmid} already running`);

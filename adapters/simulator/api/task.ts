@@ -39,7 +39,7 @@ export const taskRow = (task: SimulatedTask) => ({
 });
 
 /** A token's own tasks are those it started itself; a user's own include those of all their tokens. */
-function isOwnTask(call: RouteCall, task: SimulatedTask): boolean {
+export function isOwnTask(call: RouteCall, task: SimulatedTask): boolean {
   if (task.user !== call.caller.user) return false;
   return call.caller.tokenid === undefined || task.tokenid === call.caller.tokenid;
 }

@@ -46,6 +46,14 @@ export interface SimulatedGuest {
   startFails?: string;
   /** The process of this VM runs, and its processor stands still. */
   halted?: 'io-error' | 'paused' | 'internal-error' | 'guest-panicked';
+  /** Its kernel has panicked, or its QEMU is frozen. `hangVm` sets it, and a stop ends it. */
+  hung?: 'kernel' | 'qemu';
+  hangsAtBoot?: boolean;
+  ignoresShutdown?: boolean;
+  /** This task holds the lock on its config file while it runs. */
+  heldBy?: string;
+  /** The list of the cluster shows this status, whatever the true one is. */
+  listedAs?: string;
   /** Its node has not reported it since it came, which takes up to 10 s: the list of the cluster shows it as stopped. */
   unreported?: boolean;
   /** By the key of a disk, the bytes that are used inside it. */

@@ -16,6 +16,7 @@ export interface TaskRun {
    * Where a test has made the stage slow, `progress` words a line for each percent.
    */
   pass(share: number, stage?: string, progress?: Progress): Promise<void>;
+  wait(ms: number): Promise<void>;
   /** A killed task cleans nothing up, but another machine may do so when its connection breaks. */
   whenKilled(listener: () => void): void;
 }
@@ -114,6 +115,7 @@ export class SimulatedTasks {
         task.log.push(...`WARN: ${line.replace(/^WARN: /, '')}`.split('\n'));
       },
       pass: (share, stage, progress) => this.#pass(task, controls, share, stage, progress),
+      wait: (ms) => this.#sleep(task, controls, ms),
       whenKilled: (listener) => {
         controls.onKilled = listener;
       },

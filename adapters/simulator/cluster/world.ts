@@ -242,6 +242,8 @@ const storageKey = (node: string, { id, shared }: SimulatedStorage): string => (
 export function haltGuest(guest: SimulatedGuest): void {
   guest.running = false;
   delete guest.halted;
+  if (guest.hung) delete guest.isAgentSilent;
+  delete guest.hung;
   guest.pid = undefined;
   guest.startedAt = undefined;
 }
