@@ -341,6 +341,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return currentOutcomes(this.#parts, cluster, open, await this.exceptions(cluster));
   }
 
+  hasAgentAnswered(cluster: string, vmid: number) {
+    return this.#parts.hasAgentAnswered?.(cluster, vmid) ?? false;
+  }
+
   backupNights(cluster: string) {
     return this.#nights.of(cluster, this.#parts.clock.now());
   }

@@ -1,6 +1,7 @@
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
 import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import { guestAgentsIn } from '../monitoring/detectors/index.ts';
 import { damagedBackupsIn, incompleteBackupsIn, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn, nodePresenceIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
@@ -13,6 +14,7 @@ export type MonitoringFacts = ClusterMemories &
     Pick<
       IncidentParts,
       | 'lastGood'
+      | 'hasAgentAnswered'
       | 'marks'
       | 'size'
       | 'guests'
@@ -35,6 +37,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lostBackups: (cluster) => lostBackupsIn(poller.memory(cluster)),
   damagedBackups: (cluster) => damagedBackupsIn(poller.memory(cluster)),
   incompleteBackups: (cluster) => incompleteBackupsIn(poller.memory(cluster)),
+  hasAgentAnswered: (cluster, vmid) => guestAgentsIn(poller.memory(cluster))[vmid]?.answeredAt !== undefined,
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),

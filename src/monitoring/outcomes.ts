@@ -3,10 +3,11 @@ import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
 import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
 import { guestOutcomes, stoppedGuestsDetector } from './conditions/stopped-guests.ts';
+import { judgeByAgent } from './conditions/unresponsive-vms.ts';
 import { pbsDetector } from './detectors/backup-server/index.ts';
 import { backupServerOutcomes } from './detectors/backup-server/outcomes.ts';
 import { memoryOf } from './detectors/detector-list.ts';
-import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, worldOf } from './detectors/index.ts';
+import { DEFAULT_MONITORING_LIMITS, type DetectorMemory, guestAgentsIn, worldOf } from './detectors/index.ts';
 import { replicationDetector } from './detectors/replication/index.ts';
 import { replicaOutcomes } from './detectors/replication/outcomes.ts';
 
@@ -15,7 +16,10 @@ type Judge = (parts: DetectorMemory['parts'], world: DetectorWorld, at: number) 
 
 /** Each detector raises its alert from the same judgement. */
 const JUDGES: readonly Judge[] = [
-  (parts, world, at) => guestOutcomes(memoryOf(parts, stoppedGuestsDetector), world, at),
+  (parts, world, at) =>
+    guestOutcomes(memoryOf(parts, stoppedGuestsDetector), world, at).map((outcome) =>
+      judgeByAgent(outcome, guestAgentsIn({ parts })),
+    ),
   (parts, world, at) => backupOutcomes(memoryOf(parts, backupCoverageDetector), world, at),
   (parts, world, at) => replicaOutcomes(memoryOf(parts, replicationDetector), world, at),
   (parts, world, at) => backupServerOutcomes(memoryOf(parts, pbsDetector), world, at),

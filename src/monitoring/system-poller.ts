@@ -114,12 +114,16 @@ export class SystemPoller {
   }
 
   async #askAll(calls: readonly Call[]): Promise<void> {
-    await Promise.all(
-      askInOrder(calls, ([call, asks]) => this.#askAndProcess(asks).finally(() => this.#busy.delete(call))),
-    );
+    await Promise.all(askInOrder(calls, ([call, asks]) => this.#makeCall(asks).finally(() => this.#busy.delete(call))));
     if (this.#ended) return;
     await this.#memory.passTime();
     await this.#memory.publishNews();
+  }
+
+  async #makeCall(asks: readonly SystemQuery[]): Promise<void> {
+    if (!asks[0]?.queue) return this.#askAndProcess(asks);
+    // A question may no longer be wanted when its turn comes.
+    for (const ask of asks) if (this.#asked.has(ask.endpoint)) await this.#askAndProcess([ask]);
   }
 
   async #askAndProcess(asks: readonly SystemQuery[]): Promise<void> {
@@ -173,7 +177,8 @@ export class SystemPoller {
 const targetOf = ({ endpoint }: SystemQuery): string => parseNodeQuestion(endpoint)?.node ?? endpoint;
 
 /** A node answers all questions of a call at once. So those that hung last time get a call of their own. */
-const callOf = ({ ask, last }: WantedQuestion): string => (last.hangs ? `${targetOf(ask)} hangs` : targetOf(ask));
+const callOf = ({ ask, last }: WantedQuestion): string =>
+  ask.queue ?? (last.hangs ? `${targetOf(ask)} hangs` : targetOf(ask));
 
 const isDueAt = (time: number, { last, everyMs }: WantedQuestion): boolean =>
   time < last.at || time - last.at >= everyMs * NEARLY_DUE;

@@ -88,6 +88,13 @@ export const GUESTS = {
     ],
     ['QEMU has halted a VM for 45 s, usually because its storage is full.', 'error', 'The VM runs.'],
   ],
+  'guest-unresponsive': [
+    [
+      'The guest agent of a running VM used to answer, and has been silent for 6 min.',
+      'warning',
+      'The agent answers or is switched off, or the VM stops.',
+    ],
+  ],
   'guest-restarted': [['A guest was down unexpectedly and has started again.', 'warning', AFTER_A_DAY]],
   'guest-locked': [
     [
@@ -127,7 +134,7 @@ export const GUESTS = {
       'It is renewed.',
     ],
   ],
-  'guest-up': { reports: 'A guest runs again, or is no longer locked.' },
+  'guest-up': { reports: 'A guest runs or responds again, or is no longer locked.' },
   'guest-service-ok': { reports: 'The end of `guest-service-failed` or `guest-out-of-memory`.' },
   'site-ok': { reports: 'The end of `site-down`.' },
   'certificate-ok': { reports: 'The end of `certificate-expiring`.' },

@@ -8,6 +8,7 @@ export const ALERT_KEYS = {
   node: keyShape('node/{node}'),
   corosyncLink: keyShape('link/{link}'),
   haltedVm: keyShape('guest/{vmid}/halted'),
+  unresponsiveVm: keyShape('guest/{vmid}/unresponsive'),
   backup: keyShape('backup/{...subject}'),
   runningBackup: keyShape('backup/{node}/running/{start}'),
   nodeService: keyShape('nodes/{node}/service/{unit}'),

@@ -43,7 +43,9 @@ function subjectOf(problem: Problem): ExceptionSubject | undefined {
       ...(news?.node && { node: news.node }),
       kind: 'storage-offline',
     };
-  return vmid !== undefined && isKind(kind, 'backup-not-covered', 'guest-down') ? { vmid, kind } : undefined;
+  return vmid !== undefined && isKind(kind, 'backup-not-covered', 'guest-down', 'guest-unresponsive')
+    ? { vmid, kind }
+    : undefined;
 }
 
 /** Returns how bad the subject is now, by the open alerts of its cluster. */

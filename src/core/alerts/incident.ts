@@ -213,6 +213,8 @@ export interface AlertReader {
   exceptions(cluster: string): Promise<readonly Exception[]>;
   /** Whether guests run and their copies are current. What monitoring has not checked is unknown, never left out. */
   outcomes(cluster: string): Promise<readonly ShownOutcome[]>;
+  /** Whether monitoring checks the VM through its guest agent. That holds also while it is stopped or silent. */
+  hasAgentAnswered(cluster: string, vmid: number): Promise<boolean>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
   /**

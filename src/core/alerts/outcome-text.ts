@@ -76,7 +76,8 @@ export function summarizeOutcomes(
 }
 
 function badHeadline(bad: readonly Outcome[]): string {
-  const byQuestion = [...Map.groupBy(bad, ({ question }) => WORDS[question])];
+  const silent = { noun: 'VM', bad: 'NOT RESPONDING' };
+  const byQuestion = [...Map.groupBy(bad, (one) => (one.agentSilentSince ? silent : WORDS[one.question]))];
   return byQuestion.map(([words, { length }]) => `${countOf(length, words.noun)} ${words.bad}`).join(', ');
 }
 

@@ -32,6 +32,8 @@ export type Outcome = Verdict & {
   /** Where the job of a Backup Server runs. A garbage collection has no `job`. */
   readonly backupServer?: { readonly server: string; readonly datastore?: string; readonly job?: string };
   readonly lastSuccessAt?: number;
+  /** Proxmox lists the VM as running, but its guest agent has stopped answering. */
+  readonly agentSilentSince?: number;
   /** How old a good backup may be, in seconds. */
   readonly promisedAge?: number;
   /** The key of the alert that tells it when it is bad. */

@@ -31,6 +31,7 @@ const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: Car
     next: 'check the job and its last task on the Backup Server.',
   },
 };
+const SILENT_VM = { bad: 'guest-unresponsive', next: 'look at its console in Proxmox.' } as const;
 
 type BadOutcome = Extract<ShownOutcome, { state: 'bad' }>;
 
@@ -86,7 +87,7 @@ export class UncoveredOutcomes {
   #problemNews(cluster: string, bad: readonly BadOutcome[], at: number, told?: News): News[] {
     const [first] = bad;
     if (!first) return [];
-    const { bad: kind, next } = ALERTS[first.question];
+    const { bad: kind, next } = first.agentSilentSince ? SILENT_VM : ALERTS[first.question];
     const lines = linesAtMost(doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC'), MAX_LINES);
     const guests = [...new Map(bad.flatMap(({ guest }) => (guest ? [[guest.vmid, guest]] : []))).values()];
     const seconds = Math.floor(toSeconds(at));

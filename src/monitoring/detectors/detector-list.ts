@@ -10,6 +10,7 @@ import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
 import { votesDetector } from '../conditions/votes.ts';
 import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
 import { systemDetectors } from '../systems/index.ts';
@@ -54,6 +55,7 @@ export const allDetectors: readonly Detector[] = [
   leftLocksDetector,
   stoppedGuestsDetector,
   haltedVmsDetector,
+  unresponsiveVmsDetector,
   restartedGuestsDetector,
   createdContainersDetector,
   pbsDetector,
@@ -86,6 +88,7 @@ export function postedAlerts(memories: Memories): DetectorWorld['posted'] {
   });
   const keys = Object.keys(memoryOf(memories, storageAvailabilityDetector).offline).map((id) => `storage/${id}`);
   if (memoryOf(memories, noAnswerDetector).ha?.since !== undefined) keys.push('blind/ha');
+  keys.push(...Object.keys(memoryOf(memories, unresponsiveVmsDetector).open));
   return [...ofSystems, ...keys.map((key) => ({ key }))];
 }
 

@@ -12,8 +12,10 @@ import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import { maskFields } from '../../core/text/outside-text.ts';
 import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
 import { carryOverConditions } from '../conditions/earlier-releases.ts';
+import { guestAgentQueries } from '../conditions/guest-agents/queries.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
@@ -151,8 +153,13 @@ export function detectTimedNewsInSteps(
 }
 
 /** Returns what the detectors of systems, such as Ceph or a SAN, want to have asked. */
-export const systemQuestionsToAsk = (memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS) =>
-  systemQueries(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
+export function systemQuestionsToAsk(memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS) {
+  const context = { at: Math.floor(at), world: new World(memory, limits) };
+  return [...systemQueries(memory.parts, context), ...guestAgentQueries(guestAgentsIn(memory), context)];
+}
+
+export const guestAgentsIn = (memory?: Pick<DetectorMemory, 'parts'>) =>
+  memoryOf(memory?.parts ?? {}, unresponsiveVmsDetector).agents;
 
 export const worldOf = (memory: DetectorMemory, limits: MonitoringLimits): DetectorWorld => new World(memory, limits);
 

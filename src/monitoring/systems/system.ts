@@ -42,6 +42,8 @@ export interface SystemQuery {
   readonly fields?: NodeQuestions[string];
   /** It is wanted up to one interval early, so that it can wait for the next regular call to the nodes. */
   readonly isEarly?: boolean;
+  /** Questions to the API with the same queue are asked one after the other. */
+  readonly queue?: string;
 }
 
 export interface SystemAssessment extends Omit<SystemReport, 'system' | 'part' | 'title' | 'troubles'> {

@@ -170,6 +170,7 @@ export const noAlerts: AlertReader = {
   exceptions: async () => [],
   systems: async () => [],
   outcomes: async () => [],
+  hasAgentAnswered: async () => false,
   backupNights: async () => ({ last: '', guests: {} }),
 };
 const noBooks: KeptRecords = { entries: async () => [], entry: async () => undefined };

@@ -132,7 +132,8 @@ function questionToCluster(endpoint: string): QuestionFields | undefined {
   const [, vmid] = /^qemu\/(\d+)\/agent\/get-fsinfo$/.exec(path) ?? [];
   if (vmid) {
     const topic = { what: 'disk space', limit: 6 * HOUR, isOptional: true, needsExtraRight: true } as const;
-    return { ...topic, id: `guest/${vmid}`, source: 'guest', name: vmid, node };
+    const explainedBy = oneOf(ALERT_KEYS.unresponsiveVm.of({ vmid }));
+    return { ...topic, explainedBy, id: `guest/${vmid}`, source: 'guest', name: vmid, node };
   }
   return questionToNodes(path, node);
 }

@@ -1,31 +1,26 @@
-import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { HOUR } from '../../../core/basics/time-units.ts';
 import { contentFilter } from '../../../core/pve/content-types.ts';
 import { mayReserveMatter } from '../../../core/pve/reserved-space.ts';
 import { slowPaceSeconds } from '../../../core/systems/system-paces.ts';
-import { heldLock } from '../../conditions/left-locks.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { nodeQuestionEndpoint } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
 import type { SpaceGauge } from './gauge.ts';
-import { fillFraction } from './history.ts';
-import type { GuestAgentResult, GuestSpace, SpaceMemory } from './memory.ts';
+import type { SpaceMemory } from './memory.ts';
 
 /** Decides what is asked besides the lists that monitoring reads anyway. */
 
 export const ZFS_STORAGES_ENDPOINT = '/storage?type=zfspool';
 
-type Guest = DetectorWorld['guests'][number];
-
 export function queries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { pace } = context.world.limits;
   const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
-  const due = [fullPoolQueries, reserveQueries, guestQueries, holderQueries].flatMap((list) => list(memory, context));
+  const due = [fullPoolQueries, reserveQueries, containerQueries, holderQueries].flatMap((list) =>
+    list(memory, context),
+  );
   // With one pool on each node it is clear where a storage lies.
   return hasSeveralPools ? [{ endpoint: ZFS_STORAGES_ENDPOINT, every: 4 * pace.health }, ...due] : due;
 }
-
-const isAlarmed = ({ alarm }: SpaceGauge): boolean => alarm !== undefined;
 
 /** Somebody who has just made room should not wait a quarter of an hour for the end of the alert. */
 function fullPoolQueries({ pools }: SpaceMemory, { at, world }: SystemContext): SystemQuery[] {
@@ -49,72 +44,22 @@ function reserveQueries({ storages }: SpaceMemory, { world }: SystemContext): Sy
   });
 }
 
-/** An agent that does not run keeps one of the three workers of its node busy for seconds, so few are asked at once. */
-const VMS_BY_API = 2;
-const VMS_BY_NODE = 6;
-
-function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
-  const { at, world } = context;
+/** The file systems of VMs are asked for in `conditions/guest-agents/queries.ts`. */
+function containerQueries(memory: SpaceMemory, { world }: SystemContext): SystemQuery[] {
   const { nodes, limits } = world;
   const withAgent = new Set(limits.withAgent);
-  const byApi: Guest[] = [];
-  const byNode: Guest[] = [];
-  const containersEvery = new Map<string, number>();
-  for (const guest of Object.values(world.guests)) {
-    const { vmid, node, type, status } = guest;
-    if (status !== 'running' || !nodes[node]?.online || (type === 'lxc' && !withAgent.has(node))) continue;
+  const everyByNode = new Map<string, number>();
+  for (const { vmid, node, type, status } of Object.values(world.guests)) {
+    if (type !== 'lxc' || status !== 'running' || !nodes[node]?.online || !withAgent.has(node)) continue;
     if (tagIgnoringCheck('space', vmid, world)) continue;
-    const space = memory.guests[vmid];
-    if (type === 'lxc') {
-      const isUrgent = Object.values(space?.disks ?? {}).some((disk) => disk.alarm && disk.path);
-      if (isUrgent) containersEvery.set(node, urgentPace(world));
-      else if (!containersEvery.has(node)) containersEvery.set(node, limits.pace.health);
-      continue;
-    }
-    // During a backup the file systems may be frozen, and the agent is needed to thaw them.
-    if (heldLock(vmid, world)) continue;
-    const isDue = (last: GuestAgentResult | undefined, early = 0) =>
-      !space || !last || Math.abs(at - last.at) + early >= pauseAfter(last, space, world);
-    if (isDue(space?.byApi)) byApi.push(guest);
-    if (space?.byApi?.state === 'refused' && withAgent.has(node) && isDue(space.byNode, limits.pace.systems))
-      byNode.push(guest);
+    const isUrgent = Object.values(memory.guests[vmid]?.disks ?? {}).some((disk) => disk.alarm && disk.path);
+    if (isUrgent) everyByNode.set(node, Math.min(slowPaceSeconds(limits.pace), limits.pace.health));
+    else if (!everyByNode.has(node)) everyByNode.set(node, limits.pace.health);
   }
-  const longestWaiting = (due: Guest[], route: 'byApi' | 'byNode', most: number) => {
-    const askedAt = ({ vmid }: Guest) => memory.guests[vmid]?.[route]?.at ?? 0;
-    const sorted = due.sort((a, b) => askedAt(a) - askedAt(b));
-    return [...Map.groupBy(sorted, ({ node }) => node)].map(([node, all]) => ({ node, some: all.slice(0, most) }));
-  };
-  const every = limits.pace.systems;
-  return [
-    ...longestWaiting(byApi, 'byApi', VMS_BY_API).flatMap(({ node, some: batch }) =>
-      batch.map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/agent/get-fsinfo`, every })),
-    ),
-    ...longestWaiting(byNode, 'byNode', VMS_BY_NODE).map(({ node, some: batch }) => ({
-      endpoint: nodeQuestionEndpoint(node, 'filesystems'),
-      every,
-      fields: { vmids: batch.map(({ vmid }) => vmid) },
-      isEarly: batch.every(({ vmid }) => memory.guests[vmid]?.byNode !== undefined),
-    })),
-    ...[...containersEvery].map(([node, seconds]) => ({
-      endpoint: nodeQuestionEndpoint(node, 'volumes'),
-      every: memory.volumes[node]?.failed ? limits.pace.health : seconds,
-    })),
-  ];
-}
-
-const urgentPace = ({ limits: { pace } }: DetectorWorld): number => Math.min(slowPaceSeconds(pace), pace.health);
-
-/** How long it is until a VM is asked again. One that has much room and does not grow can wait for longer. */
-function pauseAfter({ state, at }: GuestAgentResult, { disks }: GuestSpace, world: DetectorWorld): number {
-  const { health } = world.limits.pace;
-  const all = Object.values(disks);
-  if (state === 'refused') return 24 * health;
-  if (all.length === 0) return 4 * health;
-  if (state !== 'ok') return health;
-  if (all.some(isAlarmed)) return urgentPace(world);
-  // A gauge has at least one sample.
-  const isCalm = (disk: SpaceGauge) => fillFraction(disk) < 0.5 && at - disk.past.at(-1)![0] > 3 * HOUR;
-  return all.every(isCalm) ? 4 * health : health;
+  return [...everyByNode].map(([node, seconds]) => ({
+    endpoint: nodeQuestionEndpoint(node, 'volumes'),
+    every: memory.volumes[node]?.failed ? limits.pace.health : seconds,
+  }));
 }
 
 const MAX_CONTAINERS_MEASURED = 4;

@@ -82,11 +82,11 @@ export function recordGuestAgentAnswer(
 ): void {
   if (tagIgnoringCheck('space', vmid, context.world)) return;
   const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
-  const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOf(status, error);
+  const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOfAgent(status, error);
   trackGuestSpace(memory, vmid).byApi = { at: context.at, state };
 }
 
-function failureOf(status: number, error: string): GuestAgentResult['state'] {
+export function failureOfAgent(status: number, error: string): GuestAgentResult['state'] {
   if (status === 403) return 'refused';
   if (/no qemu guest agent configured/i.test(error)) return 'none';
   return 'silent';
@@ -98,10 +98,13 @@ const nodeAnswer = z.object({
   ),
 });
 
+export const agentsOfNode = ({ status, data }: Observation) =>
+  status === 200 ? nodeAnswer.safeParse(data).data?.vms : undefined;
+
 export function recordGuestAgentsOfNode(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
   const { at, world } = context;
-  const answer = observation.status === 200 ? nodeAnswer.safeParse(observation.data).data : undefined;
-  for (const { vmid, state, result } of answer?.vms ?? []) {
+  const answer = agentsOfNode(observation);
+  for (const { vmid, state, result } of answer ?? []) {
     if (tagIgnoringCheck('space', vmid, world)) continue;
     const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
     trackGuestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };

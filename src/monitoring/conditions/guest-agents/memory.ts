@@ -1,0 +1,94 @@
+import type { DetectorWorld, ListedGuest, Observation } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
+import { readUpid } from '../../../core/pve/upid.ts';
+import { guestRows } from '../../detectors/resources.ts';
+import { tasksWithUpid } from '../../detectors/task-rows.ts';
+import { askedNodeOf, NODE_ANSWER_STATUS } from '../../systems/readings.ts';
+import { agentsOfNode, failureOfAgent } from '../../systems/space/record-vms.ts';
+import type { SystemContext } from '../../systems/system.ts';
+import { heldLock } from '../left-locks.ts';
+
+/** Keeps how the guest agent of each VM has answered. Times are epoch seconds. */
+
+export interface GuestAgent {
+  readonly name?: string;
+  /** `failed`: the question says nothing about the agent, as when it did not reach the node. */
+  last?: { readonly at: number; readonly state: 'ok' | 'silent' | 'none' | 'refused' | 'failed' };
+  answeredAt?: number;
+  silentSince?: number;
+  isUnresponsive?: boolean;
+  tokenRefusedAt?: number;
+}
+
+/** By vmid. */
+export type GuestAgents = Record<number, GuestAgent>;
+
+/** Proxmox shows no sign of a reboot from inside, so that has to fit into this time. */
+export const SILENCE_ALLOWED = 6 * MINUTE;
+
+/** During a backup the file systems may be frozen, and the agent is needed to thaw them. */
+export const shouldAnswer = ({ vmid, type, status, node }: ListedGuest, world: DetectorWorld): boolean =>
+  type === 'qemu' && status === 'running' && world.nodes[node]?.online === true && !heldLock(vmid, world);
+
+type State = NonNullable<GuestAgent['last']>['state'];
+
+export function recordAgent(agents: GuestAgents, vmid: number, state: State, { at, world }: SystemContext): void {
+  const vm = world.guests[vmid];
+  if (!vm) return;
+  const before = agents[vmid];
+  const isSettled = state !== 'silent' && state !== 'failed';
+  const kept = isSettled ? { tokenRefusedAt: before?.tokenRefusedAt } : before;
+  const agent: GuestAgent = { ...kept, name: vm.name, last: { at, state } };
+  agents[vmid] = agent;
+  if (state === 'ok') agent.answeredAt = at;
+  if (state !== 'silent' || !shouldAnswer(vm, world)) return;
+  agent.silentSince = Math.min(agent.silentSince ?? at, at);
+  agent.isUnresponsive ||= agent.answeredAt !== undefined && at - agent.silentSince >= SILENCE_ALLOWED;
+}
+
+export function seeApiAnswer(agents: GuestAgents, vmid: number, answer: Observation, context: SystemContext): void {
+  const { status, error = '', at } = answer;
+  const { guests, limits } = context.world;
+  let state: State = status === 200 ? 'ok' : failureOfAgent(status, error);
+  if (state === 'silent' && !/guest agent is not running|'guest-[\w-]+' failed - got timeout/i.test(error))
+    state = 'failed';
+  const isLeftToNode = state === 'refused' && limits.withAgent.includes(guests[vmid]?.node ?? '');
+  if (!isLeftToNode) recordAgent(agents, vmid, state, context);
+  agents[vmid] = { name: guests[vmid]?.name, ...agents[vmid], tokenRefusedAt: state === 'refused' ? at : undefined };
+}
+
+export function seeNodeAnswer(agents: GuestAgents, answer: Observation, context: SystemContext): void {
+  const failure: State = answer.status === NODE_ANSWER_STATUS.refused ? 'refused' : 'failed';
+  const vms =
+    agentsOfNode(answer) ??
+    Object.values(context.world.guests)
+      .filter(({ vmid, node }) => agents[vmid]?.tokenRefusedAt && node === askedNodeOf(answer.endpoint))
+      .map(({ vmid }) => ({ vmid, state: failure }));
+  for (const { vmid, state } of vms) recordAgent(agents, vmid, state, context);
+}
+
+/** Takes `/cluster/resources`. Whatever explains a silence lets its time begin anew. */
+export function seeVms(agents: GuestAgents, data: unknown, { at, world }: SystemContext): void {
+  for (const vmid of Object.keys(agents).map(Number)) if (world.guests[vmid]?.type !== 'qemu') delete agents[vmid];
+  for (const { vmid, uptime, status } of guestRows(data)) {
+    const [agent, vm] = [agents[vmid], world.guests[vmid]];
+    if (!agent || !vm) continue;
+    const hasStartedSince = (time = at) => !!uptime && at - uptime > time;
+    const isOtherVm = vm.name !== agent.name && hasStartedSince(agent.answeredAt);
+    const isExplained = !shouldAnswer(vm, world) || hasStartedSince(agent.silentSince);
+    if (isOtherVm) delete agents[vmid];
+    else if (status !== 'running' && status !== 'unknown')
+      agents[vmid] = { name: agent.name, answeredAt: agent.answeredAt };
+    else if (isExplained && !agent.isUnresponsive) agent.silentSince = undefined;
+  }
+}
+
+/** Takes `/cluster/tasks`. A vmid can pass to another VM between two polls. */
+export function forgetReplacedVms(agents: GuestAgents, data: unknown, { nodes }: DetectorWorld): void {
+  for (const { upid, status } of tasksWithUpid(data)) {
+    const task = status === 'OK' && /:qm(destroy|create|restore):/.test(upid) && readUpid(upid);
+    if (!task) continue;
+    const { answeredAt = Infinity } = agents[Number(task.id)] ?? {};
+    if (task.start + (nodes[task.node]?.skew ?? 0) >= answeredAt) delete agents[Number(task.id)];
+  }
+}

@@ -1,0 +1,112 @@
+import { worded } from '../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import { type DetectorWorld, endsAs, type ListedGuest, type Observation } from '../../core/alerts/news.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { guestPart, timePart } from '../../core/text/parts.ts';
+import { pathWithoutQuery } from '../detectors/read-answers.ts';
+import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
+import { GUEST_FSINFO_PATH } from '../systems/space/record-vms.ts';
+import type { SystemContext } from '../systems/system.ts';
+import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { defineCondition } from './condition.ts';
+import {
+  forgetReplacedVms,
+  type GuestAgent,
+  type GuestAgents,
+  recordAgent,
+  seeApiAnswer,
+  seeNodeAnswer,
+  seeVms,
+} from './guest-agents/memory.ts';
+
+/** Proxmox lists a VM as running after a kernel panic, and with a frozen QEMU. Only its agent falls silent (PVE 9.2). */
+
+type Told = { readonly vmid: number; readonly node: string };
+
+const KNOWN_WITHIN = 15 * MINUTE;
+const PATHS = [/^\/cluster\/(resources|tasks)$|^ssh:[\w.-]+\/filesystems$/, GUEST_FSINFO_PATH, GUEST_CONFIG_PATH];
+
+export const unresponsiveVmsDetector = defineCondition<{ readonly agents: GuestAgents }, Told>({
+  name: 'unresponsive',
+  kinds: { bad: 'guest-unresponsive', ok: 'guest-up' },
+  postsAgainOn: ['node'],
+  initialMemory: { agents: {} },
+  readsEndpoint: (endpoint) => PATHS.some((path) => path.test(pathWithoutQuery(endpoint))),
+  readAnswer: ({ agents }, observation, context) => void record(agents, observation, context),
+  passTime: ({ agents }, { world }) => ({
+    troubles: Object.entries(agents).flatMap(([vmid, agent]) => {
+      const vm = agent.isUnresponsive && world.guests[Number(vmid)];
+      return vm ? unresponsiveVm(vm, agent, world) : [];
+    }),
+    endOf: ({ vmid }) => endOfSilence(vmid, agents[vmid], world),
+  }),
+});
+
+function record(agents: GuestAgents, observation: Observation, context: SystemContext): void {
+  const { endpoint, status, data } = observation;
+  const vmid = Number(/\/qemu\/(\d+)\//.exec(endpoint)?.[1]);
+  if (GUEST_FSINFO_PATH.test(endpoint)) seeApiAnswer(agents, vmid, observation, context);
+  else if (endpoint.startsWith('ssh:')) seeNodeAnswer(agents, observation, context);
+  else if (status !== 200) return;
+  else if (endpoint.startsWith('/cluster/resources')) seeVms(agents, data, context);
+  else if (endpoint === '/cluster/tasks') forgetReplacedVms(agents, data, context.world);
+  else if (vmid && /(^|,)(enabled=)?(0|no|off|false)(,|$)/.test(Object(data).agent))
+    recordAgent(agents, vmid, 'none', context);
+}
+
+function unresponsiveVm(
+  vm: ListedGuest,
+  { answeredAt = 0, silentSince }: GuestAgent,
+  world: DetectorWorld,
+): Trouble<Told> {
+  const { vmid, type, name, node } = vm;
+  const lines = [
+    cardText`Proxmox lists it as running, but its guest agent has not answered since ${timePart(answeredAt, world.limits.zone)}.`,
+    'The VM may hang, or only its agent may have stopped.',
+  ];
+  const says = 'look at its console in Proxmox. If it hangs, force a reboot; otherwise restart its guest agent.';
+  const command = {
+    label: `Force reboot ${vmid}`,
+    command: 'vm reboot',
+    options: { vmid: String(vmid), force: 'yes' },
+  };
+  const title = cardText`VM NOT RESPONDING: ${guestPart(vm)} on ${node}`;
+  return {
+    key: ALERT_KEYS.unresponsiveVm.of({ vmid }),
+    told: { vmid, node },
+    since: silentSince,
+    severity: 'warning',
+    guest: { vmid, type, name },
+    node,
+    ...worded(title, lines, { id: 'force-reboot', says, needs: [node], command }),
+  };
+}
+
+function endOfSilence(vmid: number, agent: GuestAgent | undefined, { guests }: DetectorWorld): TroubleEnd {
+  const vm = guests[vmid];
+  if (!vm || !agent) return { ...endsAs(false), guest: { vmid }, ...worded(`${vmid}, which was removed or replaced`) };
+  const { type, name, node, status } = vm;
+  const answers = agent.last?.state === 'ok';
+  const why = status === 'running' ? 'whose guest agent is no longer checked' : `which is ${status} now`;
+  const title = answers
+    ? cardText`${guestPart(vm)} responds again`
+    : cardText`unresponsive VM ${guestPart(vm)}, ${why}`;
+  return { ...endsAs(answers), guest: { vmid, type, name }, node, ...worded(title) };
+}
+
+/** A VM whose agent used to answer runs well only while it still does. */
+export function judgeByAgent(outcome: Outcome, agents: GuestAgents): Outcome {
+  const vmid = outcome.guest?.vmid ?? 0;
+  const { answeredAt, silentSince, isUnresponsive, last } = agents[vmid] ?? {};
+  if (outcome.state !== 'good' || answeredAt === undefined) return outcome;
+  if (silentSince === undefined) {
+    const isOutdated = last?.state === 'failed' && last.at - answeredAt > KNOWN_WITHIN;
+    return isOutdated ? { ...outcome, state: 'unknown', why: 'its guest agent cannot be asked' } : outcome;
+  }
+  const alertKey = ALERT_KEYS.unresponsiveVm.of({ vmid });
+  const silent = { ...outcome, alertKey, agentSilentSince: silentSince, lastSuccessAt: answeredAt };
+  if (isUnresponsive) return { ...silent, state: 'bad', why: 'its guest agent does not answer' };
+  return { ...silent, state: 'excused', by: 'its guest agent', until: silentSince + KNOWN_WITHIN };
+}
