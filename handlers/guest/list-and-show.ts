@@ -41,6 +41,7 @@ import { lastSeenGuestList, listedName, listedWord, requireLastSeenNode } from '
 import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
+import { NOT_RESPONDING, readAgentCheck, readUnresponsiveVmids } from './agent-check.ts';
 import { volumesNotBackedUp } from './backups.ts';
 import { splitNotes } from './bot-notes.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
@@ -61,11 +62,14 @@ export async function listGuests(
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
   const shown = guests.filter((guest) => matchesFilter(guest, type, filter));
-  let [running, unknown] = [0, 0];
+  let [running, unknown, silent] = [0, 0, 0];
+  const unresponsive = await readUnresponsiveVmids(context);
   const problems: number[] = [];
   const rows = shown.map((guest, index) => {
-    const status = guestStatusText(guest, offline);
+    const listed = guestStatusText(guest, offline);
+    const status = listed === 'running' && unresponsive.has(guest.vmid) ? NOT_RESPONDING : listed;
     if (status === 'running') running += 1;
+    else if (status === NOT_RESPONDING) silent += 1;
     else if (status.startsWith('unknown')) unknown += 1;
     if (toneOf(guest, status) === 'warning' || guest.hastate === 'error') problems.push(index);
     const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
@@ -76,11 +80,12 @@ export async function listGuests(
   if (!first) return emptyListCard(type, filter, nodes, context);
   const needsNotes = shown.some(({ lock, hastate }) => Boolean(lock) || hastate === 'error');
   let counts = `${countOf(shown.length, listedWord(type))}, ${running} running`;
+  if (silent > 0) counts += `, ${silent} ${NOT_RESPONDING}`;
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
     nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
-    tone: unknown > 0 ? 'warning' : 'plain',
+    tone: unknown + silent > 0 ? 'warning' : 'plain',
     table: {
       columns: ['Guest', 'Status', 'Node', 'CPU', 'Memory', 'Notes'],
       detailColumns: needsNotes ? ['CPU', 'Memory'] : ['CPU', 'Memory', 'Notes'],
@@ -170,6 +175,8 @@ export async function showGuest(
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
   const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
+  const agent = type === 'qemu' && status === 'running' ? await readAgentCheck(guest, context) : undefined;
+  if (agent) facts.unshift({ label: 'Response', value: agent.says });
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
   const lacksHa = nodes.length <= 2 && answerOf(services)?.length === 0;
   if (!lacksHa) facts.push({ label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) });
@@ -188,8 +195,10 @@ export async function showGuest(
   if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
 
   const card: CardWithOffers = {
-    title: `${guestLabel(current)}: ${status} on ${guest.node}`,
-    tone: describeUnknownHaState(haServiceFor(guest, answerOf(services) ?? [])) ? 'warning' : toneOf(current, status),
+    title: `${guestLabel(current)}: ${agent?.tone === 'warning' ? NOT_RESPONDING : status} on ${guest.node}`,
+    tone: describeUnknownHaState(haServiceFor(guest, answerOf(services) ?? []))
+      ? 'warning'
+      : toneOf(current, status, agent?.tone),
     nodes: offline.has(guest.node) ? [guest.node] : undefined,
     facts,
     offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
@@ -203,10 +212,10 @@ export async function showGuest(
   return lines.length > 0 ? { ...card, lines } : card;
 }
 
-function toneOf(guest: Guest, status: string): Card['tone'] {
-  if (status.startsWith('unknown') || guest.lock || guest.hasCrashed) return 'warning';
+function toneOf(guest: Guest, status: string, ifRunning: Card['tone'] = 'good'): Card['tone'] {
+  if (status.startsWith('unknown') || status === NOT_RESPONDING || guest.lock || guest.hasCrashed) return 'warning';
   if (describeUnknownHaState({ state: guest.hastate })) return 'warning';
-  return status === 'running' ? 'good' : 'plain';
+  return status === 'running' ? ifRunning : 'plain';
 }
 
 function usageFacts(guest: Guest, status: string): readonly Fact[] {

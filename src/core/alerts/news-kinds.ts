@@ -138,7 +138,7 @@ export const KINDS = {
   test: row('other', ALONE, 'Test', 'oneOff'),
   'ct-created': row('other', ALONE, 'CT created', 'daily'),
   'guest-down': row('guest', 'guest', 'Guest DOWN', 'lasting', 'seenAtOnce'),
-  'guest-unresponsive': row('guest', 'guest', 'VM NOT RESPONDING', 'lasting'),
+  'guest-unresponsive': row('guest', 'guest', 'VM NOT RESPONDING', 'lasting', 'seenAtOnce'),
   'guest-up': row('guest', 'guest', 'Guest up'),
   'guest-restarted': row('guest', 'guest', 'Guest restarted', 'oneOff'),
   'guest-locked': row('guest', 'guest', 'Guest LOCKED', 'lasting'),

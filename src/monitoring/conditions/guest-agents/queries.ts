@@ -47,13 +47,12 @@ function nodeQueries(node: string, vms: readonly Vm[], context: SystemContext): 
 
 const hasFallenSilent = ({ answeredAt, silentSince }: Vm) => answeredAt !== undefined && silentSince !== undefined;
 const askedAt = ({ last }: Vm) => last?.at ?? 0;
+const byLongestWait = (a: Vm, b: Vm) => askedAt(a) - askedAt(b);
 
-/** What decides about an alert comes first. Beyond that, the silent agents of a node take turns, one a minute. */
+/** What decides about an alert is always due. Beyond that, the silent agents of a node take turns, one a minute. */
 function dueVms(vms: readonly Vm[], { at, world }: SystemContext): Vm[] {
   const ageOf = (vm: Vm) => Math.abs(at - askedAt(vm));
-  const due = vms
-    .filter((vm) => ageOf(vm) >= pauseOf(vm, world.limits.pace.health))
-    .sort((a, b) => askedAt(a) - askedAt(b));
+  const due = vms.filter((vm) => ageOf(vm) >= pauseOf(vm, world.limits.pace.health)).sort(byLongestWait);
   const isDecisive = (vm: Vm) => !vm.isUnresponsive && at - (vm.silentSince ?? 0) >= SILENCE_ALLOWED;
   const known = due.filter(({ answeredAt }) => answeredAt !== undefined);
   const turns = vms.some((vm) => hasFallenSilent(vm) && ageOf(vm) < MINUTE) ? 0 : 1;
@@ -61,7 +60,7 @@ function dueVms(vms: readonly Vm[], { at, world }: SystemContext): Vm[] {
     ...known.filter(isDecisive),
     ...known.filter((vm) => !isDecisive(vm)).slice(0, turns),
     ...due.filter(({ answeredAt }) => answeredAt === undefined).slice(0, NEW_VMS_PER_POLL),
-  ];
+  ].sort(byLongestWait);
 }
 
 function pauseOf(vm: Vm, health: number): number {
