@@ -27,6 +27,7 @@ import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups
 import { incompleteBackupsIn, SERVER_DAMAGE_IN, withKnownDamage } from './monitoring/known-backups/lost-chunks.ts';
 import { Poller } from './monitoring/poller.ts';
 import { withBackupOwners } from './monitoring/shared-backups/index.ts';
+import { BootChecks } from './requests/boot-checks.ts';
 import { LastCheck } from './requests/last-check.ts';
 import { commandPrefixAt } from './requests/planning.ts';
 import { Reminders } from './requests/reminders.ts';
@@ -145,7 +146,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     log,
     closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, { config, store, chats, outbox, messages, clock }),
   });
-  const runnerHooks = makeRunnerHooks(pipeline, recheck, (id) => schedules.changed(id));
+  const boots = new BootChecks({ clock, clusters, messages, onBroken, store });
+  const runnerHooks = makeRunnerHooks(pipeline, recheck, (id) => {
+    boots.runChanged(id);
+    return schedules.changed(id);
+  });
   const leader: LeaderSide = {
     ...runnerHooks,
     news: (cluster, news) => incidents.take(cluster, news),
@@ -362,6 +367,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     offerChecks,
     reminders,
     lapses,
+    boots,
     recheck,
     runner,
     downtime,

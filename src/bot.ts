@@ -210,6 +210,7 @@ export class Bot {
         await this.requests.recount();
         await this.#wired.reminders.tick();
         this.#wired.lapses.tick();
+        this.#wired.boots.tick();
         await this.#wired.override.tick();
         await this.runner.wake();
         this.schedules.tick();
@@ -264,6 +265,7 @@ export class Bot {
     await this.runner.stop();
     await this.#tickLoop;
     await this.#wired.lapses.settled();
+    await this.#wired.boots.settled();
     await this.incidents.settled();
     await this.offerChecks.settled();
     await this.#wired.anchors.stop();

@@ -3,6 +3,7 @@ import type { Guest, HaService } from '../../src/core/cluster/cluster.ts';
 import { hasVotesForHa } from '../../src/core/cluster/membership.ts';
 import {
   type ChangeCommand,
+  type CommandAlias,
   type CommandOption,
   defineCommand,
   type PlanBody,
@@ -21,12 +22,14 @@ import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-word
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatDurationInWords } from '../../src/core/text/format.ts';
 import { bold } from '../../src/core/text/parts.ts';
-import { guestTarget, type PreviewParts, previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestTarget, type PreviewParts, previewCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
+import { ctOption, optional, timeoutOption, vmOption, yesNoOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
+import { tasksInTheWay } from './holding-tasks.ts';
 import { guestName } from './name.ts';
+import { powerResultCard, unfinishedShutdownCard } from './power-cards.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown-limits.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
@@ -140,6 +143,26 @@ const RESUME: VerbRow = {
   step: resumeStep,
 };
 
+/**
+ * Unlike a reset, a stop and a start also replace a QEMU that hangs. HA notes the state "stopped" before it stops the
+ * guest, so the start that follows is not lost (pve-ha-manager, source).
+ */
+const FORCED_REBOOT: VerbRow = {
+  ...VERBS.stop,
+  order: 'Force reboot',
+  effect: (name, ...rest) => ({
+    ...VERBS.stop.effect(name, ...rest),
+    summary: `Bascule forces ${name} off, then starts it again.`,
+  }),
+  result: 'was forced off and runs again',
+  step: VERBS.start.step,
+};
+
+function rowFor(verb: PowerVerb, { forced, resumes }: PowerIntent): VerbRow {
+  if (forced) return FORCED_REBOOT;
+  return resumes ? RESUME : VERBS[verb];
+}
+
 /** The other verbs act at once, and so take no `timeout:`. */
 const waitsForShutdown = (verb: PowerVerb): boolean => verb === 'shutdown' || verb === 'reboot';
 
@@ -152,9 +175,10 @@ type PowerIntent = {
    */
   readonly managed?: true;
   readonly resumes?: true;
+  readonly forced?: true;
 };
 
-type PowerOptions = { readonly vmid: CommandOption<string>; readonly timeout: CommandOption<number | undefined> };
+type PowerValues = { readonly vmid: string; readonly timeout?: number; readonly force?: boolean };
 type PlainOptions = { readonly vmid: CommandOption<string> };
 
 export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<PlainOptions, PowerIntent> {
@@ -163,10 +187,15 @@ export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<Pl
   const [vmid, exampleVmid] = type === 'lxc' ? [ctOption, '103'] : [vmOption, '200'];
   const summary = typeof row.summary === 'string' ? row.summary : row.summary[type];
   const examples = [`${noun} ${verb} ${exampleVmid}`];
-  let options: PlainOptions | PowerOptions = { vmid };
+  const options: PlainOptions & Record<string, CommandOption> = { vmid };
+  const aliases: CommandAlias[] = [`${GUEST_TOOL[type]} ${verb} {vmid}`];
   if (waitsForShutdown(verb)) {
-    options = { vmid, timeout: optional(timeoutOption) };
+    options['timeout'] = optional(timeoutOption);
     examples.push(`${noun} ${verb} ${exampleVmid} timeout:2m`);
+  }
+  if (verb === 'reboot') {
+    options['force'] = optional(yesNoOption('force', 'Force it off first; unsaved data is lost'));
+    if (type === 'qemu') aliases.push({ typed: 'qm reset {vmid}', sets: { force: 'yes' } });
   }
   const severalGuests = verb !== 'stop';
   if (severalGuests) examples.push(`${noun} ${verb} tag:web`);
@@ -176,32 +205,41 @@ export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<Pl
     examples,
     options,
     positional: ['vmid'],
-    aliases: [`${GUEST_TOOL[type]} ${verb} {vmid}`],
+    aliases,
     action: `${noun}.${verb}`,
     byHand: POWER_GUEST.byHand(type, verb),
     privileges: POWER_GUEST.privileges,
     risk: row.risk,
     severalGuests,
     version: 1,
-    plan(values, context) {
-      const timeoutSeconds = (values as { readonly timeout?: number }).timeout;
-      return planPower(type, verb, values.vmid, timeoutSeconds ?? DEFAULT_SHUTDOWN_SECONDS[type], context);
-    },
+    plan: (values, context) => planPower(type, verb, values, context),
     preview: (plan) => preview(plan, type, verb),
-    result: (plan, run) => resultCard(`${label(type, plan)} ${row.result} on ${plan.target.node ?? 'its node'}`, run),
+    result: (plan, run) =>
+      powerResultCard(
+        `${label(type, plan)} ${rowFor(verb, plan.intent).result} on ${plan.target.node ?? 'its node'}`,
+        plan,
+        run,
+      ),
+    failedResult: (plan, run) => unfinishedShutdownCard(noun, verb === 'reboot', plan, run),
   });
 }
 
 async function planPower(
   type: GuestType,
   verb: PowerVerb,
-  wanted: string,
-  seconds: number,
+  { vmid: wanted, timeout, force }: PowerValues,
   context: PlanContext,
 ): Promise<PlanBody<PowerIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted, type);
   const what = `${guestLabel(found)} was not ${VERBS[verb].done}`;
+  if (force && (context.joint || timeout !== undefined))
+    fail('bad-input', {
+      what,
+      why: 'A forced reboot takes one guest and no timeout',
+      next: commandText(`${GUEST_NOUN[type]} reboot`, { vmid: found.vmid, force: 'yes' }),
+    });
+  const seconds = timeout ?? DEFAULT_SHUTDOWN_SECONDS[type];
   const [guest, service] = await Promise.all([
     withCurrentStatus(found, context),
     readHaService(context, found),
@@ -209,14 +247,21 @@ async function planPower(
   ]);
   const resumes = verb === 'start' && type === 'qemu' && guest.status === 'paused';
   if (resumes && guest.hasCrashed) assertNotPaused(guest, what);
-  const row = resumes ? RESUME : VERBS[verb];
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
   // A disarmed HA is about to do nothing. The check ha-armed says whether the order can bypass it.
   const activeService = service && !isHaDisarmed(await context.reader.haManager()) ? service : undefined;
-  if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, activeService, what);
+  const takesAnyState = force ? guest.status === 'paused' || context.previous : hasWaitedForTask(context);
+  if (takesAnyState) assertStatusKnown(guest, what);
+  else if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, activeService, what);
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
   if (resumes) intent = { ...intent, resumes };
+  else if (force) intent = { ...intent, seconds: null, forced: true };
   else if (activeService && verb === 'start') intent = { ...intent, managed: true };
+  const row = rowFor(verb, intent);
+  let step = row.step(guest, seconds);
+  const bootsVm = type === 'qemu' && !resumes && (verb === 'start' || verb === 'reboot');
+  if (bootsVm && (await context.monitored?.alerts.hasAgentAnswered(reader.name, guest.vmid)))
+    step = { ...step, awaitsAgentOf: guest.vmid };
   let state = guestStatusWord(guest);
   if (guest.uptime && guest.status === 'running') state += ` for ${formatAge(guest.uptime)}`;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
@@ -230,9 +275,14 @@ async function planPower(
       { label: 'State', value: state },
       ...(service || hasVotesForHa(await reader.membership()) ? [{ label: 'HA', value: haState }] : []),
     ],
-    steps: [row.step(guest, seconds)],
+    risks: force || verb === 'stop' ? await tasksInTheWay(guest, activeService !== undefined, what, context) : [],
+    steps: force ? [stopStep(guest), step] : [step],
   };
 }
+
+/** The shutdown that was in the way may have worked after all, which does not void the approval. */
+const hasWaitedForTask = ({ previous }: PlanContext) =>
+  previous?.risks.some(({ code }) => code === 'ends-shutdown' || code === 'task-holds-guest');
 
 /** The list is up to ten seconds old, and says nothing while a node's statistics hang. Its own node knows now. */
 async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise<Guest> {
@@ -276,7 +326,7 @@ function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Pla
   // Plans of earlier versions say it only by their danger.
   const codes = plan.risks.map(({ code }) => code);
   const managed = plan.intent.managed ?? (codes.includes('ha-managed') && !codes.includes('ha-disarmed'));
-  const row = plan.intent.resumes ? RESUME : VERBS[verb];
+  const row = rowFor(verb, plan.intent);
   const lines = verb === 'start' && managed ? ['HA starts the guest, and its requested state becomes "started".'] : [];
   return previewCard(plan, lines, row.effect(guestName(plan.target), plan.intent.seconds ?? 0, type, managed));
 }

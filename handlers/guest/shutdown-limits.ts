@@ -25,7 +25,11 @@ export function assertNotPaused({ status, hasCrashed, type, vmid }: Guest, what:
   const [start, stop] = [commandText('vm start', { vmid }), commandText(`${GUEST_NOUN[type]} stop`, { vmid })];
   if (hasCrashed) {
     const why = 'The guest has crashed, and can neither resume nor shut down';
-    fail('conflict', { what, why, next: cardText`force it off: ${stop}, then ${start}` });
+    fail('conflict', {
+      what,
+      why,
+      next: cardText`force it off and start it again: ${commandText('vm reboot', { vmid, force: 'yes' })}`,
+    });
   }
   fail('conflict', {
     what,

@@ -25,7 +25,6 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
   limit('NEW|DELETE pool', cardText`Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. ${asCode('{root}set')} moves a guest into or out of one.`),
   limit('dns|nameserver|searchdomain !create|new', cardText`Bascule changes only the DNS settings of containers, with ${asCode('{root}set')}. For a node or VM, use Proxmox.`),
-  limit('hard|force reset|REBOOT', cardText`Bascule has no hard reset. Use ${asCode('{root}stop')}, which loses unsaved data, and then ${asCode('{root}start')}.`),
   limit('start|stop {unit}, start|stop service|systemctl', cardText`Bascule does not start or stop services. ${asCode('{root}service restart')} restarts one.`),
   limit('DELETE|exclude from job, off|disable|pause BACKUP', 'Bascule does not pause a backup job, or take a guest out of one. In Proxmox: Datacenter → Backup.'),
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),

@@ -105,6 +105,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   keep: { kind: 'retention' },
   replicate: { labels: 'REPLICA' },
   at: { kind: 'explicit' },
+  force: { kind: 'explicit' },
   down: { kind: 'explicit' },
   strict: { kind: 'explicit' },
   stopped: { kind: 'explicit' },

@@ -39,8 +39,8 @@ export function parseCommandText(
   aliases: AliasResolver,
   root: string,
 ): ParsedCommand {
-  const text = stripCommandSurroundings(typed, root);
-  // A UPID that is pasted by itself, or as a bare word after `task show`, would be read as an option named `upid`.
+  const text = stripCommandSurroundings(typed, root).replace(/^(task +stop +)`?(UPID:[^\s`]+)`?/i, '$1id:$2');
+  // A UPID that is pasted by itself, or as a bare word after a command, would be read as an option named `upid`.
   const pastedTask = /^(?:task +(?:show +)?|pvenode task (?:log|status) )?`?UPID:/i.test(text)
     ? findPastedUpid(text)
     : undefined;

@@ -6,6 +6,7 @@ import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
+import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
   noteWithWarnings,
   OPEN_REQUEST_STATES,
@@ -156,7 +157,7 @@ export class RequestMessages {
    */
   async showOutcome(request: RequestRecord, steps: readonly StepRecord[], isWanted = false): Promise<void> {
     const { actor, endedAt, id, plan, posted, requester, state } = request;
-    if (endedAt === undefined) return;
+    if (endedAt === undefined || (state === 'done' && !isWanted && awaitedBoots(plan, steps).length > 0)) return;
     const isAwaited = plan.at && (request.approvedAt !== undefined || state === 'expired');
     if (!isWanted && !isAwaited && !(await this.#parts.store.message(outcomeCardKey(id, endedAt)))) return;
     // A card that its channel has refused may have gone to the requester's direct messages.

@@ -8,6 +8,7 @@ import { LostLead, type NewAuditEntry } from '../core/store/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { Interrupted } from './abort-signal.ts';
 import { RunLocks } from './locks.ts';
+import { findShutdownInTheWay, overruleShutdown } from './overrule.ts';
 import {
   type AdmittedRun,
   fullLaneNote,
@@ -34,6 +35,7 @@ const RETRY_MS = toMs(10);
 export class Runner {
   readonly #parts: RunnerParts;
   readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
+  /** The keys are the requests, and the tasks to overrule, that are not tried again yet. */
   readonly #postponedAt = new Map<string, number>();
   readonly #stop = new AbortController();
   #waking: Promise<void> = Promise.resolve();
@@ -82,7 +84,7 @@ export class Runner {
     }
   }
 
-  /** Resolves undefined if the request may begin. It then holds its locks, unless it is an emergency that overtakes. */
+  /** Resolves undefined if the request may begin. It then holds its locks, unless it overtakes or overrules a run. */
   async #whyItWaits(request: RequestRecord, lane: RunLane): Promise<string | undefined> {
     const { clock, store } = this.#parts;
     // A run that an earlier process has begun goes on even if its lane is full.
@@ -99,6 +101,8 @@ export class Runner {
     if (holderId === undefined) return undefined;
     const holder = await store.request(holderId);
     if (!holder) return `waits for run ${holderId}`;
+    const shutdown = isNew && (await findShutdownInTheWay(request, store));
+    if (shutdown && !this.#postponedAt.has(shutdown.upid)) return undefined;
     const mayOvertake = isNew && recoveryOvertakes(request, holder);
     if (!mayOvertake) return waitingForRunNote(request, holder);
     // An emergency takes the locks of others only after its last check.
@@ -227,7 +231,12 @@ export class Runner {
     });
     if (check.go) {
       // If the request was sent back and approved again meanwhile, it has lost its locks, perhaps to another run.
-      if (!(await this.#takeLocks(request))) return false;
+      if (!(await this.#takeLocks(request))) {
+        const isStillApproved = (await store.request(request.id))?.state === 'approved';
+        const overruled = isStillApproved && (await overruleShutdown(request, this.#parts));
+        if (overruled) this.#postponedAt.set(overruled, clock.now());
+        return false;
+      }
       const begun = { startedAt: at, note: '', reserves: request.plan.at && request.plan.reserves };
       const moved = await store.changeRequestState(request.id, ['approved'], 'running', begun, [
         entry('run', { fingerprint: request.fingerprint }),

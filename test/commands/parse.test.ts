@@ -328,3 +328,8 @@ describe('did you mean', () => {
     for (const word of words) expect(nearestName(word, words)).toBe(word);
   });
 });
+
+test('task stop takes a UPID without id:', () => {
+  const id = 'UPID:pve1:000012B9:0005A54D:6B369B94:qmshutdown:211:root@pam:';
+  expect(parse(`task stop ${id} cluster:lab`).options).toEqual({ id, cluster: 'lab' });
+});

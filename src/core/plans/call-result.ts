@@ -26,6 +26,8 @@ export interface ProbeAnswer {
   readonly state: 'done' | 'already' | 'absent' | 'running' | 'partial' | 'unknown';
   /** One short line that tells people what was checked and seen. */
   readonly evidence: string;
+  /** What a failed task has left behind. People read it after the task's error. */
+  readonly aftermath?: string;
   /** What a person should do about what is left half done. It may name a command as `{root}ct list`. */
   readonly next?: string;
   readonly upid?: string;

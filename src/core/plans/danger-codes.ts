@@ -20,6 +20,8 @@ export const PLAN_DANGER_CODES = {
   'loses-changes': ['grave', 'A rollback discards what was written since the snapshot.'],
   'replaces-guest': ['grave', 'A restore deletes the guest’s current disks.'],
   'half-written': ['grave', 'A task is stopped while it restores, rolls back or deletes disks.'],
+  'ends-shutdown': ['caution', 'A forced stop first ends Bascule’s own shutdown or reboot of the guest.'],
+  'task-holds-guest': ['serious', 'A running task may keep the guest from being forced off.'],
   'half-done': ['serious', 'An interrupted task may have left its work unfinished.'],
   'newer-disk': ['grave', 'The disk has the only copy of what was written before it was replaced.'],
   'no-known-copy': ['grave', 'No copy of the disk is known.'],

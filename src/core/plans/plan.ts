@@ -230,6 +230,8 @@ export interface PlannedStep<E extends Effect = Effect> {
    * result. It only reads and cannot fail the step, so it is not part of the fingerprint.
    */
   readonly observes?: Probe;
+  /** The result is green only once the guest agent of this VM has answered. It is not part of the fingerprint. */
+  readonly awaitsAgentOf?: number;
   /** These calls undo the step, in this order. They run only if this run is known to have caused the step's effect. */
   readonly undo?: readonly UndoCall[];
   /**

@@ -24,6 +24,8 @@ const ROOM_FOR_TEXT = 1000;
 /** Discord has five buttons in a row, and one is Details. */
 const MOST_OFFERS = 4;
 
+const MARKS: Readonly<Record<string, string>> = { good: '✓', busy: '…' };
+
 type DoneGuest = MemberResult & { readonly card: CardWithOffers };
 
 /** Says what has become of each guest of a joint run. `doneCard` makes the card of a single request that has worked. */
@@ -35,7 +37,7 @@ export function jointResultCard(
   const { id, plan, state } = request;
   const guests = readMemberResults(request, scene);
   const done = inState(guests, 'done').map((guest) => ({ ...guest, card: doneCard(guest.request, guest.scene) }));
-  const warned = done.filter(({ card }) => card.tone !== 'good');
+  const warned = done.filter(({ card }) => card.tone !== 'good' && card.tone !== 'busy');
   const { commands, stillThere } = splitLeftovers(request, scene.adminLogin);
   const problems = problemLines(request, guests, stillThere);
   const results = [warned, done.filter((guest) => !warned.includes(guest))].flatMap((some) =>
@@ -50,7 +52,8 @@ export function jointResultCard(
     return card ? [{ ...guest, card }] : [];
   });
   const code = [...byHand, ...joinCode([...failed, ...done])];
-  const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : 'good';
+  const toneIfWell = done.some(({ card }) => card.tone === 'busy') ? 'busy' : 'good';
+  const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : toneIfWell;
   const card: CardWithOffers = {
     title: `${resultInWords(request, scene, guests, warned.length)}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',
@@ -127,7 +130,7 @@ function troubleLines({ label, request, scene, state }: MemberResult): readonly 
 function resultLines(done: readonly DoneGuest[], total: number): readonly CardText[] {
   const titles = done.map(
     ({ card: { title, tone }, label }) =>
-      `${tone === 'good' ? '✓' : '⚠'} ${title.includes(label) ? title : `${label}: ${title}`}`,
+      `${MARKS[tone] ?? '⚠'} ${title.includes(label) ? title : `${label}: ${title}`}`,
   );
   return [...titles, ...joinTexts(done, 'lines', total)];
 }

@@ -9,6 +9,7 @@ import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../../core
 import type { NewAuditEntry, StoredStep } from '../../core/store/store.ts';
 import { Interrupted } from '../abort-signal.ts';
 import type { SameGuestCheck } from '../guards/same-guest.ts';
+import { findOverruler } from '../overrule.ts';
 import type { RunnerParts } from '../runner-hooks.ts';
 import type { StepWork } from './journaled-step.ts';
 import { withScriptStop } from './script-stop.ts';
@@ -100,6 +101,7 @@ export class RunJournal {
       signal: lost ? AbortSignal.any([signal, lost]) : signal,
       write: (step, kind) => this.write(step, kind),
       hasTask: (upid) => this.#parts.store.hasTask(upid),
+      overruledBy: (upid) => findOverruler(this.#parts.store, this.#request.id, upid),
       hasLeftBackupLock: (guest) => this.#context.guestLookup.hasLeftBackupLock(guest),
       interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
       onLog: (line) => {

@@ -39,6 +39,8 @@ export interface StepTools {
   write(row: StoredStep, kind: string): Promise<void>;
   onLog(line: string): void;
   hasTask?(upid: string): Promise<boolean>;
+  /** Resolves the id of the forced stop that has ended this task, if one has. */
+  overruledBy?(upid: string): Promise<string | undefined>;
   hasLeftBackupLock?: GuestLookup['hasLeftBackupLock'];
   /** Describes what the failed step, which began at `startedAt`, has done to running guests. */
   interruptions?(startedAt: number): Promise<readonly string[]>;

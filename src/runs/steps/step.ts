@@ -147,6 +147,11 @@ class StepPerformer implements NormalCourse {
       if (!(error instanceof Failed)) throw error;
       return this.#lostAnswer.recover(error.failure.why);
     }
+    const overruledBy = end.ok ? undefined : await this.#step.tools.overruledBy?.(upid);
+    if (overruledBy !== undefined) {
+      this.#step.update({ result: { overruledBy } });
+      return this.#step.end('failed', `its task was ended so that run ${overruledBy} can force the guest off`);
+    }
     if (end.killed) return this.#lostAnswer.recover(describeTaskFailure(end));
     if (end.ok) return this.settle(end.exit);
     return this.afterTaskFailed(describeTaskFailure(end), end.exit);
@@ -162,6 +167,7 @@ class StepPerformer implements NormalCourse {
     const { kind } = step.work.probe;
     if (!step.wasRepeated && !operationOf(step.work.probe).probesFailedTask) return step.end('failed', note);
     const seen = await step.probe();
+    if (seen.aftermath) return step.end('failed', `${note}\n${seen.aftermath}`);
     if (kind === 'guest-replaced') return step.end('failed', `${seen.evidence}\n${note}`);
     if (seen.state === 'unknown' && step.wasRepeated) return this.#lostAnswer.recover(note);
     // Somebody else may have been faster. For a VM, only the task says that it runs already.

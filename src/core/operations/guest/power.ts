@@ -3,6 +3,7 @@ import { startChange, stopChange } from '../../changes/common-changes.ts';
 import type { CurrentGuest, GuestLocation } from '../../cluster/guest-lookup.ts';
 import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
 import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plans/plan.ts';
+import type { PowerResult } from '../../plans/power-results.ts';
 import type { ProbeAnswer, TimedTrace } from '../../plans/probe.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
@@ -85,8 +86,12 @@ const POWER_ORDERS = { start: 'start', shutdown: 'shut down', reboot: 'reboot', 
 
 const powerByHand =
   (type: GuestType, verb: keyof typeof POWER_ORDERS) =>
-  (_options: unknown, facts: ByHandFacts): ByHand => {
+  (options: object, facts: ByHandFacts): ByHand => {
     const vmid = vmidWord(facts);
+    if ('force' in options && options.force) {
+      const caution = `Unsaved data is lost. When ${vmid} is off, start it again.`;
+      return onItsNode(`${POWER_ORDERS.stop} ${vmid}`, facts, `${GUEST_TOOL[type]} stop ${vmid}`, caution);
+    }
     const caution = verb === 'stop' ? 'Unsaved data is lost.' : undefined;
     return onItsNode(`${POWER_ORDERS[verb]} ${vmid}`, facts, `${GUEST_TOOL[type]} ${verb} ${vmid}`, caution);
   };
@@ -132,13 +137,27 @@ export const POWER_GUEST = {
     const isOn = state !== 'stopped';
     if (isOn !== wanted.want) {
       const absent = probeAnswer('absent', evidence, task?.upid);
-      if (task && !hasSucceeded) return absent;
+      if (task && !hasSucceeded) return isOn ? withTimeoutExplained(absent, task.exit, status.ha?.managed) : absent;
       const haState = status.ha?.managed ? (status.ha.state ?? 'unknown') : undefined;
       return followOrder(cluster, { ...spot, want: wanted.want, haState }, absent, trace);
     }
     return probeAnswer(hasSucceeded ? 'done' : 'already', evidence, task?.upid);
   },
 } satisfies Operation<'guest-running'>;
+
+/** Such a task holds its guest until that is off or the time is up. */
+export const isShutdownTask = (type = ''): boolean => /^(qm|vz)(shutdown|reboot)$/.test(type);
+
+/** The first is a VM's (recorded on PVE 9.2), and the others are a container's. */
+const SHUTDOWN_TIMED_OUT = /VM quit\/powerdown failed|container did not stop|lxc-stop .*--nokill.* failed/;
+
+/** Proxmox only stops waiting. The guest still has the order, and the start of a reboot is forgotten. */
+function withTimeoutExplained(answer: ProbeAnswer, exit: string, isManaged: unknown): ProbeAnswer {
+  if (!SHUTDOWN_TIMED_OUT.test(exit)) return answer;
+  const then = isManaged ? 'HA may then start it again' : 'will then stay off';
+  const aftermath = `The guest did not shut down in time, and still runs. It may yet switch off, and ${then}.`;
+  return { ...answer, aftermath, result: { runsOn: true } satisfies PowerResult };
+}
 
 /** HA carries out an order in a later task, and so does Proxmox with the start of a VM that reboots (PVE 9.2, source). */
 async function followOrder(
@@ -185,6 +204,7 @@ export const REBOOT_GUEST = {
   },
   guard: null,
   proof: 'trace',
+  probesFailedTask: true,
   /** A reboot leaves no state behind: only the task tells. */
   async probe(cluster, wanted, trace) {
     const task = await findOurTask(cluster, wanted, [wanted.task], trace);
@@ -199,7 +219,8 @@ export const REBOOT_GUEST = {
         `${describeSpot(found.spot)} is stopped and was not started again; ${describeTaskEnd(task)}`,
         task.upid,
       );
-    return probeAnswer(taskWasKilled(task.exit) ? 'unknown' : 'absent', describeTaskEnd(task), task.upid);
+    const answer = probeAnswer(taskWasKilled(task.exit) ? 'unknown' : 'absent', describeTaskEnd(task), task.upid);
+    return found ? withTimeoutExplained(answer, task.exit, found.seen.ha?.managed) : answer;
   },
 } satisfies Operation<'guest-task'>;
 

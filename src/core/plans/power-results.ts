@@ -1,0 +1,25 @@
+import type { Plan } from './plan.ts';
+import type { StepRecord } from './request.ts';
+
+/** What the row of a start, shutdown or reboot keeps as its `result`. */
+export type PowerResult = {
+  /** The guest did not shut down in time, and was then seen running. */
+  readonly runsOn?: true;
+  /** The id of the forced stop that ended the step's task. */
+  readonly overruledBy?: string;
+  /** `later-run` means that another run took the VM down before its agent had answered. */
+  readonly boot?: 'confirmed' | 'no-answer' | 'later-run';
+};
+
+export const BOOT_WAIT_MINUTES = 5;
+
+export const powerResultOf = (row: StepRecord | undefined): PowerResult => (row?.result ?? {}) as PowerResult;
+
+/** Lists the steps that have started a VM whose guest agent is still awaited. */
+export function awaitedBoots<Row extends StepRecord>({ steps }: Pick<Plan, 'steps'>, rows: readonly Row[]) {
+  return steps.flatMap(({ name, awaitsAgentOf: vmid }) => {
+    if (vmid === undefined) return [];
+    const row = rows.find((one) => one.name === name);
+    return row?.state === 'done' && !powerResultOf(row).boot ? [{ row, vmid }] : [];
+  });
+}

@@ -1,0 +1,52 @@
+import { Failed } from '../core/failure.ts';
+import { isShutdownTask } from '../core/operations/guest/power.ts';
+import { stopTaskStep } from '../core/operations/guest/stop-task.ts';
+import type { RequestRecord } from '../core/plans/request.ts';
+import { readUpid } from '../core/pve/upid.ts';
+import type { Store } from '../core/store/store.ts';
+import { knownChanges, requestsSharingLocks } from './queue.ts';
+import type { RunnerParts } from './runner-hooks.ts';
+
+/**
+ * A forced stop ends the task of a run that is shutting down or rebooting its guest. That run then fails and frees the
+ * lock. Proxmox's own `overrule-shutdown` does not end a reboot (tried on PVE 9.2).
+ */
+
+export async function findShutdownInTheWay(request: RequestRecord, store: Store) {
+  const [first] = knownChanges(request);
+  if (first?.kind !== 'stop' || first.how !== 'force') return undefined;
+  for (const { id } of requestsSharingLocks(request, await store.requests({ states: ['running'] }))) {
+    for (const { state, upid = '' } of await store.steps(id)) {
+      const task = state === 'intent' ? readUpid(upid) : undefined;
+      if (task?.id === `${first.vmid}` && isShutdownTask(task.type))
+        return { run: id, upid, call: stopTaskStep(task.node, upid, first.vmid).call };
+    }
+  }
+  return undefined;
+}
+
+/** Call it only after the request's last check. Resolves the task that it has tried to end. */
+export async function overruleShutdown(request: RequestRecord, { clock, clusters, log, store }: RunnerParts) {
+  const shutdown = await findShutdownInTheWay(request, store);
+  if (!shutdown) return undefined;
+  const { call, run, upid } = shutdown;
+  const record = (body: object) =>
+    store.audit(
+      [run, request.id].map((id) => ({ at: clock.now(), id, kind: 'overrule', who: 'bot', body: { upid, ...body } })),
+    );
+  await record({ by: request.id });
+  try {
+    await clusters.get(request.cluster)?.writer.send(call);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { sent, why } = error.failure;
+    log.warn({ run: request.id, upid, why }, 'a forced stop could not end the shutdown before it, and tries again');
+    if (sent !== 'unknown') await record({ why });
+  }
+  return upid;
+}
+
+export async function findOverruler(store: Store, run: string, upid: string): Promise<string | undefined> {
+  const entry = (await store.auditOf(run)).findLast(({ kind, body }) => kind === 'overrule' && body['upid'] === upid);
+  return entry?.body['by'] as string | undefined;
+}

@@ -1,0 +1,97 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { hangVm } from '../../adapters/simulator/cluster/hung-vms.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { requestsIn } from './requests-by-id.ts';
+
+let world: World;
+beforeEach(async () => {
+  world = await openWorld({ automations: [], watch: true });
+});
+afterEach(() => {
+  world.tasks.release();
+  return world.close();
+});
+const { approves, asks, begins, card, ends, task } = requestsIn(() => world);
+const vm = () => world.guest(200)!;
+const effects = () =>
+  world.simulator.effects.all.map(({ kind }) => kind).filter((kind) => /^(stop|start|reboot)$/.test(kind));
+
+test.each([
+  ['reboot 200', 'qm reset 200', ['stop', 'start']],
+  ['shutdown 200', 'stop 200', ['stop']],
+])('a hanging "%s" is ended by "%s" once that is approved', async (gentle, forced, expected) => {
+  hangVm(vm());
+  const first = await begins(gentle);
+  await task(first);
+  const second = await asks(forced);
+  expect(card(second)).toContain('This ends it first');
+  expect(world.writes()).toHaveLength(1);
+  expect((await ends(await approves(second))).state).toBe('done');
+  expect((await ends(first)).card).toContain(`ended so that run ${second} can force`);
+  expect(effects()).toEqual(expected);
+});
+
+test('the shutdown of a container is ended too', async () => {
+  world.tasks.hold();
+  const first = await begins('shutdown 120');
+  await task(first);
+  const second = await begins('stop 120');
+  await expect.poll(() => world.writes().join()).toContain('DELETE');
+  world.tasks.release();
+  expect((await ends(second)).state).toBe('done');
+  expect((await ends(first)).card).toContain('Ended by a forced stop');
+});
+
+test.each([
+  ['stop 120', false],
+  ['reboot 120 force:yes', true],
+])('the approval of "%s" holds if the shutdown works after all', async (forced, runs) => {
+  world.tasks.hold();
+  const first = await begins('shutdown 120');
+  await task(first);
+  const second = await asks(forced);
+  world.tasks.release();
+  await ends(first);
+  expect((await ends(await approves(second))).state).toBe('done');
+  expect(world.guest(120)?.running).toBe(runs);
+});
+
+test('under HA, a forced reboot leaves the VM running and wanted', async () => {
+  await ends(await begins('ha add 200'));
+  hangVm(vm());
+  expect((await ends(await begins('reboot 200 force:yes'))).state).toBe('done');
+  expect(effects()).toEqual(['stop', 'start']);
+  expect(world.simulator.world.state.ha.resources.get('vm:200')?.state).toBe('started');
+});
+
+test.each([
+  ['reboot', 'vm reboot vmid:200 force:yes'],
+  ['shutdown', 'vm stop vmid:200'],
+])('a %s that times out says what may follow, and offers force', async (verb, offer) => {
+  hangVm(vm());
+  const { after } = world.tasks;
+  world.tasks.after = (ms, run) => after(ms === 180_000 ? 0 : ms, run);
+  const ended = await ends(await begins(`${verb} 200`));
+  expect(ended.card).toContain('still runs. It may yet switch off, and will then stay off');
+  expect(ended.card).toContain(offer);
+});
+
+test('a boot is green only when the agent answers again, also after a restart of the bot', async () => {
+  vm().config['agent'] = '1';
+  for (let round = 0; round < 3; round += 1) {
+    world.clock.passes(300_000);
+    await world.polls();
+  }
+  vm().hangsAtBoot = true;
+  const first = await begins('reboot 200');
+  expect((await ends(first)).card).toContain('waiting for its guest agent');
+  const second = await begins('reboot 200 force:yes');
+  expect((await ends(second)).card).toContain('waiting for its guest agent');
+  await world.restart();
+  world.clock.passes(300_000);
+  await expect.poll(() => card(first)).toContain('Another run stopped');
+  await expect.poll(() => card(second)).toContain('boot was not confirmed');
+  vm().hangsAtBoot = false;
+  const third = await begins('reboot 200 force:yes');
+  await expect.poll(() => card(third)).toContain('Its guest agent answers again');
+});
