@@ -5,6 +5,7 @@ import { withNamedOptions } from './commands/named-options.ts';
 import { commandNamed } from './commands/registry.ts';
 import { toMs } from './core/basics/time-units.ts';
 import { PLATFORMS } from './core/chat/platforms.ts';
+import type { RecallGuest } from './core/cluster/cluster.ts';
 import { shortMenuSpelling } from './core/commands/short-menu.ts';
 import type { StoredOffer, StoreFault } from './core/store/store.ts';
 import { ChatHealth } from './health/chat-health.ts';
@@ -83,12 +84,12 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     .map((connection) => withKnownDamage(connection, { servers: config.pbs, serverDamage, incompleteBackups }))
     .map((connection) => ({
       ...connection,
-      reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),
+      reader: () => connection.reader((vmid) => recallGuest(connection.name, vmid)),
     }));
-  const recallName = async (cluster: string, vmid: number): Promise<string | undefined> => {
+  const recallGuest = async (cluster: string, vmid: number): ReturnType<RecallGuest> => {
     // After a restart, a command may come before the first poll.
     if (!spread) await poller.loadMemory(cluster);
-    return seen.marks(cluster, vmid)?.name;
+    return seen.marks(cluster, vmid);
   };
   const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
   const parts: BotParts = { ...given, chats, clusters: connections };

@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import type { Guest, GuestDetail, RecallGuestName, Snapshots, Volume } from '../../src/core/cluster/cluster.ts';
+import type { Guest, GuestDetail, RecallGuest, Snapshots, Volume } from '../../src/core/cluster/cluster.ts';
 import type { GuestSettings } from '../../src/core/cluster/guest-settings.ts';
 import type { GuestLabels, GuestSetup } from '../../src/core/cluster/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/cluster/load-history.ts';
@@ -27,24 +27,33 @@ export type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 
 /** This part of the reader asks about guests: which there are, their settings and snapshots, and free vmids. */
 export class GuestReader extends StorageReader {
-  readonly #recallName: RecallGuestName | undefined;
+  readonly #recallGuest: RecallGuest | undefined;
 
-  constructor(client: ReadOnlyClient, clock: Clock, recallName?: RecallGuestName) {
+  constructor(client: ReadOnlyClient, clock: Clock, recallGuest?: RecallGuest) {
     super(client, clock);
-    this.#recallName = recallName;
+    this.#recallGuest = recallGuest;
   }
 
   async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
     return historySamplesFrom(await this.get(apiReads.guestHistory(node, type, vmid, period), schema.RrdAnswer));
   }
 
+  protected override resources(): Promise<readonly schema.ResourceRow[]> {
+    return super.resources().then((rows) => this.askOnce('recalled', () => this.#withRecalledGuests(rows)));
+  }
+
+  async #withRecalledGuests(listed: readonly schema.ResourceRow[]): Promise<readonly schema.ResourceRow[]> {
+    const rows = [...listed];
+    for (const [index, row] of listed.entries()) {
+      if (!isGuestResource(row) || row.name) continue;
+      const known = await this.#recallGuest?.(row.vmid);
+      rows[index] = { ...row, name: known?.name, template: known?.template ?? row.template };
+    }
+    return rows;
+  }
+
   #listGuests(): Promise<readonly Guest[]> {
-    return this.askOnce('guests', async () => {
-      const guests: Guest[] = [];
-      for (const guest of guestsFrom(await this.resources()))
-        guests.push(guest.name ? guest : { ...guest, name: (await this.#recallName?.(guest.vmid)) ?? '' });
-      return guests;
-    });
+    return this.askOnce('guests', async () => guestsFrom(await this.resources()));
   }
 
   async guests(): Promise<readonly Guest[]> {

@@ -27,7 +27,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
   const probed = probedCluster(client, options.clock);
   return {
     name: options.name,
-    reader: (recallName) => new ProxmoxReader(client, options.clock, recallName),
+    reader: (recallGuest) => new ProxmoxReader(client, options.clock, recallGuest),
     observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     answersAnywhere: () => answersAnywhere(client),

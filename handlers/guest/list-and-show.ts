@@ -133,7 +133,7 @@ function matchesFilter(guest: Guest, type: GuestType | undefined, filter: GuestF
 /** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
 export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
   if (offline.has(guest.node)) return 'unknown (node unreachable)';
-  return guestStatusWord(guest);
+  return guest.hasIoError ? 'halted (disk I/O error)' : guestStatusWord(guest);
 }
 
 function notesOf(guest: Guest): string {
@@ -168,8 +168,8 @@ export async function showGuest(
     attempt(() => readKnownGuestBackups(reader, guest)),
   ]);
   const now = toSeconds(context.clock.now());
-  // The list says nothing while a node's statistics hang, but the node itself does.
-  const current = guest.status === 'unknown' ? (answerOf(detail) ?? guest) : guest;
+  // The list may be minutes old, so it adds only what the guest's own status lacks.
+  const current = { ...guest, ...answerOf(detail) };
   const status = guestStatusText(current, offline);
   const copies = await readVisibleZfsCopies(context);
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
@@ -213,7 +213,8 @@ export async function showGuest(
 }
 
 function toneOf(guest: Guest, status: string, ifRunning: Card['tone'] = 'good'): Card['tone'] {
-  if (status.startsWith('unknown') || status === NOT_RESPONDING || guest.lock || guest.hasCrashed) return 'warning';
+  if (status.startsWith('unknown') || status === NOT_RESPONDING || guest.lock || guest.hasCrashed || guest.hasIoError)
+    return 'warning';
   if (describeUnknownHaState({ state: guest.hastate })) return 'warning';
   return status === 'running' ? ifRunning : 'plain';
 }

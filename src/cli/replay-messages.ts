@@ -17,6 +17,7 @@ import { formatIsoDateTime } from '../core/text/format.ts';
 import { Incidents } from '../incidents/incidents.ts';
 import { isForDailyReport, neverOpensIncident } from '../incidents/kinds.ts';
 import { nodeBackKeyPrefix } from '../incidents/post-all-back.ts';
+import { stoppedKeyPrefix } from '../incidents/post-stopped-guests.ts';
 import { clusterAlertRoutes, routeQuietUntil, whyRouteRejects } from '../incidents/routes.ts';
 import { alertCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
@@ -200,6 +201,7 @@ function explainUnposted(
   const body =
     news.kind === 'backup-succeeded-with-warnings' && warnings.length > 0 ? warnings : [...lines, ...warnings];
   const heading = [`Not posted: ${news.kind}, ${title}`, ...new Set(body)].join('\n      ');
+  if (news.kind === 'guest-down' && shown.some(({ key }) => key.startsWith(stoppedKeyPrefix(news)))) return [];
   if (news.kind === 'host-back' && shown.some(({ key }) => key.startsWith(nodeBackKeyPrefix(news)))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
   // An earlier alert may have had the same key, as when last night's run of this job failed.

@@ -44,6 +44,7 @@ import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { postNodeFullyBack } from './post-all-back.ts';
+import { postStoppedGuests } from './post-stopped-guests.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 import { endsOfUnconfigured, showInFormerChannels } from './unconfigured.ts';
 
@@ -136,6 +137,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       await this.#messages.show(incident);
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
+    const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
+    if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
     for (const note of notes.filter(({ kind }) => kind === 'host-back')) {
       await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.exceptions(cluster));
     }

@@ -15,6 +15,12 @@ import type { IncidentParts } from './parts.ts';
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
   `back/${cluster}/${node}/${startedAt}/`;
 
+/** Returns where a warning about the same thing would be posted now. */
+export function placesForNote(messages: IncidentMessages, note: News, now: number): readonly ChatPlace[] {
+  const warning = openIncident([], { ...note, severity: 'warning', phase: 'opens' }, now);
+  return messages.routes(warning).flatMap((route) => (messages.reasonToHold(warning, route, now) ? [] : route.place));
+}
+
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
  * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
@@ -31,7 +37,6 @@ export async function postNodeFullyBack(
   );
   if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
   const { cluster, node, facts } = news;
-  const now = clock.now();
   const tone = facts?.allBack ? 'good' : 'plain';
   const card = await messages.fit<Card>(cluster, {
     title: titleOf(news),
@@ -43,10 +48,7 @@ export async function postNodeFullyBack(
     outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, shown);
 
   if (facts?.overSsh) {
-    const asWarning = openIncident([], { ...news, severity: 'warning', phase: 'opens' }, now);
-    for (const route of messages.routes(asWarning)) {
-      if (!messages.reasonToHold(asWarning, route, now)) await post(route.place);
-    }
+    for (const place of placesForNote(messages, news, clock.now())) await post(place);
     return;
   }
 

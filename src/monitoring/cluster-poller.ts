@@ -17,6 +17,7 @@ import { lostBackupsIn } from './known-backups/lost-chunks.ts';
 import { LateAnswers } from './late-answers.ts';
 import { CorosyncLinkPoller } from './link-poller.ts';
 import { MissingNodes } from './missing-nodes.ts';
+import { withOwnStatuses } from './own-status.ts';
 import {
   CLUSTER_STATUS_PATH,
   isAnswerQuorate,
@@ -226,7 +227,8 @@ export class ClusterPoller {
   async #processAnswer(answer: Observation): Promise<Observation> {
     const rights = await this.#rights.readFor(answer, this.#memory.loaded.world);
     if (rights) await this.#memory.see(rights);
-    await this.#memory.see(answer);
+    const ask = (endpoint: string) => this.#connection.observe(endpoint);
+    await this.#memory.see(await withOwnStatuses(answer, this.#memory.loaded, ask));
     this.#schedule.noteOutcome(answer, this.#parts.clock.now());
     let trusted = answer;
     // If no node knows better, the frozen answer is all there is.

@@ -1,5 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import type { News } from '../../src/core/alerts/news.ts';
+import { incidentOffers } from '../../src/incidents/cards/buttons.ts';
+import { openIncident } from '../../src/incidents/grouping/grouping.ts';
+import { startGuestOffer } from '../../src/monitoring/detectors/start-offer.ts';
 import { withWording } from '../support/fakes/wording.ts';
 import { type Night, openNight } from './alerts-without-chat.ts';
 
@@ -193,4 +196,14 @@ test('an alert that an earlier release stored is not posted again when its advic
   expect(night.told().chat).toEqual([]);
   await night.hears(withAdvice('replace'));
   expect(night.told().chat).toEqual([expect.stringContaining('replace it.')]);
+});
+
+test('an escalation offers to start only the guest that it names', async () => {
+  night = await openNight();
+  const down = (vmid: number) =>
+    news({ kind: 'guest-down', phase: 'opens', incident: `guest/${vmid}`, offers: [startGuestOffer({ vmid })] });
+  const incident = { ...openIncident([], down(100), 0), news: [down(100), down(222)] };
+  const isStart = (command: string) => command.endsWith('start');
+  const offers = incidentOffers(incident, { now: 0 }, isStart, undefined, { members: ['guest/222'] } as never);
+  expect(offers.map(({ label }) => label)).toEqual(['Start 222']);
 });

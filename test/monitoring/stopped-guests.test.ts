@@ -428,3 +428,41 @@ test('after a pause of monitoring, HA gets its usual time for a guest that it ha
   expect(site.passes(240, () => (site.guest['hastate'] = 'started'), 240)).toEqual([]);
   expect(site.passes(10)).toEqual([5]);
 });
+
+test.each<[string, number, object, (site: Site) => unknown, string?]>([
+  ['after a day', DAY, {}, () => {}, 'without a task'],
+  ['after a failed shutdown', DAY, {}, (site) => site.task('vzshutdown', 'timeout'), 'after a failed shutdown'],
+  [
+    'late, with “Start at boot”',
+    600,
+    { onboot: 1 },
+    (site) => site.task('vzstop', 'timeout'),
+    'after a failed shutdown',
+  ],
+  ['within a day', DAY - 1, {}, () => {}],
+  ['by a shutdown', DAY, {}, (site) => site.task('vzshutdown', 'OK')],
+  ['by a rollback', DAY, {}, (site) => site.task('vzrollback', 'OK')],
+  ['with its node', DAY, {}, (site) => Object.assign(site, { bootedAt: site.at + 30 })],
+])('a guest that stops %s leaves no problem, and a note only if nothing explains it', (_, uptime, config, act, how) => {
+  const site = running({ uptime }, config);
+  act(site);
+  site.is('stopped');
+  expect(site.passes(8)).toEqual([]);
+  const note = `101 db on pve stopped ${how}: it was shut down from inside or has crashed`;
+  expect(site.news.map(({ text }) => text)).toEqual(how ? [note] : []);
+  expect(site.outcome).toBeUndefined();
+});
+
+test('the alert about a guest that stopped without a task names both causes, and comes without a note', () => {
+  const site = running({ uptime: DAY });
+  site.is('stopped');
+  site.passes(5);
+  expect(site.news).toMatchObject([{ phase: 'opens', text: expect.stringContaining('from inside or has crashed') }]);
+});
+
+test('a halted VM was last seen running before it was halted', () => {
+  const site = running({ type: 'qemu' });
+  site.is('io-error');
+  site.passes(5);
+  expect(site.outcome).toMatchObject({ state: 'bad', lastSuccessAt: NOW + 120 });
+});

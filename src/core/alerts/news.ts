@@ -180,6 +180,7 @@ export interface DetectorWorld {
         readonly status: string;
         /** While the status is `unknown`, this is the one that was last reported. */
         readonly lastStatus?: string;
+        readonly template?: true;
         readonly lock?: string;
         readonly tags: readonly string[];
         readonly pool?: string;

@@ -271,13 +271,13 @@ export interface VisibleCluster extends ClusterReader {
   storageUse(node: string, storage: Storage): Promise<StorageUse>;
 }
 
-/** Says what a guest was last called. Proxmox drops the names of an unreachable node's guests after five minutes. */
-export type RecallGuestName = (vmid: number) => Promise<string | undefined>;
+/** Recalls what Proxmox drops from a guest's row five minutes after the last report of its node. */
+export type RecallGuest = (vmid: number) => Promise<{ name?: string; template?: boolean } | undefined>;
 
 /** One configured cluster. It gives a fresh reader for each request, and has the writer that only a run may use. */
 export interface ClusterConnection {
   readonly name: string;
-  reader(recallName?: RecallGuestName): ClusterReader;
+  reader(recallGuest?: RecallGuest): ClusterReader;
   /**
    * Makes one GET for monitoring, and returns the raw answer of the first node that gives one. It never throws.
    * `endpoint` includes its query: `/nodes/ovh1/tasks?limit=50`. The nodes in `not` are skipped, and the one that

@@ -13,6 +13,8 @@ export interface Guest {
   readonly status: 'running' | 'stopped' | 'paused' | 'unknown';
   /** It is a `paused` VM that only a stop and a start bring back. */
   readonly hasCrashed?: true;
+  /** QEMU has paused it because a disk could not be written. */
+  readonly hasIoError?: true;
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly lock?: string;

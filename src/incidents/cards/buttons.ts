@@ -1,5 +1,5 @@
 import { expectedOffers } from '../../core/alerts/expected-offer.ts';
-import type { Incident } from '../../core/alerts/incident.ts';
+import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
@@ -16,6 +16,7 @@ import { recoverGuestOffers } from '../failover/recovered-card.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { distinctOffers } from './distinct-offers.ts';
+import { narrowToEscalation } from './escalation-card.ts';
 import { systemOffers } from './systems-card.ts';
 import { ordersFromOtherAlerts } from './thread-lines.ts';
 
@@ -28,6 +29,7 @@ export function incidentOffers(
   scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
   hasCommand: (command: string) => boolean,
   judge?: JudgeOffer,
+  escalation?: Escalation,
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
@@ -40,7 +42,8 @@ export function incidentOffers(
 
   const { id, acknowledged, snoozed } = incident;
   const orders = ordersFromOtherAlerts(incident, scene.orders);
-  const open = openMembers(incident).map((news) => applyOrdersToNews(news, orders));
+  const shownPart = escalation ? narrowToEscalation(incident, escalation) : incident;
+  const open = openMembers(shownPart).map((news) => applyOrdersToNews(news, orders));
   const offers = [
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),

@@ -52,7 +52,7 @@ export function outdatedEscalationCard(incident: Incident, { why, title }: Escal
   return { title: `${TITLE_PREFIXES[why]}: ${title}`, tone: 'plain', lines };
 }
 
-function narrowToEscalation(incident: Incident, { members }: Escalation): Incident {
+export function narrowToEscalation(incident: Incident, { members }: Escalation): Incident {
   const news = incident.news.filter((item) => members.includes(item.incident));
   const [first] = news;
   // The first member of a storm is one of many. In any other alert it is the problem itself, and the rest follows from it.

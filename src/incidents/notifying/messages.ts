@@ -233,7 +233,8 @@ export class IncidentMessages {
     const isAnswered = isEscalationAnswered(incident, escalation, scene.now);
     const isCardLate = await this.#deliveries.isLate(alertCardKey(incident, route.place));
     const hold = this.reasonToHold(asChanged, route, scene.now, { isAnswered, isCardLate });
-    await this.#showIfChanged(key, await this.#withOffers(view, card), { incident, place: route.place, hold });
+    const about = lead.id === incident.id ? escalation : undefined;
+    await this.#showIfChanged(key, await this.#withOffers(view, card, about), { incident, place: route.place, hold });
   }
 
   /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
@@ -354,9 +355,9 @@ export class IncidentMessages {
     await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);
   }
 
-  async #withOffers({ alerts, lead: incident, scene }: CardView, written: Card): Promise<CardWithOffers> {
+  async #withOffers({ alerts, lead: incident, scene }: CardView, written: Card, about?: Escalation) {
     const judge = this.#parts.offerChecks?.judgeFor(incident.cluster, incident.id);
-    const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge) };
+    const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge, about) };
     const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
     const { offers: possible, ...card } = await this.fit(incident.cluster, checked);
     const offers: StoredOffer[] = [];

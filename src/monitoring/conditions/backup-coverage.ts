@@ -149,8 +149,7 @@ function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number,
   const listed = guestRows(data);
   if (listed.length === 0) return;
   memory.guestsAt = at;
-  const wasTemplate = (vmid: number) => memory.templates.includes(vmid) && isGuestOutOfSight(world, vmid);
-  memory.templates = listed.filter(({ vmid, template }) => template || wasTemplate(vmid)).map(({ vmid }) => vmid);
+  memory.templates = listed.filter(({ template }) => template).map(({ vmid }) => vmid);
   for (const vmid of Object.keys(memory.since).map(Number)) {
     if (!world.guests[vmid]) delete memory.since[vmid];
   }

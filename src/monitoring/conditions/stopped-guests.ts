@@ -1,5 +1,5 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
-import type { DetectorWorld, ListedGuest } from '../../core/alerts/news.ts';
+import type { DetectedNews, DetectorWorld, ListedGuest } from '../../core/alerts/news.ts';
 import type { Outcome, Verdict } from '../../core/alerts/outcome.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import { unknownStatusIn } from '../../core/pve/guest-status.ts';
@@ -22,6 +22,7 @@ import {
 import type { DownGuest, GuestTask, RunningTask, StoppedGuestsMemory } from './guest-downtime/memory.ts';
 import { downAlertKey, seeGuestConfig, seeGuests } from './guest-downtime/polls.ts';
 import { seeTaskLog, taskOfLog } from './guest-downtime/progress.ts';
+import { noteIfStoppedByItself } from './guest-downtime/stopped-by-itself.ts';
 import {
   holderOf,
   REPLACING_TASK,
@@ -89,10 +90,15 @@ export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, ToldDo
 function assessGuests(memory: StoppedGuestsMemory, context: Context, listed?: readonly GuestRow[]) {
   const { at, world, open } = context;
   const troubles: Trouble<ToldDowntime>[] = [];
+  const notes: DetectedNews[] = [];
   for (const [vmid, down] of Object.entries(memory.down)) {
     const guest = world.guests[Number(vmid)];
     if (!guest || down.missed || !isSeenDown(memory, guest, world)) continue;
     const downtime = followDowntime(memory, guest, down, context);
+    if (down.ranAt && isStopConfirmed(downtime, at)) {
+      notes.push(...noteIfStoppedByItself(memory, downtime, down.ranAt, world));
+      delete down.ranAt;
+    }
     if (!down.shouldRun) continue;
     const excuse = excuseOf(memory, downtime, world, at);
     down.heldUntil = downtime.holder && excuse?.until;
@@ -108,7 +114,12 @@ function assessGuests(memory: StoppedGuestsMemory, context: Context, listed?: re
     const row = listed.find(({ vmid }) => vmid === told.vmid);
     return !down || (row?.status === 'stopped' && !row.template) ? endOfDowntime(told, row) : undefined;
   };
-  return { troubles, endOf };
+  return { troubles, notes, endOf };
+}
+
+function isStopConfirmed({ guest, down, holder }: Downtime, at: number): boolean {
+  if (guest.status !== 'stopped' || holder || down.shouldRun === undefined) return false;
+  return down.looks >= POLLS_TO_CONFIRM && at - down.since >= REPORT_AFTER;
 }
 
 const isFreshStart = (task: RunningTask | undefined, at: number): boolean =>
@@ -268,11 +279,12 @@ export function guestOutcomes(
     const { vmid, type, name, node, status } = guest;
     const verdict = verdictOn(memory, guest, world, at);
     if (!verdict) continue;
+    const wasFoundHalted = isHaltedState(status) && memory.ran[vmid] === memory.firstLookAt;
     const about = {
       question: 'guest-runs',
       guest: { vmid, type, name },
       node,
-      lastSuccessAt: memory.ran[vmid],
+      lastSuccessAt: wasFoundHalted ? undefined : memory.ran[vmid],
     } as const;
     if (verdict.state !== 'bad') outcomes.push({ ...about, ...verdict });
     else {

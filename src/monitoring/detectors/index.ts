@@ -33,7 +33,7 @@ import { restartedGuestsDetector } from './restarted-guests.ts';
 import { rememberRights, withGuestsOutOfSight } from './rights/memory.ts';
 import { noAnswerDetector } from './silent-cluster.ts';
 import { findAlertSayingDown } from './told-down.ts';
-import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
+import { blankWorldMemory, updateWorldMemory, type WorldMemory, withKnownTemplates } from './world.ts';
 
 /**
  * Runs all detectors. They turn their memory and one observation into news, and use neither a clock nor the network.
@@ -120,7 +120,7 @@ export function* detectNewsInSteps(
   // Proxmox counts whole seconds.
   const masked = yield* maskObservation({ ...received, at: Math.floor(received.at) });
   rememberRights(memory.world, masked, new World(memory, limits));
-  const observation = withGuestsOutOfSight(memory.world, masked);
+  const observation = withKnownTemplates(memory.world, withGuestsOutOfSight(memory.world, masked));
   const { endpoint, data, via } = observation;
   yield;
   // Detectors cannot give way, so long lists are read for them in advance.

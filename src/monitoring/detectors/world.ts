@@ -33,6 +33,15 @@ export interface WorldMemory {
 
 export const blankWorldMemory = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
 
+/** The rows of a node that reports nothing lack `template` (PVE 9.2). */
+export function withKnownTemplates({ guests }: WorldMemory, observation: Observation): Observation {
+  const { endpoint, data } = observation;
+  if (pathWithoutQuery(endpoint) !== '/cluster/resources' || !Array.isArray(data)) return observation;
+  const lacksFlag = (row?: GuestRow) => row?.status === 'unknown' && guests[row.vmid]?.template;
+  if (!data.some(lacksFlag)) return observation;
+  return { ...observation, data: data.map((row) => (lacksFlag(row) ? { ...row, template: 1 } : row)) };
+}
+
 /** Takes in one answer, which must come from a node with quorum. */
 export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
@@ -93,6 +102,7 @@ const isGuestUnchanged = (previous: WorldGuest, row: GuestRow): boolean =>
   previous.node === row.node &&
   previous.type === row.type &&
   previous.name === row.name &&
+  Boolean(previous.template) === row.template &&
   previous.lock === row.lock &&
   previous.pool === row.pool &&
   previous.hastate === row.hastate &&
@@ -106,6 +116,7 @@ const guestFromRow = (row: GuestRow, previous: WorldGuest | undefined): WorldGue
   lastStatus: (row.status || 'unknown') === 'unknown' ? (previous?.lastStatus ?? previous?.status) : undefined,
   tags: row.tags?.split(/[;, ]+/).filter(Boolean) ?? [],
   name: row.name ?? previous?.name,
+  template: row.template || undefined,
   lock: row.lock,
   pool: row.pool,
   hastate: row.hastate,

@@ -62,8 +62,8 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
     answersAnywhere: () => connection.answersAnywhere(),
     close: () => connection.close(),
     observe: async (endpoint, options) => fillEmptyList(await connection.observe(endpoint, options)),
-    reader(recallName) {
-      const reader = connection.reader(recallName);
+    reader(recallGuest) {
+      const reader = connection.reader(recallGuest);
       reader.knownBackups = (node, storage) => knownBackups(reader, node, storage);
       reader.serverPruneJobs = serverPruneJobsOnce(sources);
       return reader;

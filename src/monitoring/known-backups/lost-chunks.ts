@@ -102,6 +102,6 @@ export function withKnownDamage(
   return {
     ...connection,
     observe: async (endpoint, options) => markAnswer(await connection.observe(endpoint, options)),
-    reader: (recallName) => markingReader(connection.reader(recallName)),
+    reader: (recallGuest) => markingReader(connection.reader(recallGuest)),
   };
 }

@@ -27,7 +27,7 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
     close: () => connection.close(),
     observe: async (endpoint, options) =>
       withSignsOfOwners(await connection.observe(endpoint, options), connection.name, neighbours),
-    reader: (recallName) => judgingReader(connection.reader(recallName), neighbours),
+    reader: (recallGuest) => judgingReader(connection.reader(recallGuest), neighbours),
   }));
 }
 

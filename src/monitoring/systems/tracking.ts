@@ -35,6 +35,7 @@ export type TroubleEnd = NewsBody & ReturnType<typeof endsAs>;
 
 export interface Assessment<T> {
   readonly troubles: readonly Trouble<T>[];
+  readonly notes?: readonly DetectedNews[];
   /** Says how a posted trouble that is not among `troubles` has ended. While that is unknown, its alert stays open. */
   endOf(told: T, open: { readonly key: string; readonly since: number }): TroubleEnd | undefined;
   /** The answer says nothing of this key, so a wait that has begun goes on. */
@@ -62,7 +63,7 @@ export function trackTroubles<T extends object>(
   assessment: Assessment<T>,
   at: number,
 ): DetectedNews[] {
-  const news: DetectedNews[] = [];
+  const news = [...(assessment.notes ?? [])];
   for (const { key, told, seenAt = at, since = seenAt, after = 0, excusedFor, ...body } of assessment.troubles) {
     allOpen[key] ??= { since: Math.min(since, seenAt) };
     const open = allOpen[key];

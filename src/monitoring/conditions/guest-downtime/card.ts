@@ -31,6 +31,9 @@ export interface Downtime {
   readonly culprit?: GuestTask;
 }
 
+/** Neither leaves a task, and the status is the same (PVE 9.2). */
+export const POWEROFF_OR_CRASH = 'was shut down from inside or has crashed';
+
 const TASK_NAMES: readonly (readonly [RegExp, string])[] = [
   [/^startall$/, 'the start of all guests of its node'],
   [/^stopall$/, 'the shutdown of its node'],
@@ -53,7 +56,7 @@ export function whyDown({ down, holder, culprit }: Downtime): string {
 }
 
 export function downtimeTrouble(
-  { ran, firstLookAt }: StoppedGuestsMemory,
+  { ran, firstLookAt, bootedAt }: StoppedGuestsMemory,
   downtime: Downtime,
   world: DetectorWorld,
 ): Trouble<ToldDowntime> {
@@ -69,6 +72,8 @@ export function downtimeTrouble(
   if (!bound && down.since - (ranAt ?? 0) > 5 * MINUTE) bound = ' or later';
   const time = timePart(ranAt ?? down.since, world.limits.zone);
   const lines = [cardText`The guest has been ${state} since ${time}${bound}.`, ...causeLines(downtime, world)];
+  const hasRunSinceBoot = (ranAt ?? Infinity) >= (bootedAt?.[node] ?? 0);
+  if (!holder && !downtime.culprit && hasRunSinceBoot) lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
   const says = `check its log in Proxmox, then ${listed.lock ? 'unlock and ' : ''}start it.`;
   const advice = holder
     ? adviceToStopTask(holder, vmid, world)

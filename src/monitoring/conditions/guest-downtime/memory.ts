@@ -35,6 +35,8 @@ export interface DownGuest {
   looks: number;
   node: string;
   type: 'lxc' | 'qemu';
+  /** When it last ran. It is kept until it is decided whether it stopped by itself. */
+  ranAt?: number;
   /** The lock that it had then. */
   lock?: string;
   /** It was down when monitoring began, and nothing has tried to start it since. */
@@ -77,6 +79,8 @@ export interface LastTasks {
 export interface StoppedGuestsMemory {
   /** By vmid, when it was last seen running, unless somebody has stopped it since. */
   ran: Record<number, number>;
+  /** By vmid, whether its uptime was at least a day when it last ran. */
+  ranForADay?: Record<number, boolean>;
   down: Record<number, DownGuest>;
   /** By vmid, when a task last began to stop, remove or move it. */
   stops: Record<number, number>;

@@ -1,5 +1,5 @@
 import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
-import { MINUTE } from '../../../core/basics/time-units.ts';
+import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../core/pve/answers/guest-config.ts';
 import { taskExplainsLock } from '../../../core/pve/locks.ts';
 import { failedTaskLogToAsk, guestTaskOfLog } from '../../detectors/failed-task.ts';
@@ -55,7 +55,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
     if (status === 'stopped' || frozen.has(vmid) || (status !== 'running' && !isHaltedState(status)))
       seeDownGuest(memory, row, at).looks += 1;
     else if (runsOnlyForBackup(memory, row, look)) seeDownGuest(memory, { ...row, lock: undefined }, at);
-    else seeRunningGuest(memory, vmid, at);
+    else seeRunningGuest(memory, row, at);
     delete memory.unseen[vmid];
   }
   for (const [vmid, down] of Object.entries(memory.down)) {
@@ -63,6 +63,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
     if ((down.missed ?? 0) < POLLS_TO_COUNT_AS_REMOVED) continue;
     delete memory.down[Number(vmid)];
     delete memory.ran[Number(vmid)];
+    delete memory.ranForADay?.[Number(vmid)];
   }
   forgetOldTasks(memory, at);
 }
@@ -86,15 +87,17 @@ function followLongTasks({ running = {} }: StoppedGuestsMemory, { at, world }: L
   return frozen;
 }
 
-function seeRunningGuest(memory: StoppedGuestsMemory, vmid: number, at: number): void {
-  memory.ran[vmid] = at;
+function seeRunningGuest(memory: StoppedGuestsMemory, { vmid, status, uptime = 0 }: GuestRow, at: number): void {
+  if (!isHaltedState(status) || !(vmid in memory.ran)) memory.ran[vmid] = at;
+  memory.ranForADay ??= {};
+  memory.ranForADay[vmid] = uptime >= DAY;
   delete memory.down[vmid];
 }
 
 function seeDownGuest(memory: StoppedGuestsMemory, { vmid, node, type, lock }: GuestRow, at: number): DownGuest {
   let down = memory.down[vmid];
   if (!down) {
-    down = { since: at, looks: 0, node, type, lock };
+    down = { since: at, looks: 0, node, type, lock, ranAt: memory.ran[vmid] };
     const wasThere = at === memory.firstLookAt || memory.unseen?.[vmid];
     if (!(vmid in memory.ran) && wasThere) down.isFromBefore = true;
     else if (!(vmid in memory.ran)) down.arrivedAt = at;
