@@ -67,8 +67,8 @@ export class BootChecks {
     if (changes.some((change) => change.kind === 'stop' && change.vmid === vmid)) return 'later-run';
     const reader = clusters.get(cluster)?.reader();
     // HA may have started the VM on another node.
-    if (await unlessFailed(async () => reader?.vmInterfaces(await reader.findGuest(`${vmid}`, 'qemu'))))
-      return 'confirmed';
+    const vm = (await unlessFailed(async () => reader?.guests()))?.find((guest) => guest.vmid === vmid);
+    if (reader && vm && (await unlessFailed(() => reader.vmInterfaces(vm)))) return 'confirmed';
     return clock.now() - since >= toMs(BOOT_WAIT_MINUTES * MINUTE) ? 'no-answer' : undefined;
   }
 }
