@@ -344,7 +344,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return currentOutcomes(this.#parts, cluster, open, await this.exceptions(cluster));
   }
 
-  hasAgentAnswered(cluster: string, vmid: number) {
+  async hasAgentAnswered(cluster: string, vmid: number) {
     return this.#parts.hasAgentAnswered?.(cluster, vmid) ?? false;
   }
 

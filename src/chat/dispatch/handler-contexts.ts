@@ -133,7 +133,7 @@ export class HandlerContexts {
         return (await incidents.outcomes(cluster)).filter(({ guest }) => !guest || !sight.hides(guest.vmid));
       },
       orders: (cluster) => incidents.orders(cluster),
-      hasAgentAnswered: async (cluster, vmid) => incidents.hasAgentAnswered(cluster, vmid),
+      hasAgentAnswered: (cluster, vmid) => incidents.hasAgentAnswered(cluster, vmid),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }
