@@ -105,6 +105,7 @@ test.for([
   ['1.11.1', 58, '42417e033eae4433994d575dfd5a5cf46020a3902a9419a4d6035684b124b3ca'],
   ['1.12.0', 58, '5323847fa7f9fe459f642877b74accb2623ee5c7f17b7ce6893554855cce8a32'],
   ['1.13.0', 58, '375b6e017b2db2c41d61532fd00b95d3614f5ee249ea222f057f4521e6ce13b9'],
+  ['1.14.0', 59, '26dbc214598f3253a65cdd94be196c718adc72e35609aed55d5a7c71b4f6c014'],
 ] as const)('the released program %s keeps its %i verbs', ([, count, sha256]) => {
   expect(releasedAgent(sha256)?.verbs).toHaveLength(count);
 });

@@ -1,20 +1,25 @@
 package Bascule::Guests::Agent;
 
-# The guest agent of a VM.
+# The guest agent of a VM. It is asked on its socket. Where it does not answer there, qm tries, and names the cause.
 
 use strict;
 use warnings;
 use utf8;
 
 use JSON::PP ();
+use List::Util ();
+use MIME::Base64 ();
+use Scalar::Util ();
+use Time::HiRes ();
 
 use Bascule::Answers qw(fault one_line);
-use Bascule::Commands qw(command failure_reason ok);
+use Bascule::Commands qw(command failure_reason ok output_of);
 use Bascule::Exporter qw(import);
 use Bascule::Fields qw(bytes_of);
+use Bascule::Guests::AgentSocket qw(ask_on_socket open_agent_socket);
 use Bascule::Guests::Config qw(local_vm_config);
 
-our @EXPORT_OK = qw($AGENT_INPUT $WATCH_OUTPUT agent_answer reachable_vm through_agent);
+our @EXPORT_OK = qw($AGENT_INPUT $WATCH_OUTPUT agent_answer agent_output ask_agent reachable_vm through_agent);
 
 # qm passes at most this many bytes to a command in a VM.
 our $AGENT_INPUT = 1_048_576;
@@ -40,7 +45,7 @@ sub reachable_vm {
 # block both commands, and so does every agent while its file systems are frozen.
 sub must_have_agent {
     my ($vmid, $config, $what) = @_;
-    my $said = command('qm', ['guest', 'cmd', $vmid, 'info'], { limit => $WATCH_OUTPUT });
+    my $said = ask_agent($vmid, 'info', $WATCH_OUTPUT);
     if (!ok($said)) {
         my $why = qm_failure_reason($said);
         # Of an agent that is switched off, qm says only that it is not running.
@@ -58,6 +63,28 @@ sub must_have_agent {
     return;
 }
 
+sub answered_on_socket {
+    my ($vmid, $name, $limit) = @_;
+    my $socket = open_agent_socket($vmid) or return;
+    my $said   = ask_on_socket($socket, $name, {}, $limit);
+    return ok($said) ? $said : ();
+}
+
+# Asks what changes nothing, and so may be asked twice. The result is for agent_answer.
+sub ask_agent {
+    my ($vmid, $name, $limit) = @_;
+    return answered_on_socket($vmid, $name, $limit) // command('qm', ['guest', 'cmd', $vmid, $name], { limit => $limit });
+}
+
+# Does the same for a question of system.facts: returns JSON, or fails as output_of does.
+sub agent_output {
+    my ($vmid, $name, $opt) = @_;
+    my $end  = Time::HiRes::time() + $opt->{wait};
+    my $said = answered_on_socket($vmid, $name, $opt->{limit});
+    return JSON::PP->new->utf8->encode($said->{answer}) if $said;
+    return output_of('qm', ['guest', 'cmd', $vmid, $name], { %{$opt}, wait => $end - Time::HiRes::time() });
+}
+
 # qm may warn before it names the cause, and its exit code is only the last errno.
 sub qm_failure_reason {
     my ($said) = @_;
@@ -67,36 +94,69 @@ sub qm_failure_reason {
 
 sub agent_answer {
     my ($said) = @_;
-    my $answer = ok($said) ? eval { JSON::PP->new->utf8->max_depth(3)->decode($said->{out}) } : undef;
+    my $answer = ok($said) ? $said->{answer} // eval { JSON::PP->new->utf8->max_depth(3)->decode($said->{out}) } : undef;
     return ref $answer eq 'HASH' ? $answer : {};
+}
+
+# A command is sent once, on the socket or through qm: one whose answer is lost may be running.
+sub start_in_vm {
+    my ($socket, $vmid, $argv, $input) = @_;
+    return command('qm', ['guest', 'exec', $vmid, '--synchronous', '0', '--pass-stdin', '1', '--', @{$argv}], { stdin => $input, limit => $WATCH_OUTPUT })
+      if !$socket;
+    my ($path, @words) = map { "$_" } @{$argv};
+    my %input = length $input ? ('input-data' => MIME::Base64::encode_base64($input, '')) : ();
+    return ask_on_socket($socket, 'exec', { path => $path, arg => \@words, 'capture-output' => \1, %input }, $WATCH_OUTPUT);
+}
+
+# On the socket, the output is still in base64, and so a third longer.
+sub status_in_vm {
+    my ($socket, $vmid, $pid, $limit) = @_;
+    return ask_on_socket($socket, 'exec-status', { pid => $pid + 0 }, $limit * 4 / 3) if $socket;
+    return command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $limit });
+}
+
+sub result_of_status {
+    my ($status, $is_base64) = @_;
+    my @outputs = map { bytes_of(ref $_ ? '' : $_ // '') } @{$status}{qw(out-data err-data)};
+    my ($out, $err) = $is_base64 ? map { MIME::Base64::decode_base64($_) } @outputs : @outputs;
+    return { code => ($status->{exitcode} // '') =~ /\A([0-9]{1,3})\z/x ? $1 : undef, out => $out, err => $err };
+}
+
+# Perl refuses a tainted word only on the way to a program, and it is qm that refuses too much input.
+sub may_bypass_qm {
+    my ($argv, $input) = @_;
+    return length($input // '') <= $AGENT_INPUT && !grep { !defined || Scalar::Util::tainted($_) } @{$argv};
 }
 
 # Returns what command does, or in `lost` why there is no result. The agent has no time limit and forgets a result once it
 # has told it. It is asked again after a silence, since a backup may freeze it for a while.
 sub through_agent {
     my ($vmid, $argv, $opt) = @_;
-    my $end = time + $opt->{wait};
-    my $said = command('qm', ['guest', 'exec', $vmid, '--synchronous', '0', '--pass-stdin', '1', '--', @{$argv}], { stdin => $opt->{stdin}, limit => $WATCH_OUTPUT });
+    my $end    = time + $opt->{wait};
+    my $began  = Time::HiRes::time();
+    my $socket = may_bypass_qm($argv, $opt->{stdin}) && open_agent_socket($vmid);
+    my $said   = start_in_vm($socket, $vmid, $argv, $opt->{stdin});
     my ($pid) = (agent_answer($said)->{pid} // '') =~ /\A([0-9]{1,10})\z/x;
     if (!defined $pid) {
-        # qm sends nothing to an agent that has not just answered a ping.
+        # Nothing is sent to an agent that has not just answered a ping.
         my $why = qm_failure_reason($said);
         my $is_refused = $why =~ /\AAgent[ ]error:[ ](?!can't[ ]execute)|\A(?:QEMU[ ]guest[ ]agent|VM[ ][0-9]+)[ ]is[ ]not[ ]running\z/x;
         return $is_refused ? { %{$said}, out => "bascule unstarted $why" } : $said;
     }
-    # Each qm loads all of Proxmox, so the pauses grow.
-    for (my $pause = 1; time <= $end; $pause += $pause < 10 ? 1 : 0) {    ## no critic (ProhibitCStyleForLoops)
-        $said = command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $opt->{limit} });
+    while (time <= $end) {
+        $socket ||= open_agent_socket($vmid);
+        $said = status_in_vm($socket, $vmid, $pid, $opt->{limit});
         my $status = agent_answer($said);
-        if ($status->{exited}) {
-            my ($out, $err) = map { bytes_of(ref $_ ? '' : $_ // '') } @{$status}{qw(out-data err-data)};
-            return { code => ($status->{exitcode} // '') =~ /\A([0-9]{1,3})\z/x ? $1 : undef, out => $out, err => $err };
-        }
+        return result_of_status($status, defined $socket) if $status->{exited};
         return $said if $said->{cut};
         my $why = qm_failure_reason($said);
         return { lost => "its guest agent no longer knows the script, as after a restart ($why)", out => '' } if $why =~ /\AAgent[ ]error:.*\bpid\b/ix;
         return { lost => "it was stopped or has left this node ($why)", out => '' } if $why =~ /\AVM[ ][0-9]+[ ]is[ ]not[ ]running|\AConfiguration[ ]file[ ].*[ ]does[ ]not[ ]exist/x;
-        sleep $pause;
+        # Most commands end at once. During any other, the socket is left to others, and the pauses grow.
+        my $age      = Time::HiRes::time() - $began;
+        my $shortest = $said->{answer} ? 0.01 : 1;
+        undef $socket if $age > 0.5 || !ok($said);
+        Time::HiRes::sleep(List::Util::min(10, List::Util::max($shortest, $age / 4)));
     }
     return { lost => 'its guest agent told none in time, and it may still run', out => '' };
 }

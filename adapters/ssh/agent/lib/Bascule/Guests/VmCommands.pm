@@ -9,9 +9,9 @@ use utf8;
 use MIME::Base64 ();
 
 use Bascule::Answers qw(fault one_line);
-use Bascule::Commands qw(command failure_reason ok);
+use Bascule::Commands qw(failure_reason ok);
 use Bascule::Exporter qw(import);
-use Bascule::Guests::Agent qw($AGENT_INPUT agent_answer through_agent);
+use Bascule::Guests::Agent qw($AGENT_INPUT agent_answer ask_agent through_agent);
 use Bascule::Log qw(%CALL);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($COMMAND_OUTPUT $COMMAND_WAIT);
@@ -63,7 +63,7 @@ sub must_be_fit {
     my ($how, $cause) = $said->{out} =~ /\Abascule[ ](unfit|unstarted)[ ](.*)/x or return;
     my $what = "VM $vmid was not changed";
     if ($how eq 'unstarted') {
-        my $system = agent_answer(command('qm', ['guest', 'cmd', $vmid, 'get-osinfo'], { limit => 65_536 }));
+        my $system = agent_answer(ask_agent($vmid, 'get-osinfo', 65_536));
         $cause = 'windows' if ($system->{id} // '') eq 'mswindows';
     }
     fault('conflict', $what, @{ $UNFIT{$cause} }) if $UNFIT{$cause};

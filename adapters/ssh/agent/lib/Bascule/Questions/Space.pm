@@ -18,6 +18,7 @@ use Bascule::Files::Binds qw(raw_mounts);
 use Bascule::Files::Entries qw(open_root);
 use Bascule::Files::Mounts qw(inheritable_fd init_pid mounted_inside open_beneath without_atime);
 use Bascule::Files::Places qw(place_of);
+use Bascule::Guests::Agent qw(agent_output);
 use Bascule::Guests::Config qw(guest_config local_config);
 use Bascule::Guests::Running qw(inside must_run);
 use Bascule::Node::Files qw(file_text);
@@ -119,7 +120,7 @@ sub space_of_vm {
     my $config = (file_text("/etc/pve/qemu-server/$vmid.conf") // absent('it is not on this node')) =~ s/^\[.*//msrx;
     return { state => 'none' } if $config !~ /^agent:/mx;
     return { state => 'silent' } if $config =~ /^lock:/mx;
-    my $said = output_of('qm', ['guest', 'cmd', $vmid, 'get-fsinfo'], { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
+    my $said = agent_output($vmid, 'get-fsinfo', { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
     my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
     return { state => 'silent' } if ref $list ne 'ARRAY';
     my @disks = grep { ref eq 'HASH' && ($_->{type} // '') ne 'squashfs' } @{$list};
