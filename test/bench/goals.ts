@@ -15,4 +15,6 @@ export const GOALS = {
   callsAmongTenfoldRatio: 2,
   /** The card of one of the five jobs waits for so many calls of the node program, one after the other. */
   callsInARow: 2,
+  /** One of the five jobs starts `qm`, `pct` and `pvesh` so many times together. Each start loads all of Proxmox. */
+  toolStarts: { plan: 2, run: 6 },
 } as const;

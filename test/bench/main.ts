@@ -20,6 +20,7 @@ import { requestRows } from './requests.ts';
 import { roundTripRows } from './round-trips.ts';
 import { median } from './stats.ts';
 import { type Row, table } from './table.ts';
+import { toolStartRows } from './tool-starts.ts';
 
 /**
  * `npm run bench`: how quick and how big the bot is, beside the smallest bot that the same libraries allow, in one
@@ -33,6 +34,7 @@ const parts = {
   store: () => rowsOf('test/bench/store.ts', folder),
   'round-trips': roundTripRows,
   'five-jobs': () => fiveJobRows(),
+  'tool-starts': toolStarts,
   hangs: hangRows,
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
@@ -97,6 +99,11 @@ async function openssh(): Promise<Row[]> {
     medianRow('exec over the pool against raw ssh2, to OpenSSH, p50', { ours, bare }),
     medianRow('exec over the pool against an OpenSSH ControlMaster, p50', { ours, bare: master }),
   ];
+}
+
+async function toolStarts(): Promise<Row[]> {
+  const why = notHere();
+  return why === undefined ? toolStartRows() : leftOut('starts of qm, pct and pvesh', why);
 }
 
 async function files(): Promise<Row[]> {

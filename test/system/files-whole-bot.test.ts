@@ -61,7 +61,8 @@ describe.skipIf(unfit())('the whole bot with the real node program', () => {
     beforeAll(async () => {
       node = openNode();
       node.allow({ ...OPEN_CONFIG, vmids: [200], vms: [200] });
-      vm = await startBoxedAgent(node, 200);
+      // This is the way through qm. vm-files.test.ts takes the agent's socket.
+      vm = await startBoxedAgent(node, 200, { hasSocket: false });
       world.simulator.allowVms('200');
       world.guest(200)!.fileSystems = [{ at: 'virtio1/raw', holds: '/var' }];
       from = `${backUp(200, path)}:virtio1.raw`;

@@ -1,0 +1,142 @@
+import { once } from 'node:events';
+import { rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../bascule-node/world.ts';
+import { measureToolStarts } from '../bench/tool-starts.ts';
+import { useRealTime } from '../setup/time.ts';
+import { addVm, startBoxedAgent } from './node/boxed-agent.ts';
+import { unfit } from './node/real-node.ts';
+
+/** The real program on the socket of a guest agent. test/bascule-node/vms.slow.test.ts has the way through qm. */
+
+useRealTime();
+
+const vmid = 102;
+let node: NodeWorld;
+let socket: string;
+
+beforeEach(() => {
+  node = openNode();
+  node.allow({ ...OPEN_CONFIG, vms: [vmid] });
+  socket = addVm(node, vmid);
+});
+afterEach(() => node.remove());
+
+async function inProgram(code: string) {
+  const script = `require '${node.folder}/bascule-node';
+    %ENV = (PATH => '/usr/bin');
+    ($KIND, $PROGRAM{qm}, $VM_PIDS) = ('VM', '${node.folder}/tools/qm', '${node.folder}/vmpids');
+    print encode(do { ${code} });`;
+  const { stdout, stderr } = await run(['-'], script);
+  expect(stderr).toBe('');
+  return JSON.parse(stdout);
+}
+
+describe.skipIf(unfit())('with the real agent', () => {
+  test('words, 1 MiB of input and the output pass byte for byte without qm, and limits hold', async () => {
+    const agent = await startBoxedAgent(node, vmid);
+    onTestFinished(agent.stop);
+    rmSync(`${node.folder}/tools/qm`);
+    const seen = await inProgram(String.raw`
+      my $bytes = join('', map { chr } 1 .. 255) . "\\c\\0101\n";
+      my $said = inside(102, ['sh', '-c', 'printf "%s|" "$@"; cat; echo no >&2; exit 3', 'sh', $bytes, '', '-n'], { stdin => "\0$bytes" });
+      +{ %{$said}{qw(code err)}, isWhole => flag($said->{out} eq "$bytes||-n|\0$bytes"),
+        size => inside(102, ['wc', '-c'], { stdin => 'x' x 2**20 })->{out} + 0,
+        empty => inside(102, ['cat'])->{out},
+        cut => flag(inside(102, ['yes'], { limit => 100_000 })->{cut}),
+        late => flag(inside(102, ['sleep', '60'], { wait => 1 })->{late}) }`);
+    expect(seen).toEqual({ code: 3, err: 'no\n', isWhole: true, size: 2 ** 20, empty: '', cut: true, late: true });
+    const ask = { filesystems: { vmids: [vmid] }, vmaddresses: { vmid } };
+    const facts = JSON.stringify((await node.ask('system.facts', { ask })).answer);
+    expect(facts).toContain('"addresses":[]');
+    expect(facts).toContain('"state":"ok","vmid":102');
+  });
+
+  test('granting and revoking SSH access to a VM starts qm neither for the plan nor for the run', async () => {
+    const none = { plan: { starts: [] }, run: { starts: [] } };
+    const lines = ['ssh grant alice 200 sudo:yes', 'ssh revoke alice 200'];
+    expect(await measureToolStarts(lines)).toMatchObject([none, none]);
+  });
+});
+
+type Reply = (client: Socket) => void;
+const says =
+  (reply: unknown): Reply =>
+  (client) =>
+    client.write(`${JSON.stringify(reply)}\n`);
+const refuses = (desc: string) => says({ error: { desc } });
+const hangsUp: Reply = (client) => client.destroy();
+const isSilent: Reply = () => undefined;
+const STARTED = says({ return: { pid: 7 } });
+const RUNNING = says({ return: { exited: false } });
+const ENDED = says({ return: { exited: true, exitcode: 0, 'out-data': btoa('done') } });
+const FROZEN = refuses('Command has been disabled: the agent is in frozen state');
+const LEFT_OVER = '\xff{"return": 1234501}\n{"return": {"pid": 666}}\n';
+
+/** An agent that gives these replies to exec and exec-status in turn, and then repeats the last. */
+async function scriptedAgent(replies: readonly Reply[], ping = says({ return: {} })) {
+  const seen = { execs: 0, connections: 0 };
+  let turn = 0;
+  const server = createServer((client) => {
+    seen.connections += 1;
+    const lines = createInterface(client).on('error', () => undefined); // The program hangs up on a flood.
+    lines.on('line', (line) => {
+      const { execute, arguments: args } = JSON.parse(line);
+      if (execute === 'guest-sync-delimited') return client.write(`${LEFT_OVER}\xff{"return": ${args.id}}\n`, 'latin1');
+      if (execute === 'guest-ping') return ping(client);
+      if (execute === 'guest-info') return says({ return: {} })(client);
+      if (execute === 'guest-exec') seen.execs += 1;
+      return (replies[turn++] ?? replies.at(-1))?.(client);
+    });
+  });
+  await once(server.listen(socket), 'listening');
+  onTestFinished(() => void server.close());
+  const qm = '#!/bin/sh\necho QEMU guest agent is not running >&2; exit 29\n';
+  writeFileSync(`${node.folder}/tools/qm`, qm, { mode: 0o755 });
+  return seen;
+}
+
+const runInVm = ({ word = "'true'", wait = 20, before = '' } = {}) =>
+  inProgram(`${before}; through_agent(102, [${word}], { wait => ${wait}, limit => 1000 })`);
+const lost = (why: string) => ({ lost: expect.stringContaining(why) });
+
+test.each([
+  ['is frozen before the start', [FROZEN], { out: expect.stringMatching(/^bascule unstarted .*frozen/) }],
+  ['is frozen for a while', [STARTED, FROZEN, ENDED], { out: 'done' }],
+  ['loses the result', [STARTED, hangsUp, refuses("Invalid parameter 'pid'")], lost('no longer knows')],
+  ['never confirms the start', [isSilent], lost('no readable answer')],
+  ['answers nonsense', [says([1])], lost('no readable answer')],
+  ['floods the node', [STARTED, says('x'.repeat(200_000))], { cut: 1, out: '' }],
+])('a command is sent once to an agent that %s', async (_, replies, result) => {
+  const seen = await scriptedAgent(replies);
+  expect(await runInVm({ before: '$AGENT_ANSWER_WAIT = 1' })).toMatchObject(result);
+  expect(seen.execs).toBe(1);
+});
+
+test('without an answer, a change is in doubt and a read is unavailable', async () => {
+  await scriptedAgent([hangsUp]);
+  const ensure = { vmid, user: 'alice', marker: 'bascule:run-1', sudo: false };
+  expect((await node.ask('ct.user.ensure', ensure)).answer.error.kind).toBe('in-doubt');
+  expect((await node.ask('ct.users', { vmid })).answer.error.kind).toBe('unavailable');
+});
+
+test('an agent that answers no ping gets no command, and qm names the cause', async () => {
+  const seen = await scriptedAgent([STARTED, ENDED], isSilent);
+  const { out } = await runInVm({ before: '$AGENT_PING_WAIT = 0.2' });
+  expect(out).toBe('bascule unstarted QEMU guest agent is not running');
+  expect(seen.execs).toBe(0);
+});
+
+test('a word that no check has let through never reaches the agent', async () => {
+  const seen = await scriptedAgent([STARTED, ENDED]);
+  expect((await runInVm({ word: '$^X' })).err).toContain('Insecure dependency');
+  expect(seen.execs).toBe(0);
+});
+
+test('a long command leaves the socket to others, and is given up at its time limit', async () => {
+  const seen = await scriptedAgent([STARTED, RUNNING]);
+  expect(await runInVm({ wait: 2 })).toMatchObject(lost('may still run'));
+  expect(seen.connections).toBeGreaterThan(1);
+});
