@@ -164,9 +164,9 @@ test.each(['guest-panicked', 'internal-error'] as const)(
     vm.halted = state;
     await goesOn(120, 40);
     await world.oscar.says('start 200');
-    await world.oscar.reads('was not started', 'The guest has crashed', '/pve vm stop vmid:200');
+    await world.oscar.reads('was not started', 'The guest has crashed', '/pve vm reboot vmid:200 force:yes');
     await world.oscar.says('reboot 200');
-    await world.oscar.reads('was not rebooted', 'The guest has crashed', '/pve vm stop vmid:200');
+    await world.oscar.reads('was not rebooted', 'The guest has crashed', '/pve vm reboot vmid:200 force:yes');
     await world.oscar.says('vm show 200');
     await world.oscar.reads('docker-staging: crashed on');
     await world.oscar.clicks('Stop 200');
