@@ -57,7 +57,7 @@ test.each([
 });
 
 test('under HA, a forced reboot leaves the VM running and wanted', async () => {
-  await ends(await begins('ha add 200'));
+  world.simulator.world.state.ha.resources.set('vm:200', { sid: 'vm:200', type: 'vm', state: 'started' });
   hangVm(vm());
   expect((await ends(await begins('reboot 200 force:yes'))).state).toBe('done');
   expect(effects()).toEqual(['stop', 'start']);
@@ -92,6 +92,7 @@ test('a boot is green only when the agent answers again, also after a restart of
   await expect.poll(() => card(first)).toContain('Another run stopped');
   await expect.poll(() => card(second)).toContain('boot was not confirmed');
   vm().hangsAtBoot = false;
+  await world.polls();
   const third = await begins('reboot 200 force:yes');
   await expect.poll(() => card(third)).toContain('Its guest agent answers again');
 });
