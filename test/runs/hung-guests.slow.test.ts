@@ -96,3 +96,8 @@ test('a boot is green only when the agent answers again, also after a restart of
   const third = await begins('reboot 200 force:yes');
   await expect.poll(() => card(third)).toContain('Its guest agent answers again');
 });
+
+test('the task of somebody else is named before the approval', async () => {
+  world.simulator.tasks.start({ node: vm().node, type: 'qmshutdown', id: '200' }, (run) => run.wait(60_000));
+  expect(card(await asks('stop 200'))).toMatch(/root@pam.*holds the guest.*\/pve task stop id:\w+/);
+});
