@@ -76,7 +76,7 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
 
   const { actions, code, details, facts, footer, hints = [], lines, progress, table, wholePlan } = card;
   const sent = { ...rest, title: write(card.title) };
-  if (lines) sent.lines = lines.map(writeText);
+  if (lines) sent.lines = lines.flatMap(splitAtBreaks).map(writeText);
   if (details) sent.details = details.map(writeText);
   if (facts) sent.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: writeText(value) }));
   if (table) sent.table = { ...table, rows: table.rows.map((row) => row.map(writeCell)) };
@@ -91,6 +91,12 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   const tip = joinText(hints.map(writeText), SEPARATOR);
   if (findCommand) return { ...sent, hints: [], tip };
   return { ...sent, footer: [sent.footer, cardTextAsString(tip)].filter(Boolean).join(SEPARATOR) };
+}
+
+function splitAtBreaks(line: CardText): CardText[] {
+  const parts = cardTextParts(line);
+  const at = parts.findIndex((part) => typeof part !== 'string' && 'isBreak' in part);
+  return at < 0 ? [line] : [parts.slice(0, at), ...splitAtBreaks(parts.slice(at + 1))];
 }
 
 /** Platforms draw only times, links, code and bold in a way of their own, and escape the words between them as a whole. */

@@ -54,6 +54,7 @@ const five = [101, 102, 103, 104, 105];
 const ROWS: Record<keyof typeof stated, readonly Row[]> = {
   copies: [
     copy('The lost changes of 103 wiki are kept on pve1.', 'kept'),
+    copy('The lost changes of 103 wiki are kept on pve1, if its disks are intact.', 'kept', { nodeIs: 'away' }),
     copy('Any lost changes of 103 wiki are kept on pve1.', 'kept', { isLossUnproven: true }),
     copy('The lost changes of 103 wiki can no longer be recovered: they were overwritten on pve1.', 'overwritten'),
     copy('The changes that an earlier outage cost 103 wiki were overwritten on pve1.', 'overwritten', { nodeIs: 'away' }),

@@ -31,7 +31,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.becomes('done', 'ct recover');
   await goesOn(60);
   const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
-  expect(open).toContain('The lost changes of 104 mongodb are kept on ovh2.');
+  expect(open).toContain('The lost changes of 104 mongodb are kept on ovh2, if its disks are intact.');
   expect(open).not.toContain('Start 104 elsewhere');
   await world.simulator.plug('ovh2');
   await goesOn(60);

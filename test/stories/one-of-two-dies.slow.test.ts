@@ -3,7 +3,8 @@ import { SITE_WORLDS } from '../../adapters/simulator/cluster/site-worlds.ts';
 import { basculeRights } from '../../adapters/simulator/index.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
-const STEPS = /pve2 is really off.*run twice.*on pve1: .?pvecm expected 1.*recover.*A reboot undoes/s;
+const STEPS =
+  /\n\(1\) .*pve2 is really off.*run twice.*\n\(2\) .*on pve1: .?pvecm expected 1.*\n\(3\) .*recover.*\nA reboot undoes/s;
 
 async function passes(world: World, polls: number, seconds = 20): Promise<void> {
   for (let poll = 0; poll < polls; poll++) {
@@ -44,6 +45,7 @@ test('the cards lead from the death of one of two nodes to its return with empty
 
   simulator.world.expect(1);
   await passes(world, 4);
+  expect(await oscar.reads('UNREACHABLE: pve2', 'Start 101 elsewhere')).toMatch(/^Next: .*recover/m);
   await oscar.says('recover 101 seen:"its mainboard is dead"');
   await nina.clicks('Approve', 'instead of pve2');
   await oscar.reads('101 docker runs on pve1', 'A reboot undoes');

@@ -73,6 +73,7 @@ export type CardTextPart = string | CardTime | CardLink | CardName | CardBold;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
 export type CardName =
+  | CardBreak
   | CardGuests
   | CardNodes
   | CardCommand
@@ -94,6 +95,9 @@ interface CardWords {
 export interface CardBold extends CardWords {
   readonly isBold: true;
 }
+
+/** A space at which a chat begins a new line. For every rule, the text is still one line. */
+type CardBreak = CardWords & { readonly isBreak: true };
 
 /** Words that name or count guests, or name what belongs to them, such as a volume or a replication job. */
 export interface CardGuests extends CardWords {

@@ -10,7 +10,9 @@ import type { ClusterMember, Membership } from './membership.ts';
 export const REBOOT_LOSES_QUORUM =
   'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there';
 
-/** The advice is one line, so that no step is left standing where a card withdraws it. */
+const BREAK = { says: ' ', isBreak: true } as const;
+
+/** The advice is one text, so that no step is left standing where a card withdraws it. */
 export function adviceToGoOnAlone(
   survivor: string,
   others: readonly Pick<ClusterMember, 'name' | 'online'>[],
@@ -22,7 +24,7 @@ export function adviceToGoOnAlone(
   const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
   const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;
   const start = cardText`Start each missing guest there with ${asCode('{root}recover')}.`;
-  const otherwise = cardText`To go on with ${survivor} alone: (1) ${check} (2) ${force} (3) ${start} ${REBOOT_LOSES_QUORUM}.`;
+  const otherwise = cardText`To go on with ${survivor} alone:${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}${REBOOT_LOSES_QUORUM}.`;
   const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can. ${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };
 }

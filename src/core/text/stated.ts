@@ -82,9 +82,10 @@ function describeCopy({ node, state, at }: SharedCopyClaim, phrasing: CopyPhrasi
   const threats = phrasing.threats.map((threat) => THREAT_WORDS[threat]).join(' or ');
   const changes = isLossUnproven ? 'any lost changes' : 'the lost changes';
   const mayHave = `Only ${node} may still have ${changes} of`;
+  const ifIntact = nodeIs === 'away' ? ', if its disks are intact' : '';
   switch (state) {
     case 'kept':
-      return [`${isLossUnproven ? 'Any' : 'The'} lost changes of`, ` are kept on ${node}.`];
+      return [`${isLossUnproven ? 'Any' : 'The'} lost changes of`, ` are kept on ${node}${ifIntact}.`];
     case 'overwritten':
       // The node has failed again, and may hold new changes of the same guest.
       if (nodeIs === 'away') return ['The changes that an earlier outage cost', ` were overwritten on ${node}.`];

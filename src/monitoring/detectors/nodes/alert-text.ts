@@ -137,13 +137,17 @@ function resetLines({ memory }: HaContext, name: string, { cutSilent }: NodeMemo
 function outageAdvice(
   context: HaContext,
   name: string,
-  { rescue, up }: NodeOutageMemory,
+  { rescue, up, confirmed, stillDown }: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
 ): Advice | undefined {
   if (up || rescue.length > 0) return adviceToKeepCopies(copiesOfPresentOutage(context, name));
   const [id, subject] = state === 'cut off' ? ['check-network', 'the network'] : ['check-power', 'power and network'];
   const check = `check ${subject} of ${name}`;
-  if (!mustSoonStayOff) return { id, says: `${check}.`, needs: [name] };
+  // On two nodes this alert follows the one about quorum, whose last step is still to do.
+  const isRecoveryDue = confirmed && state !== 'cut off' && Object.keys(context.memory.nodes).length === 2;
+  const recover = cardText` If it is off and stays off, start each missing guest with ${asCode('{root}recover')}.`;
+  const says = cardText`${check}.${isRecoveryDue && stillDown.length > 0 ? recover : ''}`;
+  if (!mustSoonStayOff) return { id, says, needs: [name] };
   return { id, says: cardText`${check}, but ${doNotRejoinText(name)} yet. ${SOON_AT_RISK}.`, needs: [name] };
 }
