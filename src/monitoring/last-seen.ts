@@ -53,6 +53,7 @@ export function isSilentIn(memory: DetectorMemory | undefined): boolean {
 
 export function nodePresenceIn(memory: DetectorMemory | undefined) {
   const { parts = {} } = memory ?? {};
-  const missing = memoryOf(parts, quorumDetector).lost?.missing ?? [];
-  return nodePresence(memoryOf(parts, haDetector), (node) => isSilentIn(memory) || missing.includes(node));
+  const { lost: { missing = [] } = {}, deniedAt } = memoryOf(parts, quorumDetector);
+  const nodes = nodePresence(memoryOf(parts, haDetector), (node) => isSilentIn(memory) || missing.includes(node));
+  return nodes.map((node) => (missing.includes(node.name) ? { ...node, missedAt: deniedAt } : node));
 }

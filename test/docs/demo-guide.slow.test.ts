@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { test } from 'vitest';
 import type { GuideView } from '../../adapters/web/index.ts';
 import { startDemo } from '../../src/cli/demo.ts';
-import type { DemoTour } from '../../src/cli/demo-guide.ts';
 import { DEMO_SITES } from '../../src/cli/demo-sites.ts';
 import { BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK, RUN_IT } from '../../src/core/text/common-words.ts';
 import { listen, openSession, post } from '../contract/web-client.ts';
@@ -42,8 +41,9 @@ const ONE_HOST: Outcomes = [
   [`Press Retry 102, then ${RUN_IT}`, 'Resolved: 102 office is backed up again'],
 ];
 
-/** The update that comes first is told in test/stories/small-sites.slow.test.ts. */
 const TWO_NODES: Outcomes = [
+  ['See which updates are waiting'],
+  ['Press Update 2 nodes', 'Updated: 2 nodes'],
   ['Turn off pve2', '101 docker was on pve2'],
   ['Run pvecm expected 1 on pve1', 'Start 101 elsewhere'],
   ['Press Start 101 elsewhere', 'VM 101 docker runs on pve1'],
@@ -58,8 +58,7 @@ test.concurrent.for(SITES)(
   'each step of the guide to %s works, and is ticked off when it has happened',
   { timeout: 300_000 },
   async (site, { expect }) => {
-    const tour: DemoTour = (...parts) => DEMO_SITES[site].tour(...parts).slice(site === 'two-nodes' ? 2 : 0);
-    const demo = await startDemo({ site: { ...DEMO_SITES[site], tour }, taskMs: 20, speed: 60 });
+    const demo = await startDemo({ site: DEMO_SITES[site], taskMs: 20, speed: 60 });
     const pages = new Map<string, Awaited<ReturnType<typeof listen>>>();
     try {
       const session = await openSession(demo.url);

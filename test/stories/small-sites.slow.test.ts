@@ -92,6 +92,34 @@ describe('two nodes', { timeout: 120_000 }, () => {
     await alice.reads('UNREACHABLE: pve2', 'Start 101 elsewhere');
   });
 
+  test.each(IS_FULL_RUN ? [0, 0.25, 1] : [1])(
+    'a node that was seen off for %s min, returns unseen and dies raises the alarm',
+    async (minutes) => {
+      const { world, alice } = await openSmallSite('two-nodes', 'Slack');
+      const isOff = () => !world.simulator.world.node('pve2').powered;
+      world.tasks.hold(isOff);
+      await alice.says('node reboot pve2');
+      await world.oscar.clicks('Approve');
+      await expect.poll(isOff, { timeout: 30_000 }).toBe(true);
+      await letTimePass(world, minutes, 0.25);
+      world.tasks.release();
+      const stateLater = async () => {
+        for (const clock of [world.tasks, world.clock]) clock.passes(1000);
+        world.simulator.haRound();
+        return (await world.request()).state;
+      };
+      await expect.poll(stateLater, { interval: 200, timeout: 30_000 }).toBe('done');
+      expect(alice.sees().join('\n')).not.toContain('NO quorum');
+
+      await world.simulator.unplug('pve2');
+      await letTimePass(world, 0.75, 0.25);
+      await alice.reads('NO quorum', '101 docker was on pve2');
+      world.simulator.world.expect(1);
+      await letTimePass(world, 1.5, 0.25);
+      await alice.reads('UNREACHABLE: pve2', 'Start 101 elsewhere');
+    },
+  );
+
   test.each(platforms('Discord'))('on %s, the guests of a dead node run again on the other', async (platform) => {
     const { world, alice } = await openSmallSite('two-nodes', platform);
     const phone = await enrolled(world.config, 'alice', world.clock);

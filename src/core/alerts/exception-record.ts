@@ -33,6 +33,8 @@ export const LONGEST_REBOOT = 15 * MINUTE;
 export interface NodePresence {
   readonly name: string;
   readonly isAway: boolean;
+  /** While it is away, when the other nodes last listed it as offline. */
+  readonly missedAt?: number;
   readonly shutDownAt?: number;
   readonly backAt: number;
 }

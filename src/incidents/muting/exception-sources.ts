@@ -27,10 +27,12 @@ export async function readExceptions(
   const nodes = await Promise.all(
     parts.presence?.(cluster)?.map((node) => withOwnShutdown(node, parts, cluster)) ?? [],
   );
+  const isOver = ({ node, isOverdue, backAt }: PlannedDowntime) =>
+    isOverdue || nodes.some((one) => one.name === node && isAwayAgain(one, backAt));
   const sources: (readonly Exception[])[] = [
     // Where several cover a problem, the first is named.
     silences.map((silence) => ({ ...silence, source: 'silence', since: setAt.get(silence.id) })),
-    downtimes.filter(({ isOverdue }) => !isOverdue).map((one) => exceptionOfRun(one, known?.alerts ?? [], now)),
+    downtimes.filter((one) => !isOver(one)).map((one) => exceptionOfRun(one, known?.alerts ?? [], now)),
     nodes
       .filter(({ name }) => !downtimes.some(({ node, isOverdue }) => node === name && isOverdue))
       .flatMap((node) => exceptionOfShutdown(node, now)),
@@ -47,12 +49,20 @@ async function withOwnShutdown(node: NodePresence, { store, clock }: IncidentPar
   return { ...node, shutDownAt: (await readShutdownOrder(store, cluster, node.name, clock.now())) ?? node.shutDownAt };
 }
 
-function exceptionOfShutdown({ name: node, shutDownAt, backAt }: NodePresence, now: number): Exception[] {
+/** The time of a return may come from the node's own clock, so these seconds are allowed for. */
+const RETURN_SEEN_WITHIN = 20;
+
+/** A node can return and die between two polls. Monitoring then sees one absence, which began as planned. */
+const isAwayAgain = ({ missedAt = 0 }: NodePresence, backAtMs = Number.POSITIVE_INFINITY) =>
+  toMs(missedAt - RETURN_SEEN_WITHIN) > backAtMs;
+
+function exceptionOfShutdown(presence: NodePresence, now: number): Exception[] {
+  const { name: node, shutDownAt, backAt } = presence;
   if (shutDownAt === undefined) return [];
   const [since, until] = [toMs(shutDownAt), toMs(shutDownAt + LONGEST_REBOOT)];
-  // A power cut just after its return is no part of it.
-  const begunBy = backAt > shutDownAt ? toMs(backAt - 1) : undefined;
-  return now < until
+  // A power cut just after its return is no part of it. Times are whole seconds, and a tie must hide nothing.
+  const begunBy = backAt >= shutDownAt ? toMs(backAt - 1) : undefined;
+  return now < until && !isAwayAgain(presence, begunBy)
     ? [{ source: 'shutdown', node, since, until, begunBy, reason: `${node} was shut down in order` }]
     : [];
 }

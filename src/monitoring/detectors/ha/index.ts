@@ -30,7 +30,7 @@ import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './me
 import { chooseDiskLists, DISK_LIST_PATH, seeDiskList } from './old-disks.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
 import { seeHaServices } from './services.ts';
-import { refineMovesByTasks, seeClusterTasks } from './tasks.ts';
+import { refineMovesByTasks, seeBoots, seeClusterTasks } from './tasks.ts';
 import { isHaConfigEndpoint, seeHaConfig } from './view.ts';
 
 /**
@@ -80,6 +80,7 @@ export const haDetector: Detector<HaMemory> = {
     seeDiskList(memory, observation);
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
     else if (endpoint === '/cluster/tasks' && !isFrozen) finishCatchUp(withClusterTime(context));
+    else if (endpoint === '/cluster/tasks' && isAnswered) seeBoots(memory, observation.data);
     if (quorate === false) withdrawFailoverPromises(withClusterTime(context));
     // What one node says of its guests and jobs changes nothing about which nodes are there.
     if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);

@@ -20,16 +20,23 @@ export function seeClusterTasks(context: HaContext, data: unknown): StartedTask[
   memory.tasksAt = context.at;
   const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
   for (const task of tasks) {
-    const { type, node: name, endtime } = task;
-    const node = memory.nodes[name];
-    if (node && type === 'stopall') seeStopAll(context, node, task);
-    if (node && type === 'startall' && endtime) node.startedAll = Math.max(node.startedAll ?? 0, endtime);
+    const node = memory.nodes[task.node];
+    if (node && task.type === 'stopall') seeStopAll(context, node, task);
   }
+  seeBoots(memory, data);
 
   seeFailedHaTasks(context, tasks);
   const starts = tasks.filter(isGuestStart).sort((a, b) => a.starttime - b.starttime);
   noteStartsElsewhere(memory, starts);
   return tasks;
+}
+
+/** A boot that has ended is a fact, even in the frozen answer of a node without quorum. */
+export function seeBoots(memory: HaMemory, data: unknown): void {
+  for (const { type, node: name, endtime } of readStartedTasks(data)) {
+    const node = type === 'startall' && memory.nodes[name];
+    if (node && endtime) node.startedAll = Math.max(node.startedAll ?? 0, toBotClock(memory, name, endtime));
+  }
 }
 
 /** The list of resources shows a guest that a person has moved as running before it does, so its task must tell. */

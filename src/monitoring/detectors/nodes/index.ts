@@ -241,10 +241,11 @@ function noteAway(node: NodeMemory, outage: NodeOutageMemory, { seenAliveAt, see
  * This returns when it did so, if that explains the node's absence.
  */
 function orderlyShutdownTime({ memory }: HaContext, name: string, node: NodeMemory): number | undefined {
-  const { stoppedAll, startedAll = 0, alive = 0, lastOnline = 0, backAt = 0 } = node;
+  const { stoppedAll, startedAll = 0, alive = 0, lastOnline = 0, onlineAt = 0, backAt = 0 } = node;
   if (stoppedAll === undefined || stoppedAll <= backAt) return undefined;
-  // A reboot that took quorum with it was no outage of this node, and has set no `backAt`.
-  if (stoppedAll <= startedAll && startedAll < lastOnline) return undefined;
+  // A reboot that took quorum with it was no outage of this node, and has set no `backAt`. No poll need have
+  // seen the node online since.
+  if (stoppedAll <= startedAll && startedAll < onlineAt) return undefined;
   if (Math.max(alive, lastOnline) - stoppedAll > SHUTDOWN_TAKES) return undefined;
   const hasServices = Object.values(memory.services).some(
     (service) => service.node === name && isRequestedToRun(service),

@@ -51,6 +51,7 @@ export function nodePresence({ nodes }: HaMemory, isMissed: (node: string) => bo
     const wentDown = stoppedAll !== undefined && (backAt > stoppedAll || lastOnline - stoppedAll <= SHUTDOWN_TAKES);
     const isAway =
       online === false || (node.open?.wasAway === true && node.open.kind !== 'node-maintenance') || isMissed(name);
-    return { name, isAway, backAt, shutDownAt: wentDown ? stoppedAll : undefined };
+    const missedAt = online === false ? node.onlineAt : undefined;
+    return { name, isAway, backAt, missedAt, shutDownAt: wentDown ? stoppedAll : undefined };
   });
 }
