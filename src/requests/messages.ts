@@ -166,7 +166,8 @@ export class RequestMessages {
     const scene = await this.#readScene(request, steps);
     const card = await this.#cardWithButtons(request, scene, place);
     const isOwnDoing = scene.audit?.some(({ kind, who }) => kind === 'outcome' && who === requester);
-    const mentions = isOwnDoing || (state === 'done' && card.tone === 'good') ? [] : [actor.id];
+    const isRemoved = this.#parts.people.removed.has(requester);
+    const mentions = isOwnDoing || isRemoved || (state === 'done' && card.tone === 'good') ? [] : [actor.id];
     await this.#parts.outbox.show(outcomeCardKey(id, endedAt), place, { ...card, mentions });
   }
 

@@ -129,12 +129,13 @@ export class ResultRechecks {
 
   /** Posts where the request was made and where alerts go, and mentions the requester. */
   async #post(message: string, request: RequestRecord, { title, tone, lines }: Card): Promise<void> {
-    const { actor } = request;
+    const { actor, requester } = request;
     const origin: ChatPlace = { platform: request.place.platform, channel: request.place.channel };
     const places = [origin, ...escalationPlaces(this.#parts.config, request)];
     const placesByKey = new Map(places.map((place) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) {
-      const mentions = place.platform === actor.platform ? [actor.id] : [];
+      const mentions =
+        place.platform === actor.platform && !this.#parts.people.removed.has(requester) ? [actor.id] : [];
       await this.#parts.outbox.show(`${message}/${key}`, place, { title, tone, lines, mentions });
     }
   }

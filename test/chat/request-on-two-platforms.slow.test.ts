@@ -1,4 +1,8 @@
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { outcomeCardKey } from '../../src/messages/keys.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { openWorld, TWO_OTHERS, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord, type OnDiscord } from '../support/fakes/discord-people.ts';
@@ -166,4 +170,35 @@ test('while Slack is away, Discord asks, approves and runs; Slack learns it late
   await on('nina').clicks('Approve');
   await on('oscar').reads('CT 110', 'shut down', 'approved by nina');
   await world.nina.reads('CT 110', 'shut down', 'approved by nina');
+});
+
+test('an operator by a Discord role gets no answer, completion or mention from removal until bascule readmit', async () => {
+  const dave = discord.user('dave', { roles: ['operators'] });
+  const channel = discord.channel('ops');
+  const person = `discord:${dave.id}`;
+  const choices = async () => (await dave.types('ct show', { vmid: '10' }, { channel })).map(({ value }) => value);
+  expect(await choices()).toContain('103');
+  on('dave').uses('ct reboot', { vmid: '110', at: 'in 5h' });
+  await world.nina.clicks('Approve', 'reboot CT 110');
+  await world.becomes('approved', 'ct reboot');
+  const { id } = await world.request('ct reboot');
+
+  await world.alice.says(`person remove person:${person}`);
+  await world.nina.clicks('Approve', 'can do nothing in Bascule');
+  await world.becomes('done', 'person remove');
+  await world.settled();
+  const notice = await world.store.message(outcomeCardKey(id, (await world.store.request(id))!.endedAt!));
+  expect(notice?.card.mentions).toEqual([]);
+  on('dave').uses('ct list');
+  await on('dave').reads('Your access was removed');
+  expect(await choices(), 'only what was typed').toEqual(['10']);
+
+  const { store } = world.config;
+  const file = `${'file' in store && store.file}.yaml`;
+  const clusters = { off: { urls: world.simulator.urls, token: world.simulator.token('bascule@pve!operate') } };
+  writeFileSync(file, JSON.stringify({ clusters, store }), { mode: 0o600 });
+  const run = promisify(execFile)(process.execPath, ['bin/bascule.cjs', 'readmit', person, '--config', file]);
+  expect((await run).stdout).toContain(`The bot will readmit ${person}`);
+  world.clock.passes(5000);
+  await expect.poll(choices).toContain('103');
 });

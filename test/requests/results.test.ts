@@ -145,7 +145,7 @@ describe('a result is checked again and again', () => {
       ...partsWith(requests, undefined, { findLapse: inTurn(findings) }),
       ...{ clock, outbox: { show }, messages: { draw() {} }, log: { error: () => posted.push('logged') } },
       ...{ config: { clusters: {} }, clusters: new Map([['off', { reader: () => ({}) }]]) },
-      ...{ people: { identify: () => ({}) }, planning: { viewFor() {} }, onBroken: (error: Error) => posted.push(`${error}`) },
+      ...{ people: { identify: () => ({}), removed: new Set() }, planning: { viewFor() {} }, onBroken: (error: Error) => posted.push(`${error}`) },
     } as never);
     for (const _ of findings) {
       // The second tick comes a millisecond too early for another check.
@@ -164,7 +164,7 @@ describe('a check of a result that was asked for in Slack', () => {
     const parts = partsWith([drain()], undefined, { findLapse });
     const [clock, events] = [new JumpingClock(), [] as string[]];
     const rechecks = new ResultRechecks({
-      ...{ ...parts, clock, people: { identify: () => ({}) }, planning: { viewFor() {} } },
+      ...{ ...parts, clock, people: { identify: () => ({}), removed: new Set() }, planning: { viewFor() {} } },
       config: { clusters: { off: { alerts: [{ discord: '1', kinds: [], tags: [], pools: [] }] } } },
       clusters: new Map([['off', { reader: () => ({}) }]]),
       outbox: {
