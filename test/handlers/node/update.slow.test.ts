@@ -309,6 +309,23 @@ test.each([
   },
 );
 
+test('a guest that cannot leave one of two nodes is named, and the printed way reboots the node all the same', async () => {
+  await openTwoNodes();
+  world.guest(102)!.config['mp0'] = '/srv/media,mp=/media';
+  const before = places();
+  await world.oscar.says('node reboot ovh1');
+  await world.oscar.reads('ovh1 was not rebooted', '102', 'node drain node:ovh1 down:yes');
+  expect(world.writes()).toEqual([]);
+  await approve('node drain node:ovh1 down:yes', 'empty node ovh1');
+  await world.becomes('done', 'node drain');
+  expect([world.guest(101)?.node, world.guest(102)?.running]).toEqual(['ovh2', false]);
+  await approve('node reboot ovh1', 'reboot node ovh1');
+  await world.becomes('done', 'node reboot');
+  await approve('node return ovh1', 'return node ovh1');
+  await world.becomes('done', 'node return');
+  expect(places()).toEqual(before);
+});
+
 test('a reboot that ends with its guests on the other node offers to bring them home', async () => {
   await openTwoNodes();
   const before = places();
