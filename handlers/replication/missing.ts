@@ -1,6 +1,7 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { vmidAndName } from '../../src/core/text/parts.ts';
 import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
 import { readVisibleZfsCopies } from './status/zfs-copies.ts';
 
@@ -33,19 +34,13 @@ export const replicationMissing = defineCommand({
       const { guest, target = '…' } = addable;
       lines.push(cardText`Next: ${commandText('replication add', { vmid: guest.vmid, target })}`);
     }
+    const columns = ['Guest', 'Copy', 'Node', ...(missing.some(({ isHa }) => isHa) ? ['HA'] : [])];
+    const rows = missing.map(({ guest, isHa, says }) => [vmidAndName(guest), says, guest.node, isHa ? 'HA' : '']);
     return {
       title: missingCopiesTitle(missing, reader.name),
       tone: 'warning',
       lines,
-      table: {
-        columns: ['Guest', 'Copy', 'Node', 'HA'],
-        rows: missing.map(({ guest, isHa, says }) => [
-          `${guest.vmid} ${guest.name}`,
-          says,
-          guest.node,
-          isHa ? 'HA' : '',
-        ]),
-      },
+      table: { columns, rows: rows.map((row) => row.slice(0, columns.length)) },
       hints: hasZfsCopies ? hints : undefined,
       footer: hasZfsCopies
         ? undefined

@@ -58,7 +58,7 @@ const QUESTIONS = {
   [Fact in keyof ClusterFacts]: (reader: ClusterReader, parts: ClusterSetupsParts) => Promise<ClusterFacts[Fact]>;
 };
 
-const FOR_LINES = ['replicationJobs', 'backupJobs', 'haSetup'] as const;
+const FOR_LINES = ['replicationJobs', 'backupJobs', 'haSetup', 'nodeCount'] as const;
 
 /**
  * Knows what the bot can do at each cluster: watch only, changes, or SSH too. Every card about a cluster passes through

@@ -8,7 +8,11 @@ let world: Awaited<ReturnType<typeof openWorld>>;
 beforeAll(async () => {
   const lab = homeLabWorld('9.2');
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));
-  world = await openWorld({ automations: [], cluster: { alerts: [{ slack: OPS }] }, simulator: { world: { ...lab, guests } } });
+  world = await openWorld({
+    automations: [],
+    cluster: { alerts: [{ slack: OPS }] },
+    simulator: { world: { ...lab, guests } },
+  });
 });
 afterAll(() => world.close());
 
@@ -21,6 +25,7 @@ test.each([
   ['help', 'What you can do'],
   ['help all', 'Commands for alice'],
   ['help down', 'commands for down'],
+  ['node update pve', 'apt dist-upgrade'],
   ['reboot 103', 'reboot CT 103'],
 ])('%s speaks of nothing that a single host lacks', async (line, title) => {
   await world.alice.says(line);
@@ -32,9 +37,15 @@ test.each([
   ['help ct migrate', 'Not available: ct migrate'],
   ['ha list', 'this is a single host'],
   ['ha add 103', 'ha add NOT POSSIBLE'],
+  ['ha add 102', 'two nodes and a QDevice'],
 ])('%s still gets an answer, which suggests nothing futile', async (line, answer) => {
   await world.alice.says(line);
   expect(await world.alice.reads(answer)).not.toMatch(/init --ssh|puts a guest under HA/);
+});
+
+test('the guests without a copy are listed without a column for HA', async () => {
+  await world.alice.says('replication missing');
+  expect(await world.alice.reads('copy on another node')).not.toMatch(/\bHA\b/);
 });
 
 test('a full backup disk leads to retention', async () => {

@@ -1,4 +1,4 @@
-import type { ByHand } from '../../../src/core/commands/by-hand.ts';
+import type { ByHand, ByHandFacts } from '../../../src/core/commands/by-hand.ts';
 import { ANY_NODE, wordOr } from '../../../src/core/operations/by-hand.ts';
 
 /** How people maintain and update nodes without the bot. */
@@ -25,9 +25,12 @@ export const upgradeCheckByHand = ({ node }: { readonly node?: string }): ByHand
   lines: ['pve8to9 --full'],
 });
 
-export const nodeUpdateByHand = (): ByHand => ({
+export const nodeUpdateByHand = (_options: object, { nodeCount }: ByHandFacts): ByHand => ({
   does: 'install the updates',
-  on: 'one node after the other',
-  caution: 'First check that the cluster has quorum and HA a master: pvecm status, ha-manager status',
+  on: nodeCount === 1 ? 'the host' : 'one node after the other',
+  caution:
+    nodeCount === 1
+      ? undefined
+      : 'First check that the cluster has quorum, and HA a master if you use it: pvecm status, ha-manager status',
   lines: ['apt update', 'apt dist-upgrade'],
 });

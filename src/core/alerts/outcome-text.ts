@@ -114,7 +114,7 @@ function lastSuccess(group: readonly Outcome[], zone: string): CardText {
 function namesOfOutcomes(group: readonly Outcome[]): CardText {
   const [first] = group;
   if (!first || isAboutWholeQuestion(first)) {
-    if (group.length === QUESTIONS.length) return 'Guests, backups and replicas';
+    if (group.length === QUESTIONS.length) return 'Guests and their copies';
     return capitalize(group.map(({ question }) => `${WORDS[question].noun}s`).join(', '));
   }
   const { noun } = WORDS[first.question];

@@ -40,5 +40,6 @@ export interface ByHandFacts {
     BackupJob,
     'enabled' | 'storage' | 'all' | 'exclude' | 'pool' | 'vmids' | 'node'
   >[];
+  readonly nodeCount?: number;
   readonly haSetup?: HaSetup;
 }

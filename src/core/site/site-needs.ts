@@ -27,8 +27,10 @@ interface SiteNeed {
 /** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
 // biome-ignore format: a table reads best with one row in two lines
 export const SITE_NEEDS = {
-  secondNode: { commands: /^((ct|vm) (migrate|recover)|ha add|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
+  secondNode: { commands: /^((ct|vm) (migrate|recover)|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
     says: { why: 'This takes a second node, and the cluster has only one node', next: cardText`an admin adds a node. Until then, keep backups on another machine: ${asCode('{root}backup list')}` } },
+  votesForHa: { commands: /^ha add$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
+    says: { why: 'HA needs three nodes, or two nodes and a QDevice, and this site has only one node', next: 'an admin adds those first' } },
   ceph: { commands: /^ceph /, asks: 'hasCeph', isLacking: ({ hasCeph }) => hasCeph === false,
     says: { why: 'The node that Bascule talks to has no Ceph', next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any' } },
   proxy: { commands: /^proxy /, isLacking: ({ house }) => house !== undefined && !house.proxy,

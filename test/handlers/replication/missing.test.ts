@@ -59,9 +59,7 @@ describe('replication missing', () => {
       { ...four.guests[2]!, volumes: disk('local') },
     ];
     const card = await answerOf('replication missing', {}, four);
-    expect(card.table?.rows).toEqual([
-      ['117 wiki', 'no replica: local is dir, only ZFS can be replicated', 'ovh2', ''],
-    ]);
+    expect(card.table?.rows).toEqual([['117 wiki', 'no replica: local is dir, only ZFS can be replicated', 'ovh2']]);
   });
 });
 

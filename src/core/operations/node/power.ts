@@ -1,7 +1,7 @@
 import { MINUTE, toMs, toSeconds } from '../../basics/time-units.ts';
 import { stopChange } from '../../changes/common-changes.ts';
 import type { Node, ProbeAnswer } from '../../cluster/cluster.ts';
-import type { ByHand } from '../../commands/by-hand.ts';
+import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
 import type { ApiCall } from '../../plans/effects.ts';
 import type { PlannedStep } from '../../plans/plan.ts';
 import type { ProbeOfKind, TimedTrace } from '../../plans/probe.ts';
@@ -83,10 +83,10 @@ function powerDetails(node: string, command: 'reboot' | 'shutdown') {
 
 const nodePowerByHand =
   (verb: 'reboot' | 'shutdown') =>
-  ({ node }: { readonly node?: string }): ByHand => ({
+  ({ node }: { readonly node?: string }, { nodeCount }: ByHandFacts): ByHand => ({
     does: `${verb === 'reboot' ? 'reboot' : 'shut down'} ${node ?? 'the node'}`,
     on: node ?? 'that node',
-    caution: 'The guests go down with the node. First check that the other nodes keep quorum: pvecm status',
+    caution: `The guests go down with the node.${nodeCount === 1 ? '' : ' First check whether quorum holds without it: pvecm status'}`,
     lines: [verb === 'reboot' ? 'systemctl reboot' : 'systemctl poweroff'],
   });
 
