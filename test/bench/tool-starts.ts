@@ -23,7 +23,6 @@ const LINES = [
   'replication add 102 ovh3',
   'ct create shop',
   `ssh grant alice ${VMID}`,
-  `ssh revoke alice ${VMID}`,
   `file restore ${VMID} ${FILE} from:BACKUP`,
 ];
 
