@@ -33,10 +33,12 @@ describe('a VM that QEMU has halted', () => {
     expect(gistOf(seen(watch, 'running', 180))).toEqual(['guest-up info ends']);
   });
 
-  test('that has crashed leads to a stop, and is posted although its node reports only now and then', () => {
+  test('that has crashed leads to a forced reboot, and is posted although its node reports only now and then', () => {
     const watch = new Living();
     const news = ['internal-error', 'unknown', 'internal-error'].flatMap((state, n) => seen(watch, state, n * 30));
-    expect(news).toMatchObject([{ kind: 'guest-down', offers: [{ command: 'vm stop', options: { vmid: '200' } }] }]);
+    expect(news).toMatchObject([
+      { kind: 'guest-down', offers: [{ command: 'vm reboot', options: { vmid: '200', force: 'yes' } }] },
+    ]);
   });
 
   test('still stands after a reset, so its alert stays open', () => {

@@ -26,6 +26,8 @@ function openSite(count = 1, route = 'API') {
     tasks: [] as object[],
     asked: 0,
     mostAtOnce: 0,
+    limits,
+    reasons: [] as unknown[],
     passes,
   };
   const news: News[] = [];
@@ -83,6 +85,7 @@ function openSite(count = 1, route = 'API') {
       await poller.settled();
     }
     const ofAgents = news.splice(0).filter(({ incident }) => /unresponsive|unanswered\/guest/.test(incident));
+    site.reasons = ofAgents.map(({ facts }) => facts?.reason);
     return ofAgents.map(({ text }) => text.split('\n')[0]!);
   }
   return site;
@@ -98,6 +101,7 @@ async function silentSite(count?: number, route?: string) {
 test.each(['API', 'SSH'])('fifty dead agents are told in time by %s, and then asked one a minute', async (route) => {
   const site = await silentSite(50, route);
   expect(await site.passes(15)).toHaveLength(50);
+  expect(site.reasons[0]).toContain('Guest agent silent since');
   site.asked = 0;
   await site.passes(5);
   expect(site.asked).toBe(5);
@@ -128,6 +132,19 @@ test('an agent that never answered raises nothing, also under a reused vmid', as
   const upid = `UPID:pve1:00000001:00000001:${site.at.toString(16).toUpperCase()}:qmdestroy:200:root@pam:`;
   site.tasks = [{ upid, node: 'pve1', type: 'qmdestroy', starttime: site.at, endtime: site.at, status: 'OK' }];
   expect(await site.passes(30)).toEqual([]);
+});
+
+test.each([
+  ['API', 'ignore-space', {}],
+  ['SSH', 'fragile', { byTag: { fragile: { ignore: ['space'] } } }],
+  ['API', '', { ignore: ['space'] }],
+])('an agent is no longer asked by %s with the tag “%s” and the settings %j', async (route, tags, settings) => {
+  const site = await silentSite(1, route);
+  await site.passes(15);
+  Object.assign(site.limits, { systems: { ...site.limits.systems, ...settings } });
+  Object.assign(site, { row: { tags }, asked: 0 });
+  expect(await site.passes(20)).toEqual([expect.stringContaining('no longer checked')]);
+  expect(site.asked).toBe(0);
 });
 
 test('a VM that hangs at its next boot is told', async () => {

@@ -156,7 +156,7 @@ test('start resumes a halted VM, and fails if it halts again', async () => {
 });
 
 test.each(['guest-panicked', 'internal-error'] as const)(
-  'a VM in the state %s is not resumed, but stopped from its alert and started again',
+  'a VM in the state %s is not resumed, but rebooted by force from its alert',
   async (state) => {
     await open({ ...demoWorld('9.2'), ha: [], haRules: [] });
     const vm = world.guest(200)!;
@@ -169,10 +169,8 @@ test.each(['guest-panicked', 'internal-error'] as const)(
     await world.oscar.reads('was not rebooted', 'The guest has crashed', '/pve vm reboot vmid:200 force:yes');
     await world.oscar.says('vm show 200');
     await world.oscar.reads('docker-staging: crashed on');
-    await world.oscar.clicks('Stop 200');
-    await approve('vm stop');
-    await world.oscar.says('start 200');
-    await approve('vm start');
+    await world.oscar.clicks('Force reboot 200');
+    await approve('vm reboot');
     expect([vm.running, vm.halted]).toEqual([true, undefined]);
   },
 );

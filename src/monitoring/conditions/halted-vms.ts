@@ -7,6 +7,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { type GuestRow, guestRows } from '../detectors/resources.ts';
+import { forceRebootOffer } from '../detectors/start-offer.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
 
@@ -29,12 +30,12 @@ const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next'
   'internal-error': {
     title: 'QEMU error',
     meaning: 'The VM is halted and cannot be resumed.',
-    next: 'read the journal of its node, then stop it and start it again.',
+    next: 'read the journal of its node, then force a reboot.',
   },
   'guest-panicked': {
     title: 'its system crashed',
     meaning: 'The VM is halted until it is restarted.',
-    next: 'look at its console in Proxmox, then stop it and start it again.',
+    next: 'look at its console in Proxmox, then force a reboot.',
   },
 };
 
@@ -61,9 +62,10 @@ function haltedVm({ vmid, type, name, node, lock, status: state }: GuestRow): Tr
   const explanation = isHaltedState(state) && HALTED_STATES[state];
   if (!explanation) return [];
   const { title, meaning, next } = explanation;
-  const [verb, fix] = hasCrashed(state) ? ['Stop', 'vm stop'] : ['Resume', 'vm start'];
+  const resume = { label: `Resume ${vmid}`, command: 'vm start', options: { vmid: String(vmid) } };
+  const fix = hasCrashed(state) ? forceRebootOffer(vmid) : resume;
   // Both commands refuse a locked VM.
-  const command = lock ? undefined : { label: `${verb} ${vmid}`, command: fix, options: { vmid: String(vmid) } };
+  const command = lock ? undefined : fix;
   const advice: Advice = { id: `fix-${state}`, says: next, needs: [node], command };
   return {
     key: ALERT_KEYS.haltedVm.of({ vmid }),

@@ -7,6 +7,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
+import { forceRebootOffer } from '../detectors/start-offer.ts';
 import { GUEST_FSINFO_PATH } from '../systems/space/record-vms.ts';
 import type { SystemContext } from '../systems/system.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
@@ -62,16 +63,12 @@ function unresponsiveVm(
   world: DetectorWorld,
 ): Trouble<Told> {
   const { vmid, type, name, node } = vm;
+  const time = timePart(answeredAt, world.limits.zone);
   const lines = [
-    cardText`Proxmox lists it as running, but its guest agent has not answered since ${timePart(answeredAt, world.limits.zone)}.`,
+    cardText`Proxmox lists it as running, but its guest agent has not answered since ${time}.`,
     'The VM may hang, or only its agent may have stopped.',
   ];
   const says = 'look at its console in Proxmox. If it hangs, force a reboot; otherwise restart its guest agent.';
-  const command = {
-    label: `Force reboot ${vmid}`,
-    command: 'vm reboot',
-    options: { vmid: String(vmid), force: 'yes' },
-  };
   const title = cardText`VM NOT RESPONDING: ${guestPart(vm)} on ${node}`;
   return {
     key: ALERT_KEYS.unresponsiveVm.of({ vmid }),
@@ -80,7 +77,8 @@ function unresponsiveVm(
     severity: 'warning',
     guest: { vmid, type, name },
     node,
-    ...worded(title, lines, { id: 'force-reboot', says, needs: [node], command }),
+    ...worded(title, lines, { id: 'force-reboot', says, needs: [node], command: forceRebootOffer(vmid) }),
+    facts: { reason: `Guest agent silent since ${time.text}` },
   };
 }
 

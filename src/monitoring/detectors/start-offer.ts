@@ -7,3 +7,9 @@ export const startGuestOffer = ({ vmid, type }: GuestName): CommandOffer => ({
   command: type === 'qemu' ? 'vm start' : 'ct start',
   options: { vmid: String(vmid) },
 });
+
+export const forceRebootOffer = (vmid: number) => ({
+  label: `Force reboot ${vmid}`,
+  command: 'vm reboot',
+  options: { vmid: String(vmid), force: 'yes' },
+});

@@ -2,7 +2,9 @@ import type { DetectorWorld, ListedGuest, Observation } from '../../../core/aler
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { guestRows } from '../../detectors/resources.ts';
+import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { tasksWithUpid } from '../../detectors/task-rows.ts';
+import { isIgnoredInConfig } from '../../systems/detector.ts';
 import { askedNodeOf, NODE_ANSWER_STATUS } from '../../systems/readings.ts';
 import { agentsOfNode, failureOfAgent } from '../../systems/space/record-vms.ts';
 import type { SystemContext } from '../../systems/system.ts';
@@ -29,6 +31,10 @@ export const SILENCE_ALLOWED = 6 * MINUTE;
 /** During a backup the file systems may be frozen, and the agent is needed to thaw them. */
 export const shouldAnswer = ({ vmid, type, status, node }: ListedGuest, world: DetectorWorld): boolean =>
   type === 'qemu' && status === 'running' && world.nodes[node]?.online === true && !heldLock(vmid, world);
+
+/** The question is the one about disk space, which sites switch off where it harms a VM. */
+export const mayAskAgent = (vmid: number, context: SystemContext): boolean =>
+  !isIgnoredInConfig('space', context) && !tagIgnoringCheck('space', vmid, context.world);
 
 type State = NonNullable<GuestAgent['last']>['state'];
 
@@ -77,6 +83,7 @@ export function seeVms(agents: GuestAgents, data: unknown, { at, world }: System
     const isOtherVm = vm.name !== agent.name && hasStartedSince(agent.answeredAt);
     const isExplained = !shouldAnswer(vm, world) || hasStartedSince(agent.silentSince);
     if (isOtherVm) delete agents[vmid];
+    else if (!mayAskAgent(vmid, { at, world })) agents[vmid] = { name: vm.name };
     else if (status !== 'running' && status !== 'unknown')
       agents[vmid] = { name: agent.name, answeredAt: agent.answeredAt };
     else if (isExplained && !agent.isUnresponsive) agent.silentSince = undefined;

@@ -1,7 +1,7 @@
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { nodeQuestionEndpoint } from '../../systems/readings.ts';
 import type { SystemContext, SystemQuery } from '../../systems/system.ts';
-import { type GuestAgent, type GuestAgents, SILENCE_ALLOWED, shouldAnswer } from './memory.ts';
+import { type GuestAgent, type GuestAgents, mayAskAgent, SILENCE_ALLOWED, shouldAnswer } from './memory.ts';
 
 /** Decides which guest agents are asked. One question shows both that a VM responds and how full its disks are. */
 
@@ -15,7 +15,7 @@ type Vm = GuestAgent & { readonly vmid: number };
 export function guestAgentQueries(agents: GuestAgents, context: SystemContext): SystemQuery[] {
   const { at, world } = context;
   const { systems: every, health } = world.limits.pace;
-  const running = Object.values(world.guests).filter((guest) => shouldAnswer(guest, world));
+  const running = Object.values(world.guests).filter((vm) => shouldAnswer(vm, world) && mayAskAgent(vm.vmid, context));
   const isRefused = ({ tokenRefusedAt = -Infinity }: Vm) => Math.abs(at - tokenRefusedAt) < 24 * health;
   return [...Map.groupBy(running, ({ node }) => node)].flatMap(([node, guests]) => {
     const vms = guests.map(({ vmid }) => ({ ...agents[vmid], vmid }));
