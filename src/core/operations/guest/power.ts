@@ -148,8 +148,8 @@ export const POWER_GUEST = {
 /** Such a task holds its guest until that is off or the time is up. */
 export const isShutdownTask = (type = ''): boolean => /^(qm|vz)(shutdown|reboot)$/.test(type);
 
-/** The first is a VM's (recorded on PVE 9.2), and the others are a container's. */
-const SHUTDOWN_TIMED_OUT = /VM quit\/powerdown failed|container did not stop|lxc-stop .*--nokill.* failed/;
+/** The first is a VM's (recorded on PVE 9.2), and the second a container's (pve-container, source). */
+const SHUTDOWN_TIMED_OUT = /VM quit\/powerdown failed|container did not stop/;
 
 /** Proxmox only stops waiting. The guest still has the order, and the start of a reboot is forgotten. */
 function withTimeoutExplained(answer: ProbeAnswer, exit: string, isManaged: unknown): ProbeAnswer {
