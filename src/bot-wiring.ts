@@ -234,6 +234,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     nameOf: (id) => people.nameOf(id),
     testPagers: (incident) => pagers.test(incident),
     ...seen,
+    hasAgentAnswered: (cluster, vmid) => recallGuest(cluster, vmid).then(() => seen.hasAgentAnswered(cluster, vmid)),
   });
   const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;
   const [firstChat] = chats;

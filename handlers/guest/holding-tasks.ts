@@ -32,8 +32,7 @@ export async function tasksInTheWay(
     const kind = describeTaskType(task.type);
     if (hasRun && task.who === reader.tokenId) {
       const says = `Bascule’s own ${kind.toLowerCase()} of this guest is still under way. This ends it first.`;
-      // Every approval of a forced stop covers this, so it is no new danger before the run.
-      return isShutdownTask(task.type) && !previous ? [{ code: 'ends-shutdown', says }] : [];
+      return isShutdownTask(task.type) ? [{ code: 'ends-shutdown', says }] : [];
     }
     // HA takes no order during a shutdown, and gives up on a guest whose shutdown fails (pve-ha-manager, source).
     if (isManaged && task.type.endsWith('shutdown'))

@@ -14,7 +14,6 @@ export type MonitoringFacts = ClusterMemories &
     Pick<
       IncidentParts,
       | 'lastGood'
-      | 'hasAgentAnswered'
       | 'marks'
       | 'size'
       | 'guests'
@@ -27,6 +26,7 @@ export type MonitoringFacts = ClusterMemories &
       | 'remoteStorages'
     >
   > & {
+    readonly hasAgentAnswered: (cluster: string, vmid: number) => boolean;
     readonly lostBackups: (cluster: string) => ReturnType<typeof lostBackupsIn>;
     readonly damagedBackups: (cluster: string) => ReturnType<typeof damagedBackupsIn>;
     readonly incompleteBackups: (cluster: string) => IncompleteBackups;

@@ -27,7 +27,7 @@ export interface IncidentMessagesParts {
   readonly adminsOn?: AdminLookup;
   /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
-  readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean;
+  readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean | Promise<boolean>;
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
   readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
 }

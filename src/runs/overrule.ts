@@ -12,9 +12,14 @@ import type { RunnerParts } from './runner-hooks.ts';
  * lock. Proxmox's own `overrule-shutdown` does not end a reboot (tried on PVE 9.2).
  */
 
+const isAnnounced = ({ plan }: RequestRecord) => plan.risks.some(({ code }) => code === 'ends-shutdown');
+
+/** The last check of these finds a shutdown that began after their plan was made, and asks for approval again. */
+const canAnnounce = ({ action, plan }: RequestRecord) => !plan.at && /^(vm|ct)\.(stop|reboot)$/.test(action);
+
 export async function findShutdownInTheWay(request: RequestRecord, store: Store) {
   const [first] = knownChanges(request);
-  if (first?.kind !== 'stop' || first.how !== 'force') return undefined;
+  if (first?.kind !== 'stop' || first.how !== 'force' || !canAnnounce(request)) return undefined;
   for (const { id } of requestsSharingLocks(request, await store.requests({ states: ['running'] }))) {
     for (const { state, upid = '' } of await store.steps(id)) {
       const task = state === 'intent' ? readUpid(upid) : undefined;
@@ -25,11 +30,12 @@ export async function findShutdownInTheWay(request: RequestRecord, store: Store)
   return undefined;
 }
 
-/** Call it only after the request's last check. Resolves the task that it has tried to end. */
+/** Call it only after the request's last check. Resolves the task that was in the way. */
 export async function overruleShutdown(request: RequestRecord, { clock, clusters, log, store }: RunnerParts) {
   const shutdown = await findShutdownInTheWay(request, store);
   if (!shutdown) return undefined;
   const { call, run, upid } = shutdown;
+  if (!isAnnounced(request)) return upid;
   const record = (body: object) =>
     store.audit(
       [run, request.id].map((id) => ({ at: clock.now(), id, kind: 'overrule', who: 'bot', body: { upid, ...body } })),

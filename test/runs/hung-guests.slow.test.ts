@@ -11,7 +11,7 @@ afterEach(() => {
   world.tasks.release();
   return world.close();
 });
-const { approves, asks, begins, card, ends, task } = requestsIn(() => world);
+const { approves, asks, begins, card, ends, task, until } = requestsIn(() => world);
 const vm = () => world.guest(200)!;
 const effects = () =>
   world.simulator.effects.all.map(({ kind }) => kind).filter((kind) => /^(stop|start|reboot)$/.test(kind));
@@ -29,6 +29,17 @@ test.each([
   expect((await ends(await approves(second))).state).toBe('done');
   expect((await ends(first)).card).toContain(`ended so that run ${second} can force`);
   expect(effects()).toEqual(expected);
+});
+
+test('a stop that was planned before the reboot began asks again before it ends that', async () => {
+  hangVm(vm());
+  const stop = await asks('stop 200');
+  await task(await begins('reboot 200'));
+  await until(await approves(stop), 'to be replaced', ({ state }) => state === 'superseded');
+  const { id } = (await world.store.requests({ states: ['waiting'] }))[0]!;
+  await expect.poll(() => card(id)).toContain('This ends it first');
+  expect(world.writes()).toHaveLength(1);
+  expect((await ends(await approves(id))).state).toBe('done');
 });
 
 test('the shutdown of a container is ended too', async () => {
@@ -92,7 +103,7 @@ test('a boot is green only when the agent answers again, also after a restart of
   await expect.poll(() => card(first)).toContain('Another run stopped');
   await expect.poll(() => card(second)).toContain('boot was not confirmed');
   vm().hangsAtBoot = false;
-  await world.polls();
+  await world.restart();
   const third = await begins('reboot 200 force:yes');
   await expect.poll(() => card(third)).toContain('Its guest agent answers again');
 });
