@@ -73,7 +73,10 @@ describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
     await client.ended(started.data);
     const effectsBefore = simulator.effects.all.length;
 
-    const changing = simulatorRoutes().filter(({ method, only = pve }) => method !== 'GET' && only === pve);
+    // A ping is a POST that changes nothing, and Proxmox VE 9.2 answers it for the reading token.
+    const changing = simulatorRoutes().filter(
+      ({ method, path, only = pve }) => method !== 'GET' && only === pve && !path.endsWith('/agent/ping'),
+    );
     const notRefused: string[] = [];
     for (const { method, path } of changing) {
       const vmid = path.includes('/qemu/') ? 201 : 103;
