@@ -39,7 +39,8 @@ export async function runDemo(options: OptionValues): Promise<void> {
 const DEFAULT_SITE = DEMO_SITES['four-nodes'];
 
 function readSiteOption(text: string | undefined): DemoSite {
-  const site = text === undefined ? DEFAULT_SITE : new Map(Object.entries(DEMO_SITES)).get(text);
+  if (text === undefined) return DEFAULT_SITE;
+  const site = new Map(Object.entries(DEMO_SITES)).get(text);
   const next = `use one of these: ${Object.keys(DEMO_SITES).join(', ')}`;
   return site ?? fail('bad-input', { what: 'Nothing was done', why: `--site ${text} is not a site of the demo`, next });
 }

@@ -7,7 +7,7 @@ import type { IncidentMessages } from './notifying/messages.ts';
 import type { IncidentParts } from './parts.ts';
 import { placesForNote } from './post-all-back.ts';
 
-export const stoppedKeyPrefix = ({ cluster, at }: News): string => `stopped/${cluster}/${at}/`;
+export const stoppedKeyPrefix = ({ cluster, at = 0 }: News): string => `stopped/${cluster}/${at}/`;
 
 /** A guest that stopped by itself and need not run is no alert. Those of one poll share a message that mentions nobody. */
 export async function postStoppedGuests(

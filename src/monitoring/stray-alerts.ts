@@ -88,7 +88,7 @@ function mayLast(problem: News, { parts, world }: DetectorMemory, outcomes: read
   if (isKind(kind, 'guest-down', 'guest-restarted'))
     return vmids.some((vmid) => world.guests[vmid]?.status !== 'running');
   // Only the next backup shows that a guest is no longer frozen.
-  const awaitsBackup = hasTrait(kind, 'failedRun') || incident === `guest/${guest?.vmid}/frozen`;
+  const awaitsBackup = hasTrait(kind, 'failedRun') || (guest && incident === `guest/${guest.vmid}/frozen`);
   return outcomes.some((outcome) => {
     const { question, state, subject, alertKey, lastSuccessAt = 0 } = outcome;
     if (isAboutWholeQuestion(outcome)) return ['backup', 'datastore', 'replication'].includes(KINDS[kind].topic);

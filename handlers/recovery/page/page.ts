@@ -263,7 +263,9 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is unknown.'];
   if (member.backup?.isFromLog) return [...reason, ` A task log shows a backup in ${member.backup.storage}.`];
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
-  const local = member.localBackups?.map(({ storage, attachedTo }) => `${storage} on ${attachedTo}`).join(', ');
+  const local = member.localBackups
+    ?.map(({ storage, attachedTo }) => (attachedTo ? `${storage} on ${attachedTo}` : storage))
+    .join(', ');
   return [...reason, local ? ` It was backed up only to local storage: ${local}.` : ' No backup was found.'];
 }
 

@@ -89,6 +89,8 @@ export const adviceToEnableJob = (job: string, target: string): CardText =>
 /** Returns the ids of the jobs whose replica may be old, such as those to a node that is off on purpose. */
 export function acceptedJobIds(jobs: readonly ReplicationJob[], outcomes: readonly ShownOutcome[]): Set<string> {
   const accepted = outcomes.filter(({ question, isAccepted }) => question === 'replica' && isAccepted);
-  const replicas = new Set(accepted.map(({ guest, subject }) => `${guest?.vmid} ${subject}`));
+  const replicas = new Set(
+    accepted.flatMap(({ guest, subject }) => (guest && subject ? `${guest.vmid} ${subject}` : [])),
+  );
   return new Set(jobs.filter(({ guest, target }) => replicas.has(`${guest} ${target}`)).map(({ id }) => id));
 }

@@ -136,7 +136,7 @@ function nameAccepted(outcomes: readonly ShownOutcome[], now: number, zone: stri
   const others = accepted.filter((outcome) => !hasNoJob(outcome));
   const away = [...new Set(outcomes.flatMap(({ lastListingOf }) => lastListingOf ?? []))];
   return {
-    exempt: accepted.filter(hasNoJob).map(({ guest }) => guest?.name ?? `${guest?.vmid}`),
+    exempt: accepted.filter(hasNoJob).flatMap(({ guest }) => (guest ? (guest.name ?? `${guest.vmid}`) : [])),
     expected: [...doubtLines(others, now, zone).map(expectedLine), ...lastListingLines(away)],
   };
 }

@@ -19,7 +19,7 @@ export function adviceToGoOnAlone(
   usesHa = true,
 ): Advice {
   const missing = others.filter(({ online }) => !online).map(({ name }) => name);
-  const areOff = others.length === 1 ? `${others[0]?.name} is` : 'all the other nodes are';
+  const areOff = others.length === 1 ? `${others[0]!.name} is` : 'all the other nodes are';
   const byHa = usesHa ? ' Any guests that HA manages may start there within 2 min.' : '';
   const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
   const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;

@@ -114,7 +114,7 @@ export class UncoveredOutcomes {
 }
 
 const isToldBy = ({ kind, incident }: News, { question, guest, alertKey }: ShownOutcome): boolean =>
-  kind === ALERTS[question].bad && incident === (question === 'guest-runs' ? `guest/${guest?.vmid}` : alertKey);
+  kind === ALERTS[question].bad && incident === (question === 'guest-runs' && guest ? `guest/${guest.vmid}` : alertKey);
 
 /** Only a good outcome resolves the alert. It stays open while one is excused or unknown. */
 function endNews(told: News, ownIds: readonly string[], outcomes: readonly ShownOutcome[], at: number): News[] {

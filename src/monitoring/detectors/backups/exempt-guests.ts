@@ -26,7 +26,7 @@ export const exemptGuestsDetector: Detector<ExemptGuests> = {
       memory.tagged = {};
       for (const { vmid, node, type, tags, status } of Object.values(guests)) {
         if (!tags.some((tag) => tag.toLowerCase() === TAG)) continue;
-        const endpoint = status === 'unknown' ? undefined : `/nodes/${node}/${type}/${vmid}/config`;
+        const endpoint = status === 'unknown' || !type ? undefined : `/nodes/${node}/${type}/${vmid}/config`;
         memory.tagged[vmid] = { ...before[vmid], endpoint };
       }
       return [];

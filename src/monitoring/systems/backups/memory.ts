@@ -90,7 +90,7 @@ function withUnmountedBackups({ hosts }: OtherBackupsMemory, observation: Observ
   if (!Array.isArray(observation.data)) return observation;
   const known = (hosts?.good?.facts ?? []).filter((entry) => 'id' in entry);
   const data = observation.data.flatMap((row) =>
-    row?.unmounted ? known.filter(({ where }) => `${where}/`.startsWith(`${row.unmounted}/`)) : [row],
+    row?.unmounted ? known.filter(({ where }) => `${where}/`.startsWith(`${String(row.unmounted)}/`)) : [row],
   );
   return { ...observation, data };
 }
