@@ -59,18 +59,7 @@ export class Leaver {
     const isLockedOut = (await store.keptRecord('removals', 'oscar')) !== undefined;
     if (state === 'done' && isLockedOut !== (removal?.command === 'person remove'))
       throw new Error(`after ${id}, Oscar is ${isLockedOut ? '' : 'not '}locked out`);
-    if (isLockedOut) await this.#readmit();
     return hasEndedOne;
-  }
-
-  /** The rest of the story needs Oscar. */
-  async #readmit(): Promise<void> {
-    const { clock, config, slack, store } = this.#world;
-    await readmit('oscar', config);
-    await slack.waitFor(async () => {
-      clock.passes(1000);
-      return (await store.keptRecords('removals')).length === 0;
-    }, 'Oscar to be readmitted');
   }
 
   async #askForAccess(): Promise<void> {
@@ -85,5 +74,16 @@ export class Leaver {
     if (!asked) return;
     if (isForLater) await this.#staff.agree(asked);
     this.#gifts.push({ id: asked.id, vmids });
+  }
+}
+
+/** A random command may remove anybody, and the rest of the story needs all its people. */
+export async function readmitEverybody({ clock, config, slack, store }: World): Promise<void> {
+  for (const { key } of await store.keptRecords('removals')) {
+    await readmit(key, config);
+    await slack.waitFor(async () => {
+      clock.passes(1000);
+      return (await store.keptRecord('removals', key)) === undefined;
+    }, `${key} to be readmitted`);
   }
 }

@@ -9,7 +9,7 @@ import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
 import { Dice } from './dice.ts';
 import { type Draw, drawRequest } from './draws.ts';
-import { Leaver, REMOVAL } from './leaver.ts';
+import { Leaver, REMOVAL, readmitEverybody } from './leaver.ts';
 import { type Deed, Promises } from './promises.ts';
 import { openScene } from './scene.ts';
 import { type Asked, inLine, STAFF, Staff } from './staff.ts';
@@ -96,6 +96,7 @@ class Story {
 
   async step(shareOfDraws: number): Promise<void> {
     const dice = this.#dice;
+    await readmitEverybody(this.#world);
     await this.#weather();
     this.#staff.scrollDown();
     if (dice.chance(shareOfDraws * (this.met.has(REMOVAL) ? 0.05 : 0.2))) return this.#playRemoval();
