@@ -178,8 +178,8 @@ test('an operator by a Discord role gets no answer, completion or mention from r
   const person = `discord:${dave.id}`;
   const choices = async () => (await dave.types('ct show', { vmid: '10' }, { channel })).map(({ value }) => value);
   expect(await choices()).toContain('103');
-  on('dave').uses('ct reboot', { vmid: '110', at: 'in 5h' });
-  await world.nina.clicks('Approve', 'reboot CT 110');
+  on('dave').uses('ct reboot', { vmid: '102', at: 'in 5h' });
+  await world.nina.clicks('Approve', 'reboot CT 102');
   await world.becomes('approved', 'ct reboot');
   const { id } = await world.request('ct reboot');
 

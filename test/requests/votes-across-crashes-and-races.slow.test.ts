@@ -157,7 +157,7 @@ describe('roles that changed', () => {
       return check(request);
     };
     await alice.clicks('Approve');
-    await oscar.reads('alice may no longer approve this', `An admin ${CAN_APPROVE_UNTIL}`);
+    await oscar.reads('alice may no longer approve this', 'Nobody may approve this', '1 approval (admin)');
     await bot.requests.recount();
     await world.settled();
     const { id, state, votes } = await world.request();
