@@ -6,7 +6,9 @@ import type { PlanDanger, PlanTarget } from '../../src/core/plans/plan.ts';
 import { timeOfRun } from '../../src/core/plans/set-time.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
+import { involve } from '../../src/core/waiting/bystanders.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
 import {
@@ -88,6 +90,12 @@ export const sshRevoke = defineCommand({
     }),
 });
 
+/** As with a typed name, the plan waits for the guest's node. Otherwise a slow node would keep the keys until later. */
+async function involveNodeOf(vmid: number, reader: PlanContext['reader']): Promise<void> {
+  const guest = answerOf(await attempt(() => reader.guests()))?.find((one) => one.vmid === vmid);
+  if (guest) involve([guest.node]);
+}
+
 async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBody<RevokeIntent>> {
   const { reader, nodes, kept, root, clock, zone, asker } = context;
   const who = await context.findPerson(wanted.person);
@@ -101,6 +109,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   // A schedule removes only what the records say, and a link to GitHub is for `person remove`.
   const requested = asker.schedule ? [] : all.requested.filter((one) => one.vmid !== undefined);
   const { held, hidden } = await filterVisibleAccess({ ...all, requested }, context);
+  if (vmid !== undefined && !asker.schedule) await involveNodeOf(vmid, reader);
   const unmanaged = asker.schedule
     ? NO_UNMANAGED_KEYS
     : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
