@@ -149,12 +149,22 @@ function buildSubcommand(verb: string, entry: MenuEntry): Subcommand {
   return options.length > 0 ? { ...subcommand, options } : subcommand;
 }
 
+/** A renamed option has a field under each name. Neither can be required then, and the bot says when both are missing. */
+function withFormerNames({ options }: MenuEntry): readonly MenuOption[] {
+  const current = options.map((option) => (option.formerly ? { ...option, required: false } : option));
+  const former = current.flatMap(({ formerly: name, ...option }) =>
+    name ? { ...option, name, summary: `Same as ${option.name}: ${option.summary}`, completes: false } : [],
+  );
+  return [...current, ...former];
+}
+
 /** The picker of members needs a field too, and gets one if that many options can do without theirs. */
-function optionsWithoutField({ options }: MenuEntry): readonly string[] {
+function optionsWithoutField(entry: MenuEntry): readonly string[] {
+  const options = withFormerNames(entry);
   const spare = options.filter(({ mayLackField }) => mayLackField).map(({ name }) => name);
   const surplus = options.length - COMMAND_OPTIONS_MAX;
-  // `ct create` has one option more than Discord takes, and two with several clusters.
-  if (spare.length === 0) return ['mount', 'gateway6'].slice(0, Math.max(0, surplus));
+  // `ct create` has three options more than Discord takes, and four with several clusters.
+  if (spare.length === 0) return ['until', 'for', 'mount', 'gateway6'].slice(0, Math.max(0, surplus));
   const picker = options.some(({ takesPerson }) => takesPerson) ? 1 : 0;
   return spare.toReversed().slice(0, Math.max(0, surplus + picker));
 }
@@ -164,10 +174,10 @@ export function splitOffOptions(entry: MenuEntry, given: Readonly<Record<string,
   const options = { ...given };
   for (const name of optionsWithoutField(entry)) {
     for (const [field, text] of Object.entries(options)) {
-      const [typed, value] = new RegExp(`\\s${name}:(\\S+)`, 'i').exec(text) ?? [];
+      const [typed, value] = new RegExp(`\\s${name}:("[^"]+"|\\S+)`, 'i').exec(text) ?? [];
       if (!typed || !value || name in options) continue;
       options[field] = text.replace(typed, '');
-      options[name] = value;
+      options[name] = value.replace(/^"(.+)"$/, '$1');
     }
   }
   return options;
@@ -176,8 +186,9 @@ export function splitOffOptions(entry: MenuEntry, given: Readonly<Record<string,
 /** The description of the first field names the options that have none. */
 function optionsWithField(entry: MenuEntry): readonly MenuOption[] {
   const without = optionsWithoutField(entry);
-  const [first, ...others] = entry.options.filter(({ name }) => !without.includes(name));
-  if (!first || without.length === 0) return entry.options;
+  const options = withFormerNames(entry);
+  const [first, ...others] = options.filter(({ name }) => !without.includes(name));
+  if (!first || without.length === 0) return options;
   const names = without.map((name) => `${name}:…`);
   const summary = `${first.summary}; ${names.length > 2 ? `${names.at(-1)!} and more` : names.join(' and ')} may follow`;
   return [{ ...first, summary }, ...others];

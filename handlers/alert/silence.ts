@@ -7,19 +7,22 @@ import { recordStep } from '../../src/core/operations/record.ts';
 import { silenceLock } from '../../src/core/plans/lock-names.ts';
 import type { Json, Plan, RecordWrite } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatWholeDuration, linesAtMost } from '../../src/core/text/format.ts';
+import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   alertIdOption,
   alertKindOption,
   guestOption,
+  MAX_SILENCE,
   nodeOption,
   optional,
   reasonOption,
   silencedJobOption,
   silencedStorageOption,
   silenceForOption,
+  untilTimeOption,
 } from '../options/index.ts';
+import { describePeriod, readPeriod, recordedEnd } from '../options/period.ts';
 import { actionsElsewhere, coverAllClusters } from './silences/all-clusters.ts';
 import { concernedGuests } from './silences/concerned-guests.ts';
 import { type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './silences/cover.ts';
@@ -33,6 +36,7 @@ type SilenceIntent = {
   readonly what: string;
   /** It is null when the silence has no end. */
   readonly seconds: number | null;
+  readonly until?: string;
   readonly reason: string;
   /** The past events that it closes, as a hash. */
   readonly events?: string;
@@ -53,6 +57,7 @@ export const alertSilence = defineCommand({
     vmid: optional(guestOption),
     kind: optional(alertKindOption),
     for: optional(silenceForOption),
+    until: optional(untilTimeOption),
     reason: optional(reasonOption),
     storage: optional(silencedStorageOption),
     job: optional(silencedJobOption),
@@ -84,11 +89,14 @@ export const alertSilence = defineCommand({
 
 async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>): Promise<PlanBody<SilenceIntent>> {
   const { asker, kept, clock, reader, previous } = context;
-  const { for: seconds, reason = '' } = wanted;
+  const { reason = '' } = wanted;
+  const limits = { approvedEnd: previous?.intent.until, longest: MAX_SILENCE };
+  const period = readPeriod(wanted, { ...context, ...limits }, NOT_SILENCED);
+  const { seconds, until } = period ?? {};
   // What was agreed to is saved, and not a state that has got worse since.
   const cover = previous
     ? { ...previous.intent, records: recordsOf(previous), facts: [], guests: previous.guests }
-    : await findCover(wanted, context);
+    : await findCover({ ...wanted, for: seconds, until }, context);
   const { id, what, records } = cover;
   const clusters = [...new Set(records.map(({ cluster }) => cluster))];
   const stored = await readSilenceRecords(kept, id);
@@ -108,7 +116,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
     });
   const common = {
     id,
-    ...(seconds && { until: `{until:${seconds}}` }),
+    ...(period && { until: recordedEnd(period) }),
     reason: reason.replace(/[{}]/g, ''),
     by: asker.id,
   };
@@ -122,7 +130,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
     });
   });
   const events = await hashClosedEvents(cover, context);
-  const length = seconds === undefined ? 'with no end' : `for ${formatWholeDuration(seconds)}`;
+  const length = describePeriod(period, context.zone);
   const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');
   const title = onlyCloses(records) ? `Close ${what} on ${where}` : `Silence ${what} on ${where}, ${length}`;
   const facts = [...coverageFacts(cover, seconds !== undefined), ...cover.facts];
@@ -133,6 +141,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
       id,
       what: clusters.length > 1 ? `${what} on ${where}` : what,
       seconds: seconds ?? null,
+      ...(until && { until }),
       reason,
       ...(events && { events }),
     },

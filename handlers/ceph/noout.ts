@@ -8,28 +8,40 @@ import { cephLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { MAX_NOOUT_SECONDS } from '../../src/core/systems/ceph.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatWholeDuration } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, durationReader } from '../options/define.ts';
-import { optional, reasonOption } from '../options/index.ts';
+import { optional, reasonOption, untilTimeOption } from '../options/index.ts';
+import {
+  describePeriod,
+  failWithoutPeriod,
+  type Period,
+  type PeriodOptions,
+  readPeriod,
+  recordedEnd,
+} from '../options/period.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
 import { howToSwitchNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const AT_ITS_END = 'Bascule unsets noout when the time is up. If disks are still down then, it asks first.';
 
-type NooutIntent = { readonly seconds: number; readonly reason: string; readonly through: string | null };
+type NooutIntent = Period & { readonly zone?: string; readonly reason: string; readonly through: string | null };
+
+const lengthOption = defineOption({
+  summary: 'How long from now, at most a day',
+  example: 'for:2h',
+  takes: 'words',
+  neededWithout: 'until',
+  read: durationReader(MINUTE, MAX_NOOUT_SECONDS),
+});
 
 export const cephNoout = defineCommand({
   name: 'ceph noout',
   summary: 'Keep Ceph from copying the data of stopped disks, for the time of a maintenance',
   examples: ['ceph noout for:2h reason:"new RAM in ovh2"'],
   options: {
-    for: defineOption({
-      summary: 'How long from now, at most a day',
-      example: 'for:2h',
-      takes: 'words',
-      read: durationReader(MINUTE, MAX_NOOUT_SECONDS),
-    }),
+    for: optional(lengthOption),
+    until: optional(untilTimeOption),
     reason: optional(reasonOption),
   },
   positional: ['for'],
@@ -38,7 +50,7 @@ export const cephNoout = defineCommand({
   risk: 'routine',
   needsSsh: { verbs: ['ceph.noout'], unless: 'Sys.Modify' },
   version: 1,
-  plan: (wanted, context): Promise<PlanBody<NooutIntent>> => plan(wanted.for, wanted.reason ?? '', context),
+  plan: (wanted, context): Promise<PlanBody<NooutIntent>> => plan(wanted, wanted.reason ?? '', context),
   preview: (plan) =>
     previewCard(plan, [AT_ITS_END], {
       dangers: [
@@ -49,23 +61,33 @@ export const cephNoout = defineCommand({
       ],
     }),
   result: (plan, run) =>
-    resultCard(`Ceph noout is set for ${formatWholeDuration(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
-      AT_ITS_END,
-      cardText`To end it sooner: ${commandText('ceph unset')}`,
-      cardText`For more time: ${commandText('ceph noout', { for: '2h' })}`,
-    ]),
+    resultCard(
+      `Ceph noout is set ${describePeriod(plan.intent, plan.intent.zone ?? 'UTC')} on cluster ${plan.cluster}`,
+      run,
+      [
+        AT_ITS_END,
+        cardText`To end it sooner: ${commandText('ceph unset')}`,
+        cardText`For more time: ${commandText('ceph noout', { for: '2h' })}`,
+      ],
+    ),
 });
 
-async function plan(seconds: number, reason: string, context: PlanContext): Promise<PlanBody<NooutIntent>> {
-  const { asker, kept, reader, zone } = context;
+async function plan(
+  wanted: PeriodOptions,
+  reason: string,
+  context: PlanContext<NooutIntent>,
+): Promise<PlanBody<NooutIntent>> {
+  const { asker, kept, previous, reader, zone } = context;
   const what = 'noout was not set';
+  const limits = { approvedEnd: previous?.intent.until, longest: MAX_NOOUT_SECONDS };
+  const period = readPeriod(wanted, { ...context, ...limits }, what) ?? failWithoutPeriod(what);
   const cluster = reader.name;
   const ceph = await reader.ceph();
   if (!ceph) return fail('not-found', { what, why: NO_CEPH, next: howToSwitchNoout(true) });
   const record = await readNooutRecord(kept, cluster);
   // The step is worked out even if the flag is set already: the bot promises no end that it could not bring about.
   const { step, through } = await nooutStep(true, context, what);
-  const value = { cluster, until: `{until:${seconds}}`, by: asker.id, reason: reason.replace(/[{}]/g, '') };
+  const value = { cluster, until: recordedEnd(period), by: asker.id, reason: reason.replace(/[{}]/g, '') };
 
   const observations: Fact[] = [];
   if (ceph.noout) {
@@ -88,8 +110,9 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
   const verb = ceph.noout ? 'Keep' : 'Set';
   return {
     target: { kind: 'cluster', id: cluster, name: cluster },
-    title: `${verb} Ceph noout for ${formatWholeDuration(seconds)} on cluster ${cluster}`,
-    intent: { seconds, reason, through },
+    title: `${verb} Ceph noout ${describePeriod(period, zone)} on cluster ${cluster}`,
+    // The time left until a fixed end shrinks, and so stays out of the fingerprint.
+    intent: { ...period, ...(period.until && { seconds: 0, zone }), reason, through },
     observations,
     risks,
     steps: ceph.noout ? [saveEnd] : [saveEnd, step],

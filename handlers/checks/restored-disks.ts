@@ -32,7 +32,7 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   if (paths.length === 0) return;
   const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
   const why = `The guest has ${kind} (${paths.join(', ')}), and only root can restore them`;
-  fail('no-privilege', { what, why, next: cardText`leave replace: out to get a copy without them; or ${asRoot}` });
+  fail('no-privilege', { what, why, next: cardText`leave overwrite: out to get a copy without them; or ${asRoot}` });
 }
 
 /** Only these storage types make a disk of a container without a size (pve-container 6.1, source). */

@@ -20,11 +20,11 @@ import {
   accessExpiresOption,
   backupJobOrNoneOption,
   coresOption,
+  destinationOption,
   hostnameOption,
   memoryOption,
   mountOption,
   newVmidOption,
-  nodeOption,
   optional,
   peopleOption,
   replicateOption,
@@ -32,6 +32,7 @@ import {
   storageOption,
   tagsOption,
   templateOption,
+  untilTimeOption,
   yesNoOption,
 } from '../options/index.ts';
 import {
@@ -72,7 +73,7 @@ import { planTemplateReadiness } from './create/ssh-readiness.ts';
 
 const options = {
   hostname: hostnameOption,
-  node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
+  node: optional(destinationOption, 'Node to create it on; default: the one with most free memory'),
   vmid: optional(newVmidOption),
   template: { ...optional(templateOption), alsoNamed: 'image' },
   storage: optional(storageOption),
@@ -84,7 +85,8 @@ const options = {
   tags: optional(tagsOption),
   person: optional(peopleOption),
   sudo: optional(yesNoOption('sudo', 'Whether these people may become root in it; default: no')),
-  expires: optional(accessExpiresOption, 'How long they have SSH access; default: as the config says'),
+  for: optional(accessExpiresOption, 'How long they have SSH access; default: as the config says'),
+  until: optional(untilTimeOption, 'Or until when they have it: 18:00, monday'),
   docker: optional(yesNoOption('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
   setup: optional(setupScriptOption),
   backup: optional(backupJobOrNoneOption),

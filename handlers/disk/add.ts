@@ -25,7 +25,7 @@ import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } 
 
 const options = {
   vmid: guestOption,
-  size: newDiskSizeOption,
+  disk: newDiskSizeOption,
   path: optional(mountPointOption),
   storage: optional(storageOption, 'Storage of the new disk; default: that of its first disk'),
   backup: optional(diskBackupOption),
@@ -45,9 +45,9 @@ type DiskAddIntent = {
 export const diskAdd = defineCommand({
   name: 'disk add',
   summary: 'Give a container or VM another disk, while it runs; it is backed up and replicated with the guest',
-  examples: ['disk add 103 size:50 path:/srv/data', 'disk add 200 size:100 storage:local-zfs'],
+  examples: ['disk add 103 disk:50 path:/srv/data', 'disk add 200 disk:100 storage:local-zfs'],
   options,
-  positional: ['vmid', 'size', 'path'],
+  positional: ['vmid', 'disk', 'path'],
   action: 'disk.add',
   byHand: ADD_DISK.byHand,
   privileges: [...ADD_DISK.privileges, ...CONFIGURE_GUEST.privileges],
@@ -72,8 +72,8 @@ async function plan(
   context: PlanContext<DiskAddIntent>,
 ): Promise<PlanBody<DiskAddIntent>> {
   const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was added to', context);
-  const { backup = true, path, replicate = true, size: gib } = wanted;
-  assertPathFitsGuest(guest.type, path, commandText('disk add', { vmid: guest.vmid, size: gib }), what);
+  const { backup = true, path, replicate = true, disk: gib } = wanted;
+  assertPathFitsGuest(guest.type, path, commandText('disk add', { vmid: guest.vmid, disk: gib }), what);
   const storages = await context.reader.storages(guest.node);
   const first = findFirstDisk(guest);
   const target = requireDiskStorage(guest, storages, wanted.storage ?? first?.storage, what);

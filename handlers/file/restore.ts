@@ -117,9 +117,7 @@ function result(plan: Plan<FileRestoreIntent>, run: RunRecord): CardWithOffers {
   const lines = [...warningLines(intent), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
   if (!intent.inPlace && !intent.incomplete) lines.push(HOW_TO_REPLACE);
-  const offers = restoredFileNames(plan, run)
-    ? [{ label: 'Undo', command: 'file undo', options: { run: run.id } }]
-    : [];
+  const offers = restoredFileNames(plan, run) ? [{ label: 'Undo', command: 'file undo', options: { id: run.id } }] : [];
   const card = { ...resultCard(resultTitle(intent), run, lines), offers };
   return warningLines(intent).length === 0 ? card : { ...card, tone: 'warning' };
 }
@@ -362,6 +360,6 @@ function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly Ca
   return [
     ...lines,
     ...rootOnlyLines(plan.intent),
-    cardText`You can undo this until ${until}, as long as the guest stays on ${plan.intent.node}: ${commandText('file undo', { run: run.id })}`,
+    cardText`You can undo this until ${until}, as long as the guest stays on ${plan.intent.node}: ${commandText('file undo', { id: run.id })}`,
   ];
 }

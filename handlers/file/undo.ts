@@ -24,9 +24,10 @@ import {
   restoredFileNames,
 } from './restore/restorable.ts';
 
-const run = defineOption<string>({
+const restoreIdOption = defineOption<string>({
   summary: 'Id of the restore, as its card shows it',
-  example: 'run:2sjvpvxb',
+  example: 'id:2sjvpvxb',
+  formerly: 'run',
   completes: 'request',
   read(text) {
     if (/^[A-Za-z0-9][A-Za-z0-9_.:-]{0,63}$/.test(text)) return { value: text };
@@ -49,9 +50,9 @@ type UndoIntent = {
 export const fileUndo = defineCommand({
   name: 'file undo',
   summary: 'Undo a restore within 24 h, while the guest stays on its node; both files are kept',
-  examples: ['file undo run:2sjvpvxb'],
-  options: { run },
-  positional: ['run'],
+  examples: ['file undo id:2sjvpvxb'],
+  options: { id: restoreIdOption },
+  positional: ['id'],
   action: 'file.undo',
   risk: 'routine',
   needsSsh: { verbs: ['file.undo'] },
@@ -79,7 +80,7 @@ function safetyLines({ unchecked, node }: UndoIntent): readonly string[] {
   ];
 }
 
-async function plan({ run: wanted }: { readonly run: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {
+async function plan({ id: wanted }: { readonly id: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {
   const { reader, nodes, zone } = context;
   const what = `The restore ${wanted} was not undone`;
   const { request, restore, call, names } = await findUndoableRestore(wanted, context, what);

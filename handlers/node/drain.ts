@@ -10,6 +10,7 @@ import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption, optional, silenceForOption, untilTimeOption } from '../options/index.ts';
+import { describePeriod, readPeriod } from '../options/period.ts';
 import { type DrainIntent, drainPreview, drainResult } from './drain/cards.ts';
 import { chooseDrainTargets } from './drain/choose-targets.ts';
 import {
@@ -20,7 +21,7 @@ import {
   interruptionFacts,
 } from './drain/consequences.ts';
 import { whyNodeMustStayOn } from './drain/must-stay-on.ts';
-import { drainSilenceStep, resolveDrainSilence } from './drain/silence.ts';
+import { drainSilenceStep } from './drain/silence.ts';
 import { planDrainSteps } from './drain/steps.ts';
 import {
   assertNoNodeRunInDoubt,
@@ -70,7 +71,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
   const { name } = drainedNode;
   const what = `${name} was not emptied`;
   const guards = [requireNodeOnline(drainedNode, nodes, what)];
-  const silence = resolveDrainSilence(wanted, context, what);
+  const silence = readPeriod(wanted, context, what);
   prefetchForNodeChecks(name, everything);
   prefetchForDrainMoves(name, everything);
   await assertNoNodeRunInDoubt(context, what);
@@ -102,7 +103,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
         guest: guests.sees(guest) ? guests.named([guest]) : null,
       })),
       down: stuck.map(({ guest }) => guest.vmid),
-      quiet: silence?.says ?? null,
+      quiet: silence ? describePeriod(silence, context.zone) : null,
     },
     expectedSeconds: MINUTE * (1 + stuck.length) + Math.ceil(estimateMovingSeconds([...moves, ...stoppedMoves])),
     guards,

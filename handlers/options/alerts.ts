@@ -3,6 +3,9 @@ import { NEWS_KINDS } from '../../src/core/alerts/news.ts';
 import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
 import { checkTimeText, defineOption, durationReader, patternReader, quoteTyped } from './define.ts';
 
+export const MAX_SNOOZE = 14 * DAY;
+export const MAX_SILENCE = 366 * DAY;
+
 export const alertIdOption = defineOption<string>({
   summary: 'Id of the alert, as its card shows it',
   example: 'id:…',
@@ -20,7 +23,7 @@ export const snoozeForOption = defineOption<number | 'morning'>({
   takes: 'words',
   read: (text) => {
     if (text.toLowerCase() === 'morning') return { value: 'morning' };
-    return durationReader(MINUTE, 14 * DAY)(text);
+    return durationReader(MINUTE, MAX_SNOOZE)(text);
   },
 });
 
@@ -29,7 +32,7 @@ export const silenceForOption = defineOption({
   summary: 'For how long: 4h or 14d, for example; default: no end, which needs a reason',
   example: 'for:4h',
   takes: 'words',
-  read: durationReader(MINUTE, 366 * DAY),
+  read: durationReader(MINUTE, MAX_SILENCE),
 });
 
 export const silencedStorageOption = defineOption<string>({
@@ -47,7 +50,7 @@ export const silencedJobOption = defineOption<string>({
 
 /** The value stays as typed, since only the command knows the cluster's zone. */
 export const untilTimeOption = defineOption<string>({
-  summary: 'Or until when: 18:00, or 2026-01-10 18:00',
+  summary: 'Or until when: 18:00, monday, or 2027-01-10 18:00',
   example: 'until:18:00',
   takes: 'words',
   read: (text) => checkTimeText(text, 'future'),

@@ -35,6 +35,7 @@ export const backupModeOption = choiceOption(BACKUP_MODES, {
 
 export const newBackupJobOption = defineOption<string>({
   summary: 'Name of the new backup job',
+  alsoNamed: 'name',
   example: 'job:nightly',
   read: patternReader(
     /^[a-z][\w-]{1,49}$/i,

@@ -1,17 +1,16 @@
 import { z } from 'zod';
-import type { CommandOption, CompletionSource } from '../../src/core/commands/command.ts';
+import type { CommandOption } from '../../src/core/commands/command.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { readDuration } from '../../src/core/text/read-duration.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
-import { readTime } from './read-time.ts';
+import { readEndTime, readTime } from './read-time.ts';
 
 /** These functions define options. Each schema reads what a person typed, or says what is wrong and how to write it. */
 
 export type OptionReading<T> = { readonly value: T } | { readonly problem: string };
 
-interface Spec<T> {
-  readonly summary: string;
+interface Spec<T> extends Omit<CommandOption<T>, 'schema'> {
   /**
    * Messages show this: `node:ovh1`. It names nothing that may exist (`vmid:…`), so a copy of it cannot hit a guest.
    */
@@ -19,17 +18,11 @@ interface Spec<T> {
   readonly read: (text: string) => OptionReading<T>;
   /** The most characters that it takes; by default 500. */
   readonly longest?: number;
-  readonly completes?: CompletionSource;
-  readonly isList?: true;
-  readonly isForOneGuest?: (value: T) => boolean;
-  readonly choices?: readonly string[];
-  readonly range?: CommandOption['range'];
-  readonly takes?: CommandOption['takes'];
 }
 
 /** Defines a required option. */
 export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
-  const { summary, completes, isList, isForOneGuest, choices, range, takes, example } = spec;
+  const { example, longest: _longest, read: _read, ...traits } = spec;
   const hint = example.endsWith('…') ? '' : `, for example ${example}`;
   const schema = z.string({ error: `${optionName(spec)} is missing${hint}` }).transform((text, context) => {
     const reading = readTyped(text, spec);
@@ -37,17 +30,7 @@ export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
     context.issues.push({ code: 'custom', message: `${reading.problem}${hint}`, input: text });
     return z.NEVER;
   });
-  return {
-    schema: schema as z.ZodType<T, string | undefined>,
-    summary,
-    completes,
-    isList,
-    isForOneGuest,
-    choices,
-    range,
-    takes,
-    example,
-  };
+  return { ...traits, example, schema: schema as z.ZodType<T, string | undefined> };
 }
 
 const optionName = ({ example }: { readonly example: string }): string => example.split(':')[0]!;
@@ -149,7 +132,8 @@ export function durationReader(min: number, max: number, bareUnit?: 's'): (text:
 
 /** Only checks that it is a time: which one depends on the cluster's zone and on when it is asked. */
 export function checkTimeText(text: string, side: 'past' | 'future'): OptionReading<string> {
-  const reading = readTime(text, { zone: 'utc', now: Date.now(), side });
+  const context = { zone: 'utc', now: Date.now(), side };
+  const reading = side === 'past' ? readTime(text, context) : readEndTime(text, context);
   if ('problem' in reading && reading.reason !== 'other-zone') {
     return { problem: `${quoteTyped(text)} ${reading.problem}` };
   }

@@ -19,7 +19,8 @@ function readMountPoint(text: string): OptionReading<string> {
 
 export const newDiskSizeOption = defineOption({
   summary: 'Size of the new disk in GiB, or with T for TiB',
-  example: 'size:50',
+  example: 'disk:50',
+  formerly: 'size',
   takes: 'words',
   read: readGib,
 });

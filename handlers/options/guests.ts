@@ -94,9 +94,13 @@ export const nodeOption = defineOption({
   read: labelReader('the name of a node'),
 });
 
+/** The node of a new guest or of a copy. */
+export const destinationOption = { ...nodeOption, alsoNamed: 'target' };
+
 export const targetOption = defineOption({
   summary: 'Node to replicate to',
   example: 'target:ovh3',
+  alsoNamed: 'node',
   completes: 'node',
   read: labelReader('the name of a node'),
 });

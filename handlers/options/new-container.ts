@@ -15,6 +15,7 @@ import {
 export const hostnameOption = defineOption({
   summary: 'Name of the new container: letters, digits, hyphens',
   example: 'hostname:robotoff',
+  alsoNamed: 'name',
   read: (text): OptionReading<string> => {
     if (text.length > 63) return { problem: `the hostname has ${text.length} characters, 63 are allowed` };
     const bad = /[^a-z0-9-]/i.exec(text)?.[0];

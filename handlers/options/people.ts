@@ -38,7 +38,8 @@ const readExpiry = durationReader(MINUTE, 100 * 365 * DAY);
 
 export const expiresOption = defineOption({
   summary: 'How long it lasts',
-  example: 'expires:2h',
+  example: 'for:2h',
+  formerly: 'expires',
   takes: 'words',
   read: readExpiry,
 });
@@ -46,7 +47,8 @@ export const expiresOption = defineOption({
 /** `never` is an infinite number of seconds. */
 export const accessExpiresOption = defineOption({
   summary: 'How long it lasts, or never',
-  example: 'expires:2h',
+  example: 'for:2h',
+  formerly: 'expires',
   takes: 'words',
   read: (text) => (meansNoEnd(text) ? { value: Number.POSITIVE_INFINITY } : readExpiry(text)),
 });

@@ -1,6 +1,6 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { readDuration } from '../../src/core/text/read-duration.ts';
-import { readTime, type TimeContext } from './read-time.ts';
+import { readEndTime, type TimeContext } from './read-time.ts';
 
 /** Either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
 export type TextWithTimeLimit =
@@ -20,7 +20,7 @@ export function splitOffTimeLimit(text: string, context: Omit<TimeContext, 'side
     if (seconds === undefined) return { text };
     return { text: before, end: context.now + toMs(seconds) };
   }
-  const time = readTime(wanted, { ...context, side: 'future' });
+  const time = readEndTime(wanted, context);
   if ('value' in time) return { text: before, end: time.value };
   const looksLikeTime = time.reason !== 'no-time' || /^\d+[:.-]\d/.test(wanted);
   if (looksLikeTime) return { wanted, problem: time.problem };

@@ -61,6 +61,14 @@ export function readTime(text: string, context: TimeContext): ParsedTime {
   return { value: moment.toMillis() };
 }
 
+/** Reads when something ends. `until friday` includes the Friday, and `morning` is 08:00. */
+export function readEndTime(text: string, { now, zone }: Omit<TimeContext, 'side'>): ParsedTime {
+  const read = (time: string) => readTime(time, { now, zone, side: 'future' });
+  const asTyped = read(text.replace(/\bmorning$/i, '08:00'));
+  const endOfDay = read(`${text} 23:59`);
+  return 'problem' in asTyped && 'value' in endOfDay ? endOfDay : asTyped;
+}
+
 const directionOf = ({ side }: TimeContext): number => (side === 'past' ? -1 : 1);
 
 const startOfToday = ({ now, zone }: TimeContext): DateTime => DateTime.fromMillis(now, { zone }).startOf('day');

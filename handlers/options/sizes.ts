@@ -20,6 +20,7 @@ export const swapOption = defineOption({
 export const diskSizeOption = defineOption<DiskSize>({
   summary: 'Disk: +10G for 10 GiB more, 30G for 30 GiB in all; smaller only on ZFS',
   example: 'disk:+10G',
+  alsoNamed: 'size',
   takes: 'words',
   read: (text) => {
     const more = text.startsWith('+');

@@ -20,6 +20,7 @@ export const snapshotOption = defineOption<string>({
 export const newSnapshotOption = defineOption<string>({
   summary: 'Name of the new snapshot: 2 to 40 letters, digits, - and _, a letter first',
   example: 'snapshot:before-upgrade',
+  alsoNamed: 'name',
   read: (text) => {
     if (['current', 'pending', 'vzdump'].includes(text.toLowerCase()))
       return { problem: `${quoteTyped(text)} is a name that Proxmox uses itself` };
@@ -30,14 +31,14 @@ export const newSnapshotOption = defineOption<string>({
   },
 });
 
-export const descriptionOption = defineOption<string>({
+export const snapshotNotesOption = defineOption<string>({
   summary: 'What it is for, in a few words',
-  example: 'description:"before v2"',
+  example: 'notes:"before v2"',
+  formerly: 'description',
   takes: 'line',
   read: (text) => {
-    if (text.length > 200) return { problem: `the description has ${text.length} characters, 200 are allowed` };
-    if (/bascule:/i.test(text))
-      return { problem: 'the description contains "bascule:", the mark of what the bot created' };
+    if (text.length > 200) return { problem: `the text has ${text.length} characters, 200 are allowed` };
+    if (/bascule:/i.test(text)) return { problem: 'the text contains "bascule:", the mark of what the bot created' };
     return { value: text };
   },
 });

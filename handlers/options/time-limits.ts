@@ -1,36 +1,41 @@
 import { DAY, HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
 import type { CardTime } from '../../src/core/chat/card.ts';
+import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
-import type { Defaults } from '../../src/core/site/house-rules.ts';
+import { type PlanDanger, type PlannedStep, parseStamp } from '../../src/core/plans/plan.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { formatIsoDateTimeWithZone, formatWeekday, formatWholeDuration } from '../../src/core/text/format.ts';
+import { type Period, type PeriodOptions, readPeriod } from './period.ts';
 
 /** This file says how long access lasts, and how its end is shown. */
 
-/** Returns seconds; by default those of the config. It throws bad-input when they are more than the config allows. */
-export function requireTimeLimit(expires: number | undefined, { ssh }: Pick<Defaults, 'ssh'>, what: string): number {
-  const seconds = expires ?? ssh.lease;
-  if (seconds <= ssh.longest) return seconds;
+/** By default it is that of the config. It throws bad-input when it is longer than the config allows. */
+export function requireTimeLimit(wanted: PeriodOptions, context: PlanContext, what: string): Period {
+  const { ssh } = context.defaults;
+  const approvedEnd = context.previous?.steps.find(({ fixedAccess }) => fixedAccess)?.fixedAccess?.until;
+  const period = readPeriod(wanted, { ...context, approvedEnd }, what) ?? { seconds: ssh.lease };
+  const { seconds, until } = period;
+  if (seconds <= ssh.longest) return period;
+  const length = until ? `Until ${fullDateOfStamp(until, context.zone)}` : undefined;
   if (!Number.isFinite(seconds)) {
     fail('bad-input', {
       what,
       why: `The config allows no access without an end, but at most ${formatWholeDuration(ssh.longest)} (house.ssh.longest)`,
-      next: `ask for at most expires:${durationAsTyped(ssh.longest)}, or an admin writes longest: never there`,
+      next: `ask for at most for:${durationAsTyped(ssh.longest)}, or an admin writes longest: never there`,
     });
   }
   return fail('bad-input', {
     what,
-    why: `${formatWholeDuration(seconds)} is longer than the config allows: ${formatWholeDuration(ssh.longest)} (house.ssh.longest)`,
-    next: `ask for at most expires:${durationAsTyped(ssh.longest)}`,
+    why: `${length ?? formatWholeDuration(seconds)} is longer than the config allows: ${formatWholeDuration(ssh.longest)} (house.ssh.longest)`,
+    next: `ask for at most for:${durationAsTyped(ssh.longest)}`,
   });
 }
 
-/** Writes `for 8 h`, or `with no end`. */
-export const describeAccessLength = (seconds: number): string =>
-  Number.isFinite(seconds) ? `for ${formatWholeDuration(seconds)}` : 'with no end';
+/** The calls of these steps hold only a stamp if the end is fixed, but policies ask how long the access lasts. */
+export const withFixedAccess = (steps: readonly PlannedStep[], { seconds, until }: Period): readonly PlannedStep[] =>
+  until ? steps.map((step) => ({ ...step, fixedAccess: { seconds, until } })) : steps;
 
-export function noExpiryDangers(seconds: number): readonly PlanDanger[] {
+export function noExpiryDangers({ seconds }: Period): readonly PlanDanger[] {
   if (Number.isFinite(seconds)) return [];
   return [{ code: 'no-expiry', says: 'This access has no end: it lasts until somebody removes it.' }];
 }

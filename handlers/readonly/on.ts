@@ -1,4 +1,3 @@
-import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -6,7 +5,7 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { countOf } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../options/index.ts';
-import { readTime } from '../options/read-time.ts';
+import { endFromNow, readPeriod } from '../options/period.ts';
 import { splitOffTimeLimit } from '../options/read-time-limit.ts';
 
 export const readonlyOn = defineCommand({
@@ -37,19 +36,11 @@ export const readonlyOn = defineCommand({
     const reason = parsedReason.text;
     const withReason = cardText`type ${commandText('readonly on', { reason: `… ${typed}` })}`;
     if (reason === '') fail('bad-input', { what, why: 'No reason was given', next: withReason });
-    if (seconds !== undefined && until !== undefined)
-      fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });
-    const parsedUntil = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });
-    if (parsedUntil && 'problem' in parsedUntil)
-      return fail('bad-input', {
-        what,
-        why: `until: ${until ?? 'that time'} ${parsedUntil.problem}`,
-        next: 'correct it',
-      });
-    const end = parsedUntil?.value ?? parsedReason.end;
+    const period = readPeriod({ for: seconds, until }, { clock, zone }, what);
+    const end = period ? endFromNow(period, clock.now()) : parsedReason.end;
     if (end !== undefined && end <= clock.now())
-      fail('bad-input', { what, why: `${until ?? 'that time'} is in the past`, next: 'choose a later time' });
-    await readOnly.on(reason, seconds === undefined ? end : clock.now() + toMs(seconds));
+      fail('bad-input', { what, why: 'that time is in the past', next: 'choose a later time' });
+    await readOnly.on(reason, end);
 
     const lines: CardText[] = [
       readOnly.hold ? [quoted(readOnly.hold.says)] : '',

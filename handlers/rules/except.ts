@@ -1,23 +1,25 @@
-import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { expiresOption, guestOption, optional, reasonOption } from '../options/index.ts';
+import { expiresOption, guestOption, optional, reasonOption, untilTimeOption } from '../options/index.ts';
+import { endFromNow, type PeriodOptions, readPeriod } from '../options/period.ts';
 import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
 import { houseRuleOption } from './exceptions/rule-option.ts';
 
 export const rulesExcept = defineCommand({
   name: 'rules except',
   summary: 'Exempt a guest from a house rule, with a reason in its notes',
-  examples: ['rules except 104 swap reason:"the database needs it"', 'rules except 110 onboot reason:test expires:30d'],
+  examples: ['rules except 104 swap reason:"the database needs it"', 'rules except 110 onboot reason:test for:30d'],
   options: {
     vmid: guestOption,
     rule: houseRuleOption,
     reason: { ...reasonOption, summary: 'Reason for the exception; everybody who sees the guest can read it' },
-    expires: optional(expiresOption, 'How long the exception lasts; default: with no end'),
+    for: optional(expiresOption, 'For how many days, such as 30d; default: with no end'),
+    until: optional({ ...untilTimeOption, example: 'until:friday' }, 'Or its last day: friday, or 2027-01-10'),
   },
   positional: ['vmid', 'rule'],
   action: 'rules.except',
@@ -25,7 +27,7 @@ export const rulesExcept = defineCommand({
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<ExceptionIntent>) => {
-    const until = lastDay(wanted.expires, context);
+    const until = lastDay(wanted, context);
     const why = wanted.reason.replaceAll(/\s+/g, ' ').trim();
     return planRuleException(wanted, { reason: why, until }, context);
   },
@@ -48,12 +50,14 @@ const describeEnd = (until: string | null): string =>
   until === null ? 'The exception has no end.' : `The exception ends after ${until}.`;
 
 /** When the plan is made again after midnight, it keeps the day that people approved. */
-function lastDay(
-  seconds: number | undefined,
-  { clock, previous, zone }: PlanContext<ExceptionIntent>,
-): string | undefined {
+function lastDay(wanted: PeriodOptions, { clock, previous, zone }: PlanContext<ExceptionIntent>): string | undefined {
   const approved = previous?.intent.until;
   if (approved) return approved;
-  if (seconds === undefined) return undefined;
-  return formatIsoDateTime(clock.now() + toMs(seconds), zone).slice(0, 10);
+  const what = 'The exception was not set';
+  const period = readPeriod(wanted, { clock, zone }, what);
+  if (!period) return undefined;
+  const end = formatIsoDateTime(endFromNow(period, clock.now()), zone);
+  const day = end.slice(0, 10);
+  if (!period.until || end.endsWith('23:59')) return day;
+  return fail('bad-input', { what, why: 'An exception lasts for whole days', next: `give its last day: until:${day}` });
 }

@@ -16,13 +16,13 @@ import {
   summarizeSnapshots,
 } from '../guest/snapshots.ts';
 import { assertNotReserved, requireGuestReachable } from '../operations/preconditions.ts';
-import { descriptionOption, guestOption, newSnapshotOption, optional } from '../options/index.ts';
+import { guestOption, newSnapshotOption, optional, snapshotNotesOption } from '../options/index.ts';
 import { snapshotRetentionOf } from './schedule/retention.ts';
 
 interface Wanted {
   readonly vmid: string;
   readonly snapshot: string;
-  readonly description?: string;
+  readonly notes?: string;
 }
 
 type CreateIntent = {
@@ -39,10 +39,10 @@ export const snapshotCreate = defineCommand({
   summary: 'Save the disks of a guest as they are now, to be able to go back',
   examples: [
     'snapshot create 103 before-upgrade',
-    'snapshot create vmid:103 snapshot:v2 description:"before v2"',
+    'snapshot create vmid:103 snapshot:v2 notes:"before v2"',
     'snapshot create tag:db before',
   ],
-  options: { vmid: guestOption, snapshot: newSnapshotOption, description: optional(descriptionOption) },
+  options: { vmid: guestOption, snapshot: newSnapshotOption, notes: optional(snapshotNotesOption) },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.create',
   byHand: CREATE_SNAPSHOT.byHand,
@@ -110,13 +110,13 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
       guest: label,
       node: found.node,
       snapshot: name,
-      description: wanted.description ?? '',
+      description: wanted.notes ?? '',
       copies: describeEnabledJobs(copies.filter(({ job }) => !job.disabled)),
     },
     guards: [`snapshot-free:${name}`, 'snapshot-possible'],
     observations,
     risks: lowSpaceDangers(storage),
-    steps: [createSnapshotStep(found, name, wanted.description ?? '')],
+    steps: [createSnapshotStep(found, name, wanted.notes ?? '')],
     reserves: [reserve],
   };
 }

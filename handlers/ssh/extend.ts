@@ -1,4 +1,3 @@
-import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
@@ -10,13 +9,15 @@ import { bold } from '../../src/core/text/parts.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { addressesOfCard } from '../checks/network/cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
-import { accessExpiresOption, guestOption, meOrPersonOption } from '../options/index.ts';
+import { accessExpiresOption, guestOption, meOrPersonOption, optional, untilTimeOption } from '../options/index.ts';
+import { describePeriod, endFromNow, failWithoutPeriod, type Period, type PeriodOptions } from '../options/period.ts';
 import {
-  describeAccessLength,
   describeTimeLimit,
+  fullDateOfStamp,
   fullDateText,
   noExpiryDangers,
   requireTimeLimit,
+  withFixedAccess,
 } from '../options/time-limits.ts';
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
@@ -29,10 +30,9 @@ import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { accessEndAfter, extendGrantSteps, grantReservation } from './grants/steps.ts';
 import { describeEndOfAccess } from './grants/time-limit.ts';
 
-interface ExtendOptions {
+interface ExtendOptions extends PeriodOptions {
   readonly person: string;
   readonly vmid: string;
-  readonly expires: number;
 }
 
 type ExtendIntent = {
@@ -42,44 +42,44 @@ type ExtendIntent = {
   readonly name: string;
   readonly users: readonly string[];
   readonly keys: readonly string[];
-  /** The new time limit, in seconds from the approval. It is null for no end. */
+  /** The new time limit, in seconds from the approval. It is null for no end, and for the fixed end `until`. */
   readonly lease: number | null;
+  readonly until?: string;
   readonly zone: string;
 };
 
 export const sshExtend = defineCommand({
   name: 'ssh extend',
   summary: "Extend a person's SSH access to a guest, with the same keys",
-  examples: ['ssh extend person:@alice vmid:103 expires:8h'],
+  examples: ['ssh extend person:@alice vmid:103 for:8h'],
   options: {
     person: meOrPersonOption,
     vmid: guestOption,
-    expires: { ...accessExpiresOption, summary: 'How long it lasts, from the approval, or never' },
+    for: { ...optional(accessExpiresOption, 'How long it lasts, from the approval, or never'), neededWithout: 'until' },
+    until: optional(untilTimeOption),
   },
-  positional: ['person', 'vmid', 'expires'],
+  positional: ['person', 'vmid', 'for'],
   action: 'ssh.extend',
   risk: 'disruptive',
   needsSsh: { verbs: ['ct.keys.set'] },
   version: 1,
   plan,
   preview(plan) {
-    const { lease } = plan.intent;
-    const end =
-      lease === null
-        ? cardText`The access will have ${bold('no end')}.`
-        : `The access will end ${formatWholeDuration(lease)} after the approval.`;
+    const { lease, until, zone } = plan.intent;
+    const when = lease ? `${formatWholeDuration(lease)} after the approval` : until && fullDateOfStamp(until, zone);
+    const end = when ? `The access will end ${when}.` : cardText`The access will have ${bold('no end')}.`;
     return previewCard(plan, [end, 'The account and its keys stay the same.']);
   },
   result(plan, run) {
-    const { guest, lease, name, zone } = plan.intent;
-    const end =
-      lease === null ? 'The access has no end.' : cardText`The access ends ${describeEndOfAccess(lease, run, zone)}.`;
+    const { guest, lease, name, until, zone } = plan.intent;
+    const when = lease ? describeEndOfAccess(lease, run, zone) : until && fullDateOfStamp(until, zone);
+    const end = when ? cardText`The access ends ${when}.` : 'The access has no end.';
     return resultCard(`SSH access extended: ${name} to ${guest}`, run, [end]);
   },
 });
 
 async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBody<ExtendIntent>> {
-  const { reader, kept, nodes, defaults, clock, zone, findPerson } = context;
+  const { reader, kept, nodes, clock, zone, findPerson } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   const who = await findPerson(wanted.person);
@@ -88,7 +88,9 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const person = who?.id ?? wanted.person.replace(/^@/, '');
   const held = await readHeldAccess(kept, { person, cluster: reader.name, vmid: guest.vmid });
   const grants = held.grants;
-  const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
+  if (wanted.for === undefined && wanted.until === undefined) failWithoutPeriod(what);
+  const timeLimit = requireTimeLimit(wanted, context, what);
+  const { seconds, until } = timeLimit;
   const guards = [
     await requireGuestReachable(guest, context, what),
     requireUnlocked(guest, what),
@@ -131,7 +133,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   risks.push(...(await changedKeyDangers(grants, who?.github, context, what)));
   return {
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
-    title: `Extend SSH access: ${name} to ${label} ${describeAccessLength(timeLimit)}`,
+    title: `Extend SSH access: ${name} to ${label} ${describePeriod(timeLimit, zone)}`,
     intent: {
       guest: label,
       node: guest.node,
@@ -139,20 +141,21 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
       name,
       users: grants.map(({ user }) => user),
       keys: grants.flatMap(({ fingerprints }) => fingerprints),
-      lease: Number.isFinite(timeLimit) ? timeLimit : null,
+      lease: Number.isFinite(seconds) && !until ? seconds : null,
+      ...(until && { until }),
       zone,
     },
     guards,
     observations,
     risks,
-    steps,
+    steps: withFixedAccess(steps, timeLimit),
     reserves: grants.map(grantReservation),
   };
 }
 
 function assertExtensible(
   grant: Grant,
-  timeLimit: number,
+  timeLimit: Period,
   what: string,
   wanted: ExtendOptions,
   context: PlanContext,
@@ -160,14 +163,14 @@ function assertExtensible(
   const { clock, zone } = context;
   const now = clock.now();
   // An imported grant has no end, and gets one here.
-  if (grant.until === undefined && grant.adopted && Number.isFinite(timeLimit)) return;
+  if (grant.until === undefined && grant.adopted && Number.isFinite(timeLimit.seconds)) return;
   const end = grant.until === undefined ? Number.POSITIVE_INFINITY : parseStamp(grant.until);
   if (end <= now) refuseAndSuggestGrant(what, `The access ended ${fullDateText(end, zone)}`, wanted);
-  if (end >= now + toMs(timeLimit)) {
+  if (end >= endFromNow(timeLimit, now)) {
     fail('conflict', {
       what,
       why: `The access already lasts longer: ${describeTimeLimit(grant, now, zone)}`,
-      next: cardText`to end it earlier, ${commandText('ssh grant', { person: grant.person, vmid: grant.vmid, expires: '…' })}`,
+      next: cardText`to end it earlier, ${commandText('ssh grant', { person: grant.person, vmid: grant.vmid, for: '…' })}`,
     });
   }
 }

@@ -12,6 +12,7 @@ import {
   guestOption,
   meOrPersonOption,
   optional,
+  untilTimeOption,
   yesNoOption,
 } from '../options/index.ts';
 import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
@@ -37,17 +38,15 @@ export const sshGrant = defineCommand({
   examples: [
     'ssh grant person:@alice vmid:103',
     'ssh grant person:@bob vmid:103 github:bob-hub',
-    'ssh grant person:@alice vmid:103 expires:2d sudo:yes stopped:wait',
+    'ssh grant person:@alice vmid:103 for:2d sudo:yes stopped:wait',
     'ssh grant @alice pool:staging',
   ],
   options: {
     person: meOrPersonOption,
     vmid: guestOption,
     github: optional(githubLoginOption, 'Their login on GitHub, if they are not linked to one yet'),
-    expires: optional(
-      accessExpiresOption,
-      'How long it lasts, from the approval, or never; default: as the config says',
-    ),
+    for: optional(accessExpiresOption, 'How long it lasts, from the approval, or never; default: as the config says'),
+    until: optional(untilTimeOption),
     sudo: optional(yesNoOption('sudo', 'Whether they may become root there; default: no')),
     stopped: optional(stopped),
     jump: optional(yesNoOption('jump', 'Access via the jump host; default: yes')),

@@ -10,5 +10,5 @@ export function accessMinutesOf({ risks, steps = [] }: Pick<Plan, 'risks'> & Par
   if (risks.some(({ code }) => code === 'no-expiry')) return UNLIMITED_SIZE;
   const recorded = JSON.stringify(steps.map(({ call }) => call).filter(isRecordWrite));
   const limits = [...recorded.matchAll(/"until":"\{until:(\d+)\}"/g)].map(([, seconds]) => Number(seconds));
-  return Math.ceil(Math.max(0, ...limits) / MINUTE);
+  return Math.ceil(Math.max(0, ...limits, ...steps.map(({ fixedAccess }) => fixedAccess?.seconds ?? 0)) / MINUTE);
 }

@@ -8,7 +8,7 @@ import { isFreeName, isGuestOption, isNumberWithUnit, isOneWordOption } from './
 import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from './registry.ts';
 import { mayBeginTime, namesSetTime } from './time-words.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
-import { assertOptionExists } from './unknown-option.ts';
+import { assertOptionExists, ownOptionName } from './unknown-option.ts';
 
 /**
  * Decides which words belong to which option. A bare word fills a positional option only if it cannot be part of the value
@@ -76,8 +76,8 @@ class LineReader {
     this.#text = text;
     this.#registry = registry;
     this.#root = root;
-    this.#tokens = tokenizeCommand(text, (name) => this.#hasOption(this.#ownName(name))).map((token) =>
-      token.name === undefined ? token : { ...token, name: this.#ownName(token.name) },
+    this.#tokens = tokenizeCommand(text, (name) => this.#hasOption(ownOptionName(command, name))).map((token) =>
+      token.name === undefined ? token : { ...token, name: ownOptionName(command, token.name) },
     );
   }
 
@@ -146,10 +146,6 @@ class LineReader {
     if (!takesSetTime(this.#command) || !mayBeginTime(this.#tokenAt(index))) return undefined;
     const last = this.#lastIndexOfValue(this.#optionNamed('at'), index);
     return last > index ? last : undefined;
-  }
-
-  #ownName(typed: string): string {
-    return Object.entries(this.#command.options).find(([, { alsoNamed }]) => alsoNamed === typed)?.[0] ?? typed;
   }
 
   /** Returns the words that the command does not take by a rule of its own. */
@@ -243,8 +239,11 @@ class LineReader {
     if (option.takes === undefined && option.completes !== 'command') return first;
     let last = first;
     for (let index = first + 1; this.#isBareAt(index) && index <= first + MAX_VALUE_WORDS; index += 1) {
-      // An option that takes any word, as `tags:` does, would swallow a time.
-      if (this.#isValidValue(option, 'at') && this.#endOfBareTime(index) !== undefined) break;
+      // An option that takes any word, as `tags:` does, would swallow a time, or an option without its colon.
+      const beginsOption = this.#hasOption(this.#tokenAt(index).value) && this.#isBareAt(index + 1);
+      const isListed = this.#tokenAt(index - 1).value.endsWith(',');
+      const isOther = () => (beginsOption && !isListed) || this.#endOfBareTime(index) !== undefined;
+      if (this.#isValidValue(option, 'at') && isOther()) break;
       const text = this.#textBetween(first, index);
       if (this.#isValidValue(option, text) || (!isGuestOption(option) && isNumberWithUnit(text))) last = index;
     }

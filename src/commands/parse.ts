@@ -10,8 +10,8 @@ import { formatCommandLine } from '../core/text/format-command-line.ts';
 import { readOptions } from './assign-words.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
 import { type CommandRegistry, commandNamed, isOptionRequired } from './registry.ts';
-import { assertQuoteClosed, type CommandToken, tokenizeCommand } from './tokens.ts';
-import { assertOptionExists, nearestName } from './unknown-option.ts';
+import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
+import { assertOptionExists, nearestName, ownOptionName } from './unknown-option.ts';
 
 export { formatCommandLine, nearestName };
 
@@ -171,8 +171,15 @@ export function parseStructuredCommand(
 ): ParsedCommand {
   const command = commandNamed(registry, name);
   if (!command) return failUnknownCommand(name.split(' '), registry, root);
-  for (const option of Object.keys(options)) assertOptionExists(command, option, root);
-  return { command, options: Object.fromEntries(Object.entries(options).filter(([, value]) => value !== '')) };
+  const given = new Map<string, string>();
+  for (const [typed, value] of Object.entries(options)) {
+    const option = ownOptionName(command, typed);
+    assertOptionExists(command, option, root);
+    if (value === '') continue;
+    if (given.has(option)) failOptionGivenTwice(option);
+    given.set(option, value);
+  }
+  return { command, options: Object.fromEntries(given) };
 }
 
 /** Runs every option through its schema and returns the values. Throws Failed, which names all that is wrong at once. */
@@ -227,7 +234,8 @@ function suggestCorrectedLine(
 
 /** The names of required options that were not given, so that a form can ask for them. */
 export function missingOptions(parsed: ParsedCommand): readonly string[] {
+  const lacks = (name: string | undefined) => name !== undefined && parsed.options[name] === undefined;
   return Object.entries(parsed.command.options)
-    .filter(([name, option]) => parsed.options[name] === undefined && isOptionRequired(option))
+    .filter(([name, option]) => lacks(name) && (isOptionRequired(option) || lacks(option.neededWithout)))
     .map(([name]) => name);
 }

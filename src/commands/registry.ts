@@ -92,6 +92,7 @@ function menuOption(name: string, option: CommandOption): MenuOption {
     range: option.range,
     completes: option.completes !== undefined,
     mayLackField: option.mayLackField,
+    formerly: option.formerly,
     takesPerson: option.completes === 'person' || undefined,
   };
 }

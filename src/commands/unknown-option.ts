@@ -34,6 +34,12 @@ function onlyPartialMatch(typed: string, candidates: readonly string[]): string 
   return matches.length === 1 ? matches[0] : undefined;
 }
 
+/** Past the parser, an option has only the name under which its command declares it. */
+export function ownOptionName({ options }: Pick<Command, 'options'>, typed: string): string {
+  if (Object.hasOwn(options, typed)) return typed;
+  return Object.entries(options).find(([, one]) => one.alsoNamed === typed || one.formerly === typed)?.[0] ?? typed;
+}
+
 /** Throws Failed with the nearest name when the command has no such option. */
 export function assertOptionExists(command: Command, name: string, root: string): void {
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;

@@ -1,4 +1,5 @@
 import { checkOptions } from '../commands/parse.ts';
+import { ownOptionName } from '../commands/unknown-option.ts';
 import { adviceOf } from '../core/alerts/advice.ts';
 import { canonicalJson } from '../core/basics/json.ts';
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
@@ -107,11 +108,14 @@ export class OfferChecks {
   async #check(cluster: string, use: Use, plan: MakePlan): Promise<CheckResult> {
     const { log, setups } = this.#parts;
     const command = this.#commandOf(use);
-    const options = Object.fromEntries(Object.entries(use.options).map(([name, text]) => [name, text || TYPED_LATER]));
     try {
       // Fitting the card to the set-up replaces such an offer with the way by hand.
       if (!command || (await setups.obstacle(cluster, command))) return 'stands';
-      await plan(command, checkOptions({ command, options }, ''), cluster);
+      const given = Object.entries(use.options).map(([name, text]) => [
+        ownOptionName(command, name),
+        text || TYPED_LATER,
+      ]);
+      await plan(command, checkOptions({ command, options: Object.fromEntries(given) }, ''), cluster);
     } catch (error) {
       if (!(error instanceof Failed))
         log.warn({ command: use.command, error: String(error) }, 'a button was not checked');

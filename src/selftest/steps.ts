@@ -99,7 +99,7 @@ const grant: Step = {
     const { jump, longest } = parts.planning.defaults(made.reader.name).ssh;
     const options: Record<string, string> = {
       person: sponsor.person,
-      expires: `${Math.min(ACCESS_TIME_LIMIT, longest)}s`,
+      for: `${Math.min(ACCESS_TIME_LIMIT, longest)}s`,
     };
     const isJumpHostOutOfReach = jump !== undefined && !made.nodes.has(jump.node);
     if (isJumpHostOutOfReach) options['jump'] = 'no';

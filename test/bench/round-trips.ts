@@ -37,7 +37,7 @@ const PLANS = [
   'ct resize 102 memory:4G disk:+10G',
   'ct restore 102',
   'ct restore 102 start:yes network:yes',
-  'ct restore 115 replace:yes',
+  'ct restore 115 overwrite:yes',
   'ct shutdown 102',
   'ct start 115',
   'ct stop 102',

@@ -115,8 +115,8 @@ const more: Readonly<Record<string, Normal>> = {
   'ct resize': [{ vmid: '103', memory: '8192', disk: '+10G' }, nothing],
   'ct restore': [{ vmid: '110' }, backedUp(110)],
   'ct restore, started with network': [{ vmid: '110', start: 'yes', network: 'yes' }, backedUp(110)],
-  'ct restore, in its place': [{ vmid: '110', replace: 'yes', start: 'yes' }, backedUp(110)],
-  'disk add, to a VM': [{ vmid: '200', size: '50' }, nothing],
+  'ct restore, in its place': [{ vmid: '110', overwrite: 'yes', start: 'yes' }, backedUp(110)],
+  'disk add, to a VM': [{ vmid: '200', disk: '50' }, nothing],
   'disk attach, as a further disk': [{ vmid: '103', path: '/mnt/old' }, withUnusedDisk],
   'disk move, of a VM': [{ vmid: '200', storage: 'tank' }, withTank],
   'ha add': [{ vmid: '103' }, mayAll],
@@ -145,7 +145,7 @@ const more: Readonly<Record<string, Normal>> = {
   'vm resize': [{ vmid: '200', cores: '4', memory: '4G' }, nothing],
   'vm restore': [{ vmid: '200' }, backedUp(200)],
   'vm restore, in its place': [
-    { vmid: '200', replace: 'yes' },
+    { vmid: '200', overwrite: 'yes' },
     all(backedUp(200), changed(200, { status: 'stopped' })),
   ],
 };

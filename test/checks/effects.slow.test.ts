@@ -32,14 +32,14 @@ async function expectForbidden(...lines: string[]) {
   }
 }
 
-const UNREPLICATED_DISK = 'disk add 103 size:5 path:/srv/cache replicate:no';
+const UNREPLICATED_DISK = 'disk add 103 disk:5 path:/srv/cache replicate:no';
 
 test('one operator cannot end a failover with a disk, and still adds such a disk where there is no failover', async () => {
   const { oscar } = await open();
   await oscar.says(UNREPLICATED_DISK);
   await oscar.seesRequest('add a disk to CT 103', 'not replicated');
   expect(world.writes()).toEqual([]);
-  await oscar.says('disk add 120 size:5 path:/srv/cache replicate:no');
+  await oscar.says('disk add 120 disk:5 path:/srv/cache replicate:no');
   await oscar.runsIt('add a disk to CT 120');
   await oscar.reads('Disk added: CT 120');
 });
@@ -61,7 +61,7 @@ test('a rule about effects holds for every command that has them, scripts too, a
   };
   const { oscar } = await open('context.effects.containsAny(["interrupts", "ends-backups"])', { scripts });
   await expectForbidden('service restart 101 nginx', 'ct reboot 101', 'disk move 103 tank', 'node drain ovh2');
-  await expectForbidden('disk add 103 size:5 path:/srv/cache backup:no', 'script flush 103', 'script wipe ovh1');
+  await expectForbidden('disk add 103 disk:5 path:/srv/cache backup:no', 'script flush 103', 'script wipe ovh1');
   await oscar.says('disk move 200 tank');
   await oscar.seesRequest('VM 200');
 });
@@ -78,10 +78,10 @@ test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.r
 
 test('a cap is not passed with one disk after the other', async () => {
   const { oscar } = await open('context.diskGiB > 100');
-  await oscar.says('disk add 120 size:60 path:/srv/a');
+  await oscar.says('disk add 120 disk:60 path:/srv/a');
   await oscar.runsIt('add a disk to CT 120');
   await oscar.reads('Disk added');
-  await expectForbidden('disk add 120 size:60 path:/srv/b', 'ct resize 120 volume:rootfs disk:60G');
+  await expectForbidden('disk add 120 disk:60 path:/srv/b', 'ct resize 120 volume:rootfs disk:60G');
 });
 
 test('disk remove tells the copied disk after a move from the newer one after the way back', async () => {

@@ -206,6 +206,6 @@ test.each([
   for (const [node, storages] of Object.entries(world.storages))
     world.storages[node] = [...storages, { ...storages[0]!, id: 'pool', type: 'rbd', shared: true }];
   changeGuest(world, 103, { volumes: parseGuestSetup({ rootfs: `${storage}:vm-103-disk-0,size=8G` }).volumes });
-  const { guests } = await planOf('disk add', { vmid: '103', size: '5', path: '/new', storage: 'local-zfs' }, world);
+  const { guests } = await planOf('disk add', { vmid: '103', disk: '5', path: '/new', storage: 'local-zfs' }, world);
   expect(guests?.[0]?.actions.some(({ action }) => action === 'ha.remove')).toBe(endsFailover);
 });

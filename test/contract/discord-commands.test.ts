@@ -101,10 +101,10 @@ describe('commands on Discord', () => {
   });
 
   test.each([
-    [['a'], ['ct create mount']],
+    [['a'], ['ct create for', 'ct create until', 'ct create mount']],
     [
       ['a', 'b'],
-      ['ct create gateway6', 'ct create mount'],
+      ['ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
     ],
   ])(
     'with the clusters %j, Discord has room for every option but the last settings of guests and %j',
@@ -144,7 +144,7 @@ describe('commands on Discord', () => {
 
   test('an option without a field is named at the first one, and can be typed into any', () => {
     const create = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === 'ct create')!;
-    expect(JSON.stringify(discordCommands([create]))).toContain('mount:… and gateway6:… may follow');
+    expect(JSON.stringify(discordCommands([create]))).toContain('gateway6:… and more may follow');
     const reason = 'it needs a mount: photos';
     expect(splitOffOptions(create, { reason, hostname: 'web mount:photos', node: 'ovh1 gateway6:fe80::1' })).toEqual({
       reason,

@@ -171,6 +171,6 @@ describe('an end at the end of a reason', () => {
   test('one that cannot be is a problem in words, since its writer counts on it', () => {
     expect(ends('maintenance until 2027-02-30 18:00')).toContain('there is no such day');
     expect(ends('maintenance until 25:00')).toContain('is not a time');
-    expect(ends('maintenance until tomorrow')).toContain('names no time of day');
+    expect(ends('maintenance until tomorrow 8')).toContain('names no time of day');
   });
 });

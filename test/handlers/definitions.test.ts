@@ -17,7 +17,7 @@ const read = (line: string) =>
 describe.each<[string, string, string, Record<string, string>]>([
   ['ct create', 'ct.create', 'disruptive', { hostname: 'web', node: 'ovh1' }],
   ['ssh grant', 'ssh.grant', 'disruptive', { person: '@alice', vmid: '103' }],
-  ['ssh extend', 'ssh.extend', 'disruptive', { person: '@alice', vmid: '103', expires: '2d' }],
+  ['ssh extend', 'ssh.extend', 'disruptive', { person: '@alice', vmid: '103', for: '2d' }],
   ['ssh revoke', 'ssh.revoke', 'routine', { person: '@alice', vmid: '103' }],
   ['replication add', 'replication.add', 'routine', { vmid: '110', target: 'ovh4' }],
   ['replication disable', 'replication.disable', 'routine', { job: '103-0' }],
@@ -35,7 +35,7 @@ describe.each<[string, string, string, Record<string, string>]>([
     'routine',
     { vmid: '103', path: '/etc/nginx/nginx.conf', from: 'autodaily261114020001' },
   ],
-  ['file undo', 'file.undo', 'routine', { run: 'r-7' }],
+  ['file undo', 'file.undo', 'routine', { id: 'r-7' }],
   ['set', 'guest.set', 'routine', { vmid: '103' }],
 ])('%s', (name, action, risk, options) => {
   test(`is known to policies as the ${risk} action ${action}`, () => {
@@ -111,7 +111,7 @@ test.each<[string, string, object]>([
   ['ssh grant', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],
   ['ssh extend', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],
   ['file undo', 'needs SSH', { needsSsh: { verbs: ['file.undo'] } }],
-  ['file undo', 'suggests requests', { options: { run: { completes: 'request', example: has('run:') } } }],
+  ['file undo', 'suggests requests', { options: { id: { completes: 'request', example: has('id:') } } }],
   ['file restore', 'explains by itself what works without SSH', { needsSsh: { planExplains: true } }],
   ['file restore', 'is not planned just to check a button', { plansSlowly: true }],
   ['replication list', 'joins all clusters in one table', { everyCluster: 'rows' }],

@@ -45,7 +45,7 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
 
   test('a protected VM gets a disk without its protection being touched', async () => {
     await openWithStorages(pve);
-    await run('disk add 201 size:20', 'add a disk to VM 201');
+    await run('disk add 201 disk:20', 'add a disk to VM 201');
     expect(await world.oscar.reads('Disk added')).toContain('lsblk');
     expect(config(201)['scsi1']).toBe('local-zfs:vm-201-disk-1,backup=1,size=20G');
     expect(world.writes()).toEqual(['POST /nodes/ovh1/qemu/201/config']);
@@ -77,13 +77,13 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
 test('a VM without hotplug is said to need a restart', async () => {
   await openWithStorages('9.2');
   config(200)['hotplug'] = '0';
-  await run('disk add 200 size:20', 'add a disk to VM 200');
+  await run('disk add 200 disk:20', 'add a disk to VM 200');
   await world.oscar.reads('Restart needed: VM 200 docker-staging gets scsi1 at its next start');
 });
 
 test('protection is set again when the disk is refused, even if the answer to lifting it was lost', async () => {
   await openWithStorages('9.2');
-  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.says('disk add 117 disk:5 path:/srv/new');
   expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is not known');
   world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh1/lxc/117/config' });
   await world.oscar.runsIt('add a disk to CT 117');
@@ -98,13 +98,13 @@ test('protection is set again when the disk is refused, even if the answer to li
 test('what would hide data, break replication or not fit is refused before anybody is asked', async () => {
   await openWithStorages('9.2', { ssh: true });
   const refusals = {
-    'disk add 103 size:5 path:/etc/nginx': '/etc/nginx is not empty',
-    'disk add 103 size:5 path:/etc/hosts': 'is not a folder',
-    'disk add 103 size:5 path:/srv,backup=0': 'is not a mount point',
-    'disk add 103 size:5': 'needs a mount point',
-    'disk add 200 size:5 path:/srv': 'takes no path',
-    'disk add 200 size:5T': 'do not fit',
-    'disk add 103 size:5 path:/new storage:fast': 'or add replicate:no',
+    'disk add 103 disk:5 path:/etc/nginx': '/etc/nginx is not empty',
+    'disk add 103 disk:5 path:/etc/hosts': 'is not a folder',
+    'disk add 103 disk:5 path:/srv,backup=0': 'is not a mount point',
+    'disk add 103 disk:5': 'needs a mount point',
+    'disk add 200 disk:5 path:/srv': 'takes no path',
+    'disk add 200 disk:5T': 'do not fit',
+    'disk add 103 disk:5 path:/new storage:fast': 'or add replicate:no',
     'disk move 103 solo': 'which has no active storage solo',
     'disk move 103 backups': 'takes no disks of containers',
     'disk remove 103 rootfs': 'only unused disks are deleted',
@@ -187,7 +187,7 @@ test('a disk whose call is lost on the way is not asked for twice, and protectio
   const put = { method: 'PUT', path: '/nodes/ovh1/lxc/117/config' };
   world.simulator.faults.onRequest(put, { kind: 'delay', ms: 1 });
   world.simulator.faults.onRequest(put, { kind: 'drop' });
-  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.says('disk add 117 disk:5 path:/srv/new');
   await world.oscar.runsIt('add a disk to CT 117');
   await world.becomes('in-doubt', 'disk add');
   await world.oscar.reads('UNKNOWN', 'Setting the protection of CT 117 wiki: done');
@@ -202,7 +202,7 @@ async function addsDiskDisturbed(step: number, meanwhile: () => void): Promise<v
     await write.call(world.store, row, audit);
     if (row.n === step && row.state === 'done') meanwhile();
   };
-  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.says('disk add 117 disk:5 path:/srv/new');
   await world.oscar.runsIt('add a disk to CT 117');
 }
 

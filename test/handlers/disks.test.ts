@@ -154,7 +154,7 @@ describe('a disk of a running VM on another storage', () => {
     [{ type: 'lvm' }, false, true],
     [{ type: 'btrfs' }, false, false],
   ])('on %o is qcow2 (%s), or is said to end its snapshots (%s)', async (kind, isQcow2, warns) => {
-    const added = await planned('disk add', { size: '5' }, kind);
+    const added = await planned('disk add', { disk: '5' }, kind);
     const moved = await planned('disk move', { volume: 'scsi0' }, kind);
     for (const plan of [added, moved]) expect([plan.sent.includes('qcow2'), plan.warns]).toEqual([isQcow2, warns]);
     expect(added.sent).toContain('discard=on');

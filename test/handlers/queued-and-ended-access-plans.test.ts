@@ -91,7 +91,7 @@ describe('what waits for a container', () => {
   test('and is an end of access is not forgotten by asking for access again', async () => {
     const there = accessGranted({ jump: undefined });
     there.kept.push(queueEntry('revoke', granted({ jump: undefined })));
-    const refusal = await refusalOf('ssh grant', { ...ask, stopped: 'wait', expires: '1h' }, stopped(), around(there));
+    const refusal = await refusalOf('ssh grant', { ...ask, stopped: 'wait', for: '1h' }, stopped(), around(there));
     expect(refusal).toMatchObject({
       kind: 'conflict',
       why: expect.stringContaining('Removing access to it was approved'),

@@ -20,8 +20,8 @@ const { granted, grants, inside } = accessIn(() => world);
 beforeAll(async () => {
   discord = await startDiscord();
   world = await openAccess({ discord, automations: [accessReconcile, queuedGrants] }, 'ask');
-  await granted(103, 'expires:8h');
-  await granted(120, 'expires:8h');
+  await granted(103, 'for:8h');
+  await granted(120, 'for:8h');
 });
 afterAll(async () => {
   await world.close();

@@ -77,7 +77,7 @@ test('a guest that is exempt from backups allows green and is named, until its e
   expect(world.alice.sees().find((text) => text.includes(MONITORING_STARTED))).toContain('This is expected…');
   expect(await answerTo('alert list')).toMatch(/1 open problem.*This is expected…/s);
 
-  await declare('rules except 103 backup reason:scratch expires:2h', 's1');
+  await declare('rules except 103 backup reason:scratch for:2h', 's1');
   for (const line of ['alert list', 'cluster status', 'backup list'])
     expect(await answerTo(line)).toMatch(/^✅.*; \S+ needs none\./s);
   expect(await answerTo('alert list')).toMatch(/guest 103.*scratch.*rules enforce/);

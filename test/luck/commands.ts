@@ -25,7 +25,7 @@ export function someCommand(commands: readonly Command[], simulator: Simulator, 
   return dice
     .pick(lines)
     .replace(/ at:("[^"]*"|\S+)/, '')
-    .replace(/run:\w+/, `run:${lastRun}`);
+    .replace(/undo id:\w+/, `undo id:${lastRun}`);
 }
 
 /** Prefers the guests that have what the command works on, so that fewer lines are refused. */
@@ -105,7 +105,7 @@ function otherLines(guest: SimulatedGuest, { nodes }: Simulator, dice: Dice): re
     `backup retention backup-nightly ${keep}`,
     `rules fix rule:${dice.pick(['swap', 'onboot', 'backup', 'replication'])}`,
     `ct create new${dice.below(10_000)} ${dice.pick(['vmid:100', 'pool:data', 'disk:4,/srv/data=2'])}`,
-    `${nounOf(guest)} restore ${vmid}${running ? '' : ' replace:yes'} start:yes`,
+    `${nounOf(guest)} restore ${vmid}${running ? '' : ' overwrite:yes'} start:yes`,
     moveOfFirstDisk(guest),
   ];
 }

@@ -67,7 +67,7 @@ test.each(['stopped', 'running'])(
     await oscar.reads(`Replaced: ${CONF}`);
     expect(await texts()).toBe('root now\ndata then\n');
 
-    await oscar.says(`file undo run:${id}`);
+    await oscar.says(`file undo id:${id}`);
     await oscar.runsIt('undo');
     await world.becomes('done', 'file undo');
     expect(await texts()).toBe('root now\ndata now\n');

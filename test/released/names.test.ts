@@ -48,7 +48,8 @@ describe('chat commands', () => {
   test.each([typed.options, ...later.map(({ options }) => options)].flatMap(Object.entries<string>))(
     '%s takes %s',
     (name, listed) => {
-      const { options } = registry.commands.get(name)!;
+      const declared = Object.entries(registry.commands.get(name)!.options);
+      const options = Object.fromEntries(declared.map(([key, option]) => [option.formerly ?? key, option]));
       const before = listed.split(' ').map((word) => /^(\w*)(!?)=?(.*)$/.exec(word)!.slice(1));
       for (const [option = '', needed, choices = ''] of before.filter(([option]) => option)) {
         expect(Object.keys(options)).toContain(option);

@@ -87,8 +87,8 @@ describe('until its time, an approved request', () => {
   });
 
   test('keeps nobody from the same access meanwhile, and its own counts from the set time', async () => {
-    await approve({ ssh: true }, 'ssh grant person:@alice vmid:103 expires:2h');
-    await world.oscar.says('ssh grant person:@alice vmid:103 expires:1h');
+    await approve({ ssh: true }, 'ssh grant person:@alice vmid:103 for:2h');
+    await world.oscar.says('ssh grant person:@alice vmid:103 for:1h');
     await world.nina.denies();
     await world.becomes('denied');
     timeComes();

@@ -36,7 +36,7 @@ test.each([
   'snapshot create 103 before',
   'backup run 102',
   'replication add 120 ovh1',
-  'ssh grant @oscar 103 expires:2h',
+  'ssh grant @oscar 103 for:2h',
   'node drain ovh2 until:18:00',
   'node reboot ovh4 down:yes',
   'node update ovh4',
@@ -99,7 +99,7 @@ test('other requests and the list show what is approved for tonight', async () =
 
 test('access is revoked at a set time', async () => {
   await open();
-  await world.oscar.says('ssh grant @alice 103 expires:2d');
+  await world.oscar.says('ssh grant @alice 103 for:2d');
   await world.nina.clicks('Approve');
   await world.becomes('done');
   await world.oscar.says('ssh revoke @alice 103 at:22:00');

@@ -28,7 +28,7 @@ test.each([
   ['rules except 120 swap reason:test', 'The guest gets the tag except-swap'],
   ['vm rename 200 prod-docker', 'The guest gets the name prod-docker'],
   ['ct restore 115 hostname:open', 'The restored guest loses the tag frozen and gets the name open'],
-  ['ct restore 115 replace:yes', 'The guest loses the tag frozen'],
+  ['ct restore 115 overwrite:yes', 'The guest loses the tag frozen'],
   ['snapshot rollback 115 before', 'The guest loses the tag frozen'],
 ])('%s names the policy, and the admin who asks waits for another', async (line, change) => {
   await world.alice.says(line);

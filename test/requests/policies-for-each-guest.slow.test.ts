@@ -113,9 +113,9 @@ describe('an effect', () => {
     await oscar.runsIt();
     await world.becomes('done');
     world.clock.passes(60_000);
-    await vera.says('ct restore 115 replace:yes');
+    await vera.says('ct restore 115 overwrite:yes');
     await vera.seesRefusal('For CT 115 matomo it counts as ct destroy (destructive).');
-    await alice.says('ct restore 115 replace:yes');
+    await alice.says('ct restore 115 overwrite:yes');
     await alice.reads(`. nina ${CAN_APPROVE_UNTIL}`, 'alice must also confirm by typing 115');
     expect((await world.request()).risk).toBe('destructive');
   });

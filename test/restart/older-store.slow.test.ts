@@ -181,7 +181,7 @@ test.each(['reads', 'cannot read'])(
   async (reads) => {
     world = await openWorld({ ssh: true });
     const { alice, oscar } = world;
-    await oscar.says('ssh grant person:@oscar vmid:103 expires:8h');
+    await oscar.says('ssh grant person:@oscar vmid:103 for:8h');
     await alice.clicks('Approve');
     await world.becomes('done');
     await world.settled();
@@ -197,7 +197,7 @@ test.each(['reads', 'cannot read'])(
     await world.runs('key-drift');
     await alice.says('ssh sync person:@oscar');
     await alice.reads('No key was changed', 'record of their removal');
-    await alice.says('ssh extend person:@oscar vmid:103 expires:20h');
+    await alice.says('ssh extend person:@oscar vmid:103 for:20h');
     await alice.reads('not extended', 'record of their removal');
     expect(alice.sees().join()).not.toMatch(/\[Apply|\[Grant|ssh grant/);
   },

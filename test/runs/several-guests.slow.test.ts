@@ -157,7 +157,7 @@ describe('SSH access', () => {
     const card = await run(GRANT);
     for (const vmid of [102, 103, 120]) expect(card).toContain(`alice-hub@10.1.0.${vmid}`);
     const before = keysOf(120, 'alice-hub');
-    await run('ssh extend person:@alice vmid:102 expires:2d');
+    await run('ssh extend person:@alice vmid:102 for:2d');
     await run('ssh revoke person:@alice vmid:103');
     expect(keysOf(120, 'alice-hub')).toBe(before);
     expect(keysOf(102, 'alice-hub')).not.toBe(before);

@@ -81,7 +81,7 @@ test.each([120, 200])('a rollback of %i names who returns and who is lost, and t
 });
 
 test('a new grant replaces the keys and the sudo of an earlier one that came back', async () => {
-  await does('ssh grant person:oscar vmid:120 expires:1h');
+  await does('ssh grant person:oscar vmid:120 for:1h');
   await does('snapshot rollback 120 before');
   expect(await reported(120)).toContain('sudo than granted: oscar');
   await presses('Grant oscar 120 again');
@@ -145,7 +145,7 @@ test('keys that return with a replacing restore are named, reported and removed'
   await does('backup run vmid:110 storage:backups');
   await does('ssh revoke person:oscar vmid:110');
   await does('ct stop 110');
-  expect(await does('ct restore 110 replace:yes')).toContain('can come back: oscar');
+  expect(await does('ct restore 110 overwrite:yes')).toContain('can come back: oscar');
   await does('ct start 110');
   expect(await reported(110)).toContain('without a grant: oscar');
   await presses('Remove oscar from 110');

@@ -230,15 +230,15 @@ describe('access with no end', () => {
 
   test('is refused unless the config allows it, and a year is understood', async () => {
     await openLab({ ssh: { longest: '1y' } }, { guests }, { ssh: true });
-    await refuses('ssh grant alice 100 expires:never', 'allows no access without an end', 'longest: never');
-    await plans('ssh grant alice 100 expires:1y', 'alice to CT 100');
+    await refuses('ssh grant alice 100 for:never', 'allows no access without an end', 'longest: never');
+    await plans('ssh grant alice 100 for:1y', 'alice to CT 100');
     await refuses('ssh grant alice 100', 'is about the access of alice-hub to 100 too', 'wait until it has ended');
     await plans('ssh grant oscar 100', 'oscar to CT 100');
   });
 
   test('passes the nightly check, and is removed like any other', async () => {
     await openLab({ ssh: { ...JUMP, longest: 'Unlimited' } }, { guests }, { ssh: true });
-    await runs('ssh grant alice 100 expires:forever', 'with no end');
+    await runs('ssh grant alice 100 for:forever', 'with no end');
     expect(keysOf(100, 'alice-hub')).toMatch(/^ssh-ed25519 /);
     expect(jump()).toContain('expiry-time="99991231235959Z"');
     const before = world.oscar.sees().length;
@@ -254,7 +254,7 @@ describe('access with no end', () => {
 
   test('raises no alarm at night where several lines on the jump host have none, until one is changed', async () => {
     await openLab({ ssh: { ...JUMP, longest: 'never' } }, { guests }, { ssh: true });
-    await runs('ssh grant alice 100 expires:never', 'alice to CT 100');
+    await runs('ssh grant alice 100 for:never', 'alice to CT 100');
     await runs('ssh grant oscar 100', 'oscar to CT 100');
     await runs('ssh extend oscar 100 never', 'The access will have no end');
     await world.runs('access-reconcile');
@@ -272,15 +272,15 @@ describe('access with no end', () => {
     await openLab({ ssh: { longest: 'never' } }, { guests }, { ssh: true, config: { policy: { directory } } });
     rmSync(directory, { recursive: true });
     for (const line of [
-      'ssh grant alice 100 expires:never',
-      'ssh grant alice 100 expires:8d',
-      'ct create x ovh1 person:alice expires:never',
+      'ssh grant alice 100 for:never',
+      'ssh grant alice 100 for:8d',
+      'ct create x ovh1 person:alice for:never',
     ]) {
       const refusals = () => world.oscar.sees().filter((text) => text.includes('Access lasts a week at most')).length;
       const before = refusals();
       await world.oscar.says(line);
       await expect.poll(refusals).toBe(before + 1);
     }
-    await runs('ssh grant alice 100 expires:7d');
+    await runs('ssh grant alice 100 for:7d');
   });
 });

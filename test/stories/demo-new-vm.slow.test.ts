@@ -29,7 +29,7 @@ test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it anot
     await reads('Published');
     await deliver('/api/flip', { switch: 'new-vm-disk', on: false });
     await expect.poll(() => demo.simulator.world.guest(202)?.filled).toHaveProperty('scsi0');
-    await say('disk add 202 size:50');
+    await say('disk add 202 disk:50');
     await press('alice', RUN_IT);
     await expect
       .poll(() => demo.simulator.world.guest(202)?.config['scsi2'], { timeout: 20_000 })

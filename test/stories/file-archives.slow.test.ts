@@ -76,7 +76,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
   expect(new Set(asked.map(({ node, request }) => `${request!.verb} ${node}`))).toEqual(
     new Set(['file.pack ovh3', 'file.unpack ovh2']),
   );
-  await world.oscar.says(`file undo run:${run.id}`);
+  await world.oscar.says(`file undo id:${run.id}`);
   await world.oscar.runsIt('undo the restore');
   await world.oscar.reads(`The restore of ${CONF}`, 'is undone');
   rmSync(place(NGINX), { recursive: true });

@@ -96,7 +96,7 @@ test('an undo that brings a key back takes a second person too', async () => {
   const { id } = await restore(keys, 'overwrite:yes');
   await world.nina.clicks('Approve', 'restore');
   await ends(id);
-  const undo = await asks(`file undo run:${id}`);
+  const undo = await asks(`file undo id:${id}`);
   expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining(CAN_APPROVE_UNTIL)]);
 });
 
@@ -120,7 +120,7 @@ test('only root can read what lies beside, and an undo opens the previous one ag
   await world.nina.clicks('Approve', 'restore');
   await ends(over.id);
   expect([live(other), beside(other, 'before-restore')].map(modeOf)).toEqual(['644', '600']);
-  const undo = await asks(`file undo run:${over.id}`);
+  const undo = await asks(`file undo id:${over.id}`);
   await world.oscar.runsIt('undo');
   await ends(undo.id);
   expect([live(other), beside(other, 'undone')].map(modeOf)).toEqual(['644', '600']);
@@ -178,7 +178,7 @@ test.runIf(hasHistory)(
     await ends(id);
     const update = installReleased('1.2.0', agent);
     world.clock.passes(60_000);
-    const undo = await asks(`file undo run:${id}`);
+    const undo = await asks(`file undo id:${id}`);
     expect(undo.card).toContain('cannot detect changes inside the folder');
     expect(undo.card).not.toContain('nothing is done');
     await world.oscar.says(`run cancel id:${undo.id}`);
@@ -186,7 +186,7 @@ test.runIf(hasHistory)(
 
     update();
     put(live('/opt/notes/2026/today'), 'new work');
-    await world.oscar.says(`file undo run:${id}`);
+    await world.oscar.says(`file undo id:${id}`);
     await world.oscar.reads('was not undone', 'something in /opt/notes was changed since');
   },
 );

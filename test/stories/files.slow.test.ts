@@ -128,7 +128,7 @@ test('a file comes back beside the one there now, and goes aside again', async (
   await world.oscar.reads(
     'from manual-by-admin',
     `The restored version is at ${dirname(CONF)}/${name}`,
-    `file undo run:${run.id}`,
+    `file undo id:${run.id}`,
   );
   await world.oscar.clicks('Undo', 'Copy saved');
   await world.oscar.runsIt('undo the restore');
@@ -139,7 +139,7 @@ test('a file comes back beside the one there now, and goes aside again', async (
     before,
   ]);
   await world.oscar.reads('The restore of /etc/nginx/nginx.conf', 'is undone', '.undone-');
-  await world.oscar.says(`file undo run:${run.id}`);
+  await world.oscar.says(`file undo id:${run.id}`);
   await world.oscar.reads(`The restore ${run.id} was not undone`, 'That restore was undone already');
 });
 
@@ -154,7 +154,7 @@ test('overwriting takes somebody else’s word, keeps the old one, and is taken 
   const [kept] = beside(KEPT);
   expect([now(), text(join(dirname(CONF), kept!))]).toEqual([old, before]);
   await world.oscar.reads(`The previous version is at ${dirname(CONF)}/${kept}`);
-  await world.oscar.says(`file undo run:${run.id}`);
+  await world.oscar.says(`file undo id:${run.id}`);
   await world.oscar.runsIt('undo the restore');
   await over('file undo');
   expect([now(), beside(KEPT)]).toEqual([before, []]);
@@ -166,7 +166,7 @@ test('a restore that somebody has changed since, or of yesterday, is not taken b
   const run = await overwrites();
   writeFileSync(place(CONF), 'changed by somebody\n');
   const files = everything(world.simulator.files(103));
-  await world.oscar.says(`file undo run:${run.id}`);
+  await world.oscar.says(`file undo id:${run.id}`);
   await world.oscar.reads(`The restore ${run.id} was not undone`, 'was changed or moved since');
   world.clock.passes(25 * 3_600_000);
   await world.oscar.says(`file undo ${run.id}`);
@@ -208,9 +208,9 @@ describe('a connection that is lost in the middle', () => {
     await world.oscar.reads(
       'Copy saved, ',
       `The restored version is at ${dirname(CONF)}/${beside(BESIDE)[0]}`,
-      `file undo run:${run.id}`,
+      `file undo id:${run.id}`,
     );
-    await world.oscar.says(`file undo run:${run.id}`);
+    await world.oscar.says(`file undo id:${run.id}`);
     await world.oscar.runsIt('undo the restore');
     expect((await over('file undo')).state).toBe('done');
     expect(beside(BESIDE)).toEqual([]);
@@ -257,11 +257,11 @@ describe('a connection that is lost in the middle', () => {
     );
     const run = await restores();
     expect([run.state, beside(BESIDE).length]).toEqual(['in-doubt', 1]);
-    await world.oscar.says(`file undo run:${run.id}`);
+    await world.oscar.says(`file undo id:${run.id}`);
     await world.oscar.reads('was not undone', 'The result of that restore is unknown', `run cancel id:${run.id}`);
     await world.oscar.says(`run cancel id:${run.id}`);
     await world.becomes('failed', 'file restore');
-    await world.oscar.says(`file undo run:${run.id}`);
+    await world.oscar.says(`file undo id:${run.id}`);
     await world.oscar.runsIt('undo the restore');
     expect((await over('file undo')).state).toBe('done');
     expect([beside(BESIDE).length, beside(UNDONE).length]).toEqual([0, 1]);
@@ -272,7 +272,7 @@ describe('a connection that is lost in the middle', () => {
     const before = now();
     const run = await overwrites();
     world.simulator.onSsh({ verb: 'file.undo', mode: 'run' }, { kind: 'lose-answer' });
-    await world.oscar.says(`file undo run:${run.id}`);
+    await world.oscar.says(`file undo id:${run.id}`);
     await world.oscar.runsIt('undo the restore');
     expect([(await over('file undo')).state, now(), beside(UNDONE).length]).toEqual(['done', before, 1]);
   });
@@ -319,7 +319,7 @@ describe('bad input', () => {
     ['no such container',            `file show vmid:999 path:${CONF}`,                           'No guest with the number 999 was found'],
     ['a VM',                         `file versions vmid:201 path:${CONF}`,                       'only from a Backup Server', 'backup list'],
     ['no such backup',               `file show vmid:103 path:${CONF} from:pbs:2020-01-01T00:00:00Z`, 'was not shown', 'no such backup', 'the newest is from:pbs:'],
-    ['a run that is none',           'file undo run:nope',                                        'There is no request nope'],
+    ['a run that is none',           'file undo id:nope',                                        'There is no request nope'],
   ];
 
   test('of what is typed is answered with what is meant, and changes nothing', async () => {

@@ -228,7 +228,7 @@ test('who is let through the jump node without a grant is told once, and left al
 
 test('a lease keeps its end when its keys change, inside and on the jump node; when it is over the night clears it', async () => {
   await open();
-  await granted(103, 'expires:8h');
+  await granted(103, 'for:8h');
   const lease = /expiry-time="\d+Z"/.exec(keysOf(103, 'alice-hub'))![0];
   world.clock.passes(HOUR);
   world.github.change('alice-hub', MINE, NEW);
@@ -322,11 +322,11 @@ test('taking over that fails half way leaves every line as it was', async () => 
   await world.nina.clicks('Approve', 'import accounts: alice of');
   await world.becomes('done', 'ssh adopt');
   world.simulator.onSsh({ verb: 'ct.keys.set', mode: 'run' }, REFUSED);
-  await world.oscar.says('ssh extend person:@alice vmid:103 expires:8h');
+  await world.oscar.says('ssh extend person:@alice vmid:103 for:8h');
   await world.nina.clicks('Approve', 'extend SSH access: alice to CT 103');
   await world.becomes('failed', 'ssh extend');
   expect(keysOf(103)).toContain('alice@laptop');
-  await world.oscar.says('ssh extend person:@alice vmid:103 expires:8h');
+  await world.oscar.says('ssh extend person:@alice vmid:103 for:8h');
   await world.nina.clicks('Approve', 'extend SSH access: alice to CT 103');
   await world.becomes('done', 'ssh extend');
   expect(keysOf(103)).toMatch(/^expiry-time="\d{14}Z" ssh-ed25519 \S+ bascule:\w+\n$/);

@@ -46,7 +46,7 @@ test.each([
   ['before 29 February', '2028-02-28T20:00', 'Tue 2028-02-29 04:00 CET', '20280229030000'],
 ])('access for 8 hours that is granted %s lasts 8 hours', async (_when, at, shown, forSshd) => {
   await openAt(at, { ssh: true, automations: [accessReconcile] });
-  await granted(103, 'expires:8h');
+  await granted(103, 'for:8h');
   expect(keysOf(103, 'alice-hub')).toContain(`expiry-time="${forSshd}Z"`);
   await world.oscar.says('ssh who 103');
   await world.oscar.reads('may log in', `until ${shown}`);

@@ -66,8 +66,8 @@ test('approvers read of the way to the node when sudo is granted, extended or gi
     await world.nina.clicks('Approve', 'is privileged: root in it can become root on its node');
     await world.becomes('done', command);
   };
-  await approve('ssh grant', 'vmid:103 sudo:yes expires:1h');
-  await approve('ssh extend', 'vmid:103 expires:4h');
+  await approve('ssh grant', 'vmid:103 sudo:yes for:1h');
+  await approve('ssh extend', 'vmid:103 for:4h');
   world.github.change('alice-hub', ed25519('alice-new'));
   await approve('ssh sync', '');
 });

@@ -83,7 +83,7 @@ test.each(CLUSTERS)('on %s the five jobs and a restore work', async (_name, old)
   await carryOut('backup run app storage:backups');
   await carryOut('ct stop app');
   delete world.guest(vmid)!.config['protection'];
-  await world.alice.says('ct restore app replace:yes');
+  await world.alice.says('ct restore app overwrite:yes');
   await world.oscar.reads(`replace CT ${vmid}`);
   await world.alice.confirms(String(vmid));
   await world.oscar.clicks('Approve', `replace CT ${vmid}`);
@@ -142,11 +142,11 @@ test('gaining or losing an identity keeps an approval, and another identity ends
   const forget = () => delete world.guest(104)!.config['meta'];
   await carryOut('snapshot create 104 one', forget);
   forget();
-  await carryOut('ssh grant @alice 104 expires:2h', () => noteConfigWrite(world.simulator.world, world.guest(104)!));
-  await carryOut('ssh grant @alice 110 expires:2h');
+  await carryOut('ssh grant @alice 104 for:2h', () => noteConfigWrite(world.simulator.world, world.guest(104)!));
+  await carryOut('ssh grant @alice 110 for:2h');
   await carryOut('ct stop 110', () => makeAnew(110), 'superseded');
   expect(world.guest(110)!.running).toBe(true);
-  expect(await answerTo('ssh extend @alice 110 expires:1d')).toContain('has its number now');
+  expect(await answerTo('ssh extend @alice 110 for:1d')).toContain('has its number now');
 
   await world.simulator.unplug('ovh2');
   await carryOut('ct recover 104 seen:"power is off in the panel"', () => makeAnew(104), 'superseded');
@@ -158,11 +158,11 @@ test('the backup of a namesake is refused, and a copy does not take the identity
   const uid = uidOf(110);
   await carryOut('ct stop 110');
   makeAnew(110);
-  expect(await answerTo('ct restore 110 replace:yes')).toContain('is of another guest');
+  expect(await answerTo('ct restore 110 overwrite:yes')).toContain('is of another guest');
   const { volid } = world.simulator.world.volumes.findLast(({ content }) => content === 'backup')!;
   expect(await answerTo(`file show 110 /etc/hostname from:${volid}`)).toContain('is of another container');
   delete world.guest(110)!.config['meta'];
-  expect(await answerTo('ct restore 110 replace:yes')).toContain('would give it a new one');
+  expect(await answerTo('ct restore 110 overwrite:yes')).toContain('would give it a new one');
 
   world.simulator.world.state.guests.delete(110);
   await carryOut('ct restore 110 hostname:copy');

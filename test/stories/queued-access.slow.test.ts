@@ -36,7 +36,7 @@ async function revokedWithoutJump(): Promise<void> {
 
 test('of a stopped container the way in closes at once, and its keys go when it runs again', async () => {
   await open({}, 'apply');
-  await granted(103, 'expires:8h');
+  await granted(103, 'for:8h');
   const before = keysOf(103, 'alice-hub');
   runs(103, false);
   world.github.change('alice-hub');
@@ -80,9 +80,9 @@ test('a key that people take away from a stopped container is out of it once it 
 
 test('a key that is taken away while a renewal waits for the container is out of it once it runs', async () => {
   await open({}, 'apply');
-  await granted(103, 'expires:7d');
+  await granted(103, 'for:7d');
   runs(103, false);
-  await granted(103, 'expires:2h stopped:wait');
+  await granted(103, 'for:2h stopped:wait');
   world.github.change('alice-hub');
   await world.runs('key-drift');
   await world.becomes('done', 'ssh sync');
@@ -104,7 +104,7 @@ test('a key that is taken away while a renewal waits for the container is out of
 
 test('what waits for a container is carried out once it runs, and dropped when its lease is over first', async () => {
   await open();
-  await granted(115, 'expires:8h stopped:wait');
+  await granted(115, 'for:8h stopped:wait');
   await world.runs('queued-grants');
   expect(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).toHaveLength(1);
   runs(115, true);
@@ -115,7 +115,7 @@ test('what waits for a container is carried out once it runs, and dropped when i
   expect([(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length, (await grants()).length]).toEqual([0, 1]);
   await world.runs('queued-grants');
   runs(103, false);
-  await granted(103, 'expires:2h stopped:wait');
+  await granted(103, 'for:2h stopped:wait');
   world.clock.passes(3 * HOUR);
   await world.runs('queued-grants');
   await world.alice.reads('Dropped: SSH access, alice, CT 103', 'Its time ran out before');
@@ -188,10 +188,10 @@ test('with the jump node down people are let in without it, and an end of access
 
 test('with the jump node down who has access gets more of it without it, and the earlier way in keeps its end', async () => {
   await open();
-  await granted(103, 'expires:2h');
+  await granted(103, 'for:2h');
   const [before, lease] = [jump(), keysOf(103, 'alice-hub')];
   await world.simulator.unplug('ovh1');
-  await world.oscar.says('ssh grant person:@alice vmid:103 expires:8h jump:no');
+  await world.oscar.says('ssh grant person:@alice vmid:103 for:8h jump:no');
   await world.oscar.reads(
     'give SSH access: alice',
     'as asked for (jump:no); the earlier access via ovh1 keeps its end',

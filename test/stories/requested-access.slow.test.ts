@@ -55,11 +55,11 @@ function stops(vmid: number): void {
 
 test('removing a person ends every request that would give them something, also one made after the plan', async () => {
   await open();
-  await approve(await ask('ssh grant @oscar 110 expires:7d'));
+  await approve(await ask('ssh grant @oscar 110 for:7d'));
   const timed = await approve(await ask('ssh grant @oscar 104 sudo:yes at:22:00'), 'approved');
   const named = [timed];
   for (const line of [
-    'ssh extend @oscar 110 expires:9d',
+    'ssh extend @oscar 110 for:9d',
     'ssh grant @oscar 115 stopped:wait',
     'ct create fresh node:ovh1 person:@alice,@oscar',
   ])
@@ -114,7 +114,7 @@ test('a container that is being made with their keys is stopped and undone', asy
 
 test('a stopped guest keeps no access to the others, and the result is green only if none can remain', async () => {
   await open();
-  await approve(await ask('ssh grant @oscar 102,104,110,120 expires:2d'));
+  await approve(await ask('ssh grant @oscar 102,104,110,120 for:2d'));
   await card(await approve(await ask('ssh revoke @oscar 102,115')), 'Done: ', 'Left out: ', 'CT 115');
   stops(102);
   await card(await approve(await ask('ssh revoke @oscar 102,104')), 'NOT for all', 'Not checked for old keys');
@@ -160,9 +160,9 @@ test('a hidden guest gets the answer of an unused number, and its request stays'
 
 test('nobody stalls their own removal by changing its plan', async () => {
   await open();
-  await approve(await ask('ssh grant @oscar 103,110 expires:2d'));
+  await approve(await ask('ssh grant @oscar 103,110 for:2d'));
   const timed = await approve(await ask('ssh revoke @oscar at:22:00'), 'approved');
-  await approve(await ask('ssh grant @oscar 104 expires:2d'));
+  await approve(await ask('ssh grant @oscar 104 for:2d'));
   await timeComes(timed);
   await card(timed, 'NOT checked everywhere', 'some may remain');
   expect([103, 110, 104].map(hasKey)).toEqual([false, false, true]);

@@ -179,7 +179,7 @@ test('the guest of another cluster is restored here on purpose, and its number i
   const foreign = backedUp(1, 'payroll', 'payroll', 300);
   await answer('backup list payroll', '1 backup of CT 300 payroll, which another cluster has');
   await answer('ct restore payroll', 'restore CT 300 payroll on off1, as 101', 'another cluster', foreign);
-  await answer('ct restore 300 replace:yes', 'with its old number', 'Another cluster uses the number 300');
+  await answer('ct restore 300 overwrite:yes', 'with its old number', 'Another cluster uses the number 300');
 });
 
 test('a number means the guest that this cluster had, although another cluster has newer backups under it', async () => {

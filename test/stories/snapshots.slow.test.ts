@@ -88,7 +88,7 @@ test('what the schedule made since does not keep anybody from going back', async
 describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
   test('made by confirmation, listed, gone back to with another’s approval, and deleted', async () => {
     await open({ pve });
-    await makes('snapshot create vmid:120 snapshot:before description:"before v2"');
+    await makes('snapshot create vmid:120 snapshot:before notes:"before v2"');
     expect((await over('snapshot create')).state).toBe('done');
     await world.oscar.reads('Snapshot created: before of CT 120 staging');
     const made = await world.request('snapshot create');

@@ -141,7 +141,7 @@ describe('a grant', () => {
 
   test('that a crash cut in two has one end everywhere: approval and length, whenever it goes on', async () => {
     await open();
-    await world.oscar.says('ssh grant person:@alice vmid:103 expires:2h');
+    await world.oscar.says('ssh grant person:@alice vmid:103 for:2h');
     world.simulator.onSsh({ verb: 'ct.keys.set', mode: 'run' }, { kind: 'hang', execute: true });
     await world.nina.clicks('Approve', 'give SSH access: alice');
     const file = inside(103, 'home/alice-hub/.ssh/authorized_keys');
@@ -174,8 +174,8 @@ describe('a grant', () => {
   test('lasts at least a minute and at most what the house allows', async () => {
     await open();
     for (const expires of ['30s', '0h', '-1h', '1e3h', '9999999d', '91d']) {
-      await world.oscar.says(`ssh grant person:@alice vmid:103 expires:${expires}`);
-      await world.oscar.reads(expires === '91d' ? 'at most expires:90d' : `${expires}`);
+      await world.oscar.says(`ssh grant person:@alice vmid:103 for:${expires}`);
+      await world.oscar.reads(expires === '91d' ? 'at most for:90d' : `${expires}`);
     }
     expect(await world.store.requests({ limit: 5 })).toEqual([]);
   });
@@ -211,7 +211,7 @@ describe('an end of access', () => {
   test('that comes first makes a later one longer for nobody', async () => {
     await open();
     await letIn(103);
-    await world.oscar.says('ssh extend person:@alice vmid:103 expires:2d');
+    await world.oscar.says('ssh extend person:@alice vmid:103 for:2d');
     await world.oscar.reads('extend SSH access: alice to ', 'for 2 d');
     await world.nina.says('ssh revoke person:@alice vmid:103');
     await world.oscar.clicks('Approve', 'remove SSH access: alice');
@@ -255,8 +255,8 @@ describe('an end of access', () => {
   test('of one of two people with the same key leaves the other’s way in, and only that', async () => {
     await open();
     world.github.change('oscar-hub', ed25519('alice'));
-    await letIn(103, 'expires:8h');
-    await approved('ssh grant person:@oscar vmid:104 expires:2h', 'CT 104').catch(() => undefined);
+    await letIn(103, 'for:8h');
+    await approved('ssh grant person:@oscar vmid:104 for:2h', 'CT 104').catch(() => undefined);
     expect(wayIn()).toContain('10.1.0.104');
     await world.nina.says('ssh revoke person:@oscar');
     await world.alice.clicks('Approve', 'remove SSH access: oscar');

@@ -66,7 +66,7 @@ describe('ct create with a person and sudo', () => {
   test('keeps the container when the access fails, leaves no key in it, and names the command that then works', async () => {
     world.simulator.onSsh({ verb: 'jump.keys.set', mode: 'run' }, REFUSED);
     await approved(create('kept', 154), 'failed');
-    const again = 'ssh grant person:alice vmid:154 expires:8h sudo:yes';
+    const again = 'ssh grant person:alice vmid:154 for:8h sudo:yes';
     await world.oscar.reads('CT 154 kept was created and runs, but without SSH access', `Then: /pve ${again}`);
     expect(world.guest(154)?.running).toBe(true);
     expect([keysOf(154, 'alice-hub'), hasSudo(154)]).toEqual(['', false]);
@@ -111,7 +111,7 @@ describe('ssh grant', () => {
     writeFileSync(inside(103, 'etc/ssh/sshd_config'), 'Port 2222\n');
     await approved('ssh grant @alice 103', 'done', 'only to 10.1.0.103:2222');
     await world.oscar.reads('ssh -J bascule-jump@gate.example.org -p 2222 alice-hub@10.1.0.103');
-    await approved('ssh extend @alice 103 expires:2d');
+    await approved('ssh extend @alice 103 for:2d');
     expect(jump()).toContain('"10.1.0.103:2222"');
     expect(jump()).not.toContain('"10.1.0.103:22"');
   });

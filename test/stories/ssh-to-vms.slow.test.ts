@@ -56,12 +56,12 @@ async function nightlyFindings(): Promise<string> {
 test('access to a VM is given, shown, extended, compared at night and removed', async () => {
   await open();
   await answers('vm show 200', '10.1.0.200, says its guest agent');
-  await approved(`${GRANT} expires:2h sudo:yes`, 'only what the VM itself reports');
+  await approved(`${GRANT} for:2h sudo:yes`, 'only what the VM itself reports');
   await world.oscar.reads('SSH access granted: alice to VM 200', 'bascule-jump@gate.example.org alice-hub@10.1.0.200');
   expect(jump()).toContain('permitopen="10.1.0.200:22"');
   expect(await answers('ssh who 200', 'may log in: VM 200', 'alice-hub')).not.toContain('no longer has');
   const before = keys();
-  await approved('ssh extend @alice 200 expires:2d', 'extend');
+  await approved('ssh extend @alice 200 for:2d', 'extend');
   expect(keys()).not.toBe(before);
   expect(await nightlyFindings()).not.toContain('200 alice-hub');
   writeFileSync(inside(200, 'home/alice-hub/.ssh/authorized_keys'), keys().replace(/^expiry\S+ /, ''));
@@ -168,7 +168,7 @@ test('the keys that vm create gave the owner outlast a grant and raise no alarm,
   appendFileSync(inside(200, 'etc/group'), 'wheel:x:10:alice-hub\n');
   expect(await nightlyFindings()).not.toContain('200 alice-hub');
   expect(await answers('ssh who 200', 'by cloud-init')).not.toContain('not in our records');
-  await approved(`${GRANT} expires:1h`, 'still works after the end');
+  await approved(`${GRANT} for:1h`, 'still works after the end');
   expect(jump()).toContain(MINE);
   expect(await nightlyFindings()).not.toContain('200 alice-hub');
   world.clock.passes(2 * HOUR);

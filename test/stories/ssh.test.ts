@@ -37,7 +37,7 @@ const letIn = (more = '') => approved(`ssh grant person:@alice vmid:103 ${more}`
 describe('a grant', () => {
   test('is in the container, on the jump node and in the book, with the end that sshd keeps; then longer; then over', async () => {
     await open();
-    await world.oscar.says('ssh grant person:@alice vmid:103 expires:2h sudo:yes');
+    await world.oscar.says('ssh grant person:@alice vmid:103 for:2h sudo:yes');
     await world.oscar.seesRequest(
       'give SSH access: alice to CT 103',
       fingerprint(ed25519('alice')),
@@ -64,7 +64,7 @@ describe('a grant', () => {
     await world.vera.says('ssh who 103');
     await world.vera.seesRefusalOf('ssh who');
 
-    const longer = await approved('ssh extend person:@alice vmid:103 expires:1d', 'for 1 d');
+    const longer = await approved('ssh extend person:@alice vmid:103 for:1d', 'for 1 d');
     expect(keysOf(103)).toBe(`expiry-time="${end(24, longer.approvedAt)}Z" ${ed25519('alice')} bascule:${id}\n`);
     expect(wayIn().match(/expiry-time/g)).toHaveLength(1);
 
@@ -82,10 +82,10 @@ describe('a grant', () => {
       writeFileSync(inside(103, 'usr/sbin/sshd'), `OpenSSH_${version}, OpenSSL 1.1.1w\n`);
     writeFileSync(inside(103, 'etc/timezone'), 'Asia/Tokyo\n');
     sshd('7.6p1 Ubuntu-4ubuntu0.7');
-    await world.oscar.says('ssh grant person:@alice vmid:103 expires:2h');
+    await world.oscar.says('ssh grant person:@alice vmid:103 for:2h');
     await world.oscar.reads('older than OpenSSH 7.7, so no key in it would expire by itself', 'update openssh-server');
     sshd('8.4p1 Debian-5+deb11u3');
-    const { approvedAt } = await letIn('expires:2h');
+    const { approvedAt } = await letIn('for:2h');
     expect(keysOf(103)).toMatch(`expiry-time="${stampOf(approvedAt! + (2 + 9) * 3_600_000)}" ssh-`);
     await world.oscar.says('ssh who 103');
     expect(await world.oscar.reads('1 account may log in', 'alice-hub')).not.toContain('something else was granted');
@@ -314,7 +314,7 @@ test('another host key stops all work on that node and raises the alarm once, wh
   await oscar.says('ssh grant person:@alice vmid:103');
   await oscar.reads('another host key than the config expects');
   await alice.reads(`SSH host key CHANGED: ${node}`, 'Nothing is sent to it until this is checked', 'ssh-keygen -lf');
-  await oscar.says('ssh grant person:@alice vmid:103 expires:2h');
+  await oscar.says('ssh grant person:@alice vmid:103 for:2h');
   await world.settled();
   expect(alice.sees().filter((text) => text.includes('host key CHANGED'))).toHaveLength(1);
   expect(simulator.sshCalls.filter((call) => call.node === node)).toEqual([]);

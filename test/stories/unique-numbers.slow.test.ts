@@ -27,7 +27,7 @@ test('where Proxmox gives no number twice, a destroyed guest holds up neither a 
   await approved('ssh revoke person:@alice', 'remove SSH access: alice');
   expect(await world.store.keptRecords(GRANT_RECORDS)).toEqual([]);
 
-  await world.alice.says('ct restore vmid:104 replace:yes');
+  await world.alice.says('ct restore vmid:104 overwrite:yes');
   await world.alice.reads('guest ID 104 was used before', 'as a copy');
 
   await world.alice.says('ct create newbie');

@@ -36,7 +36,7 @@ test('a skipped folder is named on the result, and keeps a restore from replacin
   const guest = world.guest(110)!;
   guest.running = false;
   guest.config.cores = 9;
-  await world.alice.says('ct restore vmid:110 replace:yes');
+  await world.alice.says('ct restore vmid:110 overwrite:yes');
   await world.alice.confirms('110');
   await world.oscar.clicks('Approve', 'replace CT 110');
   await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger');

@@ -64,7 +64,7 @@ test('backups are listed unopened, one is opened with progress, and its file rep
   await world.oscar.reads(`Replaced: ${path} in VM 200`);
   expect([text(path), statSync(now(path)).mode & 0o777]).toEqual(['good\n', 0o640]);
 
-  await world.oscar.says(`file undo run:${(await world.request('file restore')).id}`);
+  await world.oscar.says(`file undo id:${(await world.request('file restore')).id}`);
   await world.oscar.runsIt('undo the restore');
   await world.oscar.reads(`The restore of ${path}`, 'is undone');
   expect(text(path)).toBe('broken\n');

@@ -29,7 +29,7 @@ export async function coverAllClusters(wanted: SilenceOptions, context: PlanCont
   const found = wanted.storage && (await findStorageEverywhere(wanted.storage, allowed, context));
   if (wanted.storage && !found) return undefined;
   const scope: Scope = found ? { storage: found.server ? serverAsStorage(found.server) : found.name, ...kind } : kind;
-  const id = silenceId({ clusters: names, ...scope, seconds: wanted.for ?? null });
+  const id = silenceId({ clusters: names, ...scope, seconds: wanted.until ?? wanted.for ?? null });
   const records = names.flatMap((cluster): Cover['records'] =>
     found
       ? found

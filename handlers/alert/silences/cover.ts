@@ -3,12 +3,13 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import { within } from '../../../src/core/waiting/within.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import type { PeriodOptions } from '../../options/period.ts';
 
 export const NOT_SILENCED = 'Nothing was silenced';
 
 export type SilenceOptions = {
   readonly [Name in 'id' | 'node' | 'vmid' | 'storage' | 'job' | 'kind' | 'reason' | 'cluster']?: string;
-} & { readonly for?: number };
+} & PeriodOptions;
 
 /** What a silence is about. It is recorded, so what was not named stays out. */
 export type Scope = Omit<Silence, 'id' | 'cluster' | 'until' | 'reason' | 'by'>;

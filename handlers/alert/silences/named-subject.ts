@@ -46,7 +46,7 @@ export async function coverNamedSubject(wanted: SilenceOptions, context: PlanCon
   }
   if (wanted.kind !== undefined) scope = { ...scope, kind: wanted.kind as NewsKind };
 
-  const id = silenceId({ cluster, ...scope, seconds: wanted.for ?? null });
+  const id = silenceId({ cluster, ...scope, seconds: wanted.until ?? wanted.for ?? null });
   const accepted = acceptedStates(scope, open);
   // The id of a replication job begins with the vmid of its guest.
   const vmids = [scope.vmid ?? Number(/^(\d+)-\d+$/.exec(scope.job ?? '')?.[1])].filter(Number.isInteger);

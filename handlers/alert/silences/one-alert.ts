@@ -32,10 +32,13 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
   }
   if (found.length === 0) refuse(`Alert ${named.id} has already ended`, 'nothing to do');
   if (wanted.for !== undefined && found.every(({ scope }) => scope.closes))
-    refuse('This alert is about a past event, so it can only be closed', 'leave out for: and give a reason:');
+    refuse(
+      'This alert is about a past event, so it can only be closed',
+      `leave out ${wanted.until ? 'until' : 'for'}: and give a reason:`,
+    );
 
   const subjects = found.map(({ cluster, scope: { accepted: _, ...subject } }) => ({ cluster, ...subject }));
-  const id = silenceId({ subjects, seconds: wanted.for ?? null });
+  const id = silenceId({ subjects, seconds: wanted.until ?? wanted.for ?? null });
   const clustersOf = (some: readonly Incident[]) => [...new Set(some.map(({ cluster }) => cluster))];
   const leftOut = clustersOf(onCard).filter((name) => denied.includes(name));
   return {

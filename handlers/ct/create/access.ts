@@ -1,11 +1,13 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type PlanDanger, type PlannedStep } from '../../../src/core/plans/plan.ts';
+import { isNodeCall, type PlanDanger, type PlannedStep, parseStamp } from '../../../src/core/plans/plan.ts';
+import { setTimeAsTyped } from '../../../src/core/plans/set-time.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { durationAsTyped, noExpiryDangers, requireTimeLimit } from '../../options/time-limits.ts';
+import type { Period, PeriodOptions } from '../../options/period.ts';
+import { durationAsTyped, noExpiryDangers, requireTimeLimit, withFixedAccess } from '../../options/time-limits.ts';
 import {
   describeGithubKey,
   fetchLinkedKeys,
@@ -23,11 +25,9 @@ import type { InitialAccessIntent } from './intent.ts';
 
 /** This file plans who gets SSH access to a new container: with which keys, for how long, through which jump host. */
 
-export interface InitialAccessRequest {
+export interface InitialAccessRequest extends PeriodOptions {
   readonly person?: readonly string[] | undefined;
   readonly sudo?: boolean | undefined;
-  /** How long the access lasts, in seconds. */
-  readonly expires?: number | undefined;
 }
 
 /** A person who gets access to the new container. */
@@ -48,8 +48,7 @@ export interface InitialUser {
 export interface InitialAccess {
   readonly people: readonly InitialUser[];
   readonly sudo: boolean;
-  /** How long the access lasts, in seconds from the approval. It is infinite for no end. */
-  readonly timeLimit: number;
+  readonly timeLimit: Period;
   readonly jump?: { readonly node: string; readonly account: string; readonly host: string; readonly port: number };
   /** The recorded grants of this cluster. One with the new container's vmid is of a destroyed guest, and is replaced. */
   readonly oldGrants: readonly Grant[];
@@ -69,7 +68,7 @@ export async function resolveInitialAccess(
   const { defaults, nodes } = context;
   if (!request.person) return undefined;
   const sudo = request.sudo ?? false;
-  const timeLimit = requireTimeLimit(request.expires, defaults, what);
+  const timeLimit = requireTimeLimit(request, context, what);
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
   // The jump host opens one address, and one from DHCP is not known while people approve.
@@ -174,7 +173,7 @@ export function initialAccessSteps(
     };
     const oldGrant = oldGrants.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
     const suffix = people.length > 1 ? person.user : undefined;
-    return grantSteps(access, { suffix, before: oldGrant });
+    return withFixedAccess(grantSteps(access, { suffix, before: oldGrant }), timeLimit);
   });
 }
 
@@ -189,16 +188,20 @@ export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAc
   return {
     people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
     sudo,
-    leaseSeconds: Number.isFinite(timeLimit) ? timeLimit : null,
+    leaseSeconds: Number.isFinite(timeLimit.seconds) && !timeLimit.until ? timeLimit.seconds : null,
+    ...(timeLimit.until && { until: timeLimit.until }),
     jump: jump ? { ...jump } : null,
   };
 }
 
 /** Writes the commands that ask for the same access once the container is there. */
 export function grantAgainCommands(
-  { people, sudo, leaseSeconds }: InitialAccessIntent,
+  { people, sudo, leaseSeconds, until }: InitialAccessIntent,
   vmid: number,
 ): readonly CardText[] {
-  const expires = leaseSeconds === null ? 'never' : durationAsTyped(leaseSeconds);
-  return people.map(({ id }) => commandText('ssh grant', { person: id, vmid, expires, ...(sudo && { sudo: 'yes' }) }));
+  const length = leaseSeconds === null ? 'never' : durationAsTyped(leaseSeconds);
+  const end: Record<string, string> = until
+    ? { until: setTimeAsTyped({ epochMs: parseStamp(until), zone: 'utc' }) }
+    : { for: length };
+  return people.map(({ id }) => commandText('ssh grant', { person: id, vmid, ...end, ...(sudo && { sudo: 'yes' }) }));
 }

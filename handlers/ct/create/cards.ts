@@ -1,16 +1,17 @@
-import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import type { PlanPreview } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { asCode, aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { fullDateMoment } from '../../options/time-limits.ts';
+import { describePeriod } from '../../options/period.ts';
+import { fullDateOfStamp } from '../../options/time-limits.ts';
 import { sshLoginLine } from '../../ssh/grants/login-command.ts';
 import { nameSshNeeds } from '../../ssh/grants/prepare-step.ts';
 import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
+import { describeEndOfAccess } from '../../ssh/grants/time-limit.ts';
 import { grantAgainCommands, JUMP_LATER } from './access.ts';
 import type { CtCreateIntent, InitialAccessIntent, RedundancyIntent } from './intent.ts';
 import { mountDetailLines, mountPlanLines } from './mount.ts';
@@ -102,9 +103,9 @@ function configurationLines({ intent, target }: CreatePlan): readonly string[] {
 function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
   const access = plan.intent.access;
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
-  const { people, sudo, leaseSeconds, jump } = access;
+  const { people, sudo, leaseSeconds, until, jump } = access;
   const names = people.map(({ id, user }) => (id === user ? user : `${id} (as ${user})`)).join(', ');
-  let terms = leaseSeconds === null ? 'with no end' : `for ${formatWholeDuration(leaseSeconds)}`;
+  let terms = describePeriod({ seconds: leaseSeconds ?? Number.POSITIVE_INFINITY, until }, plan.intent.zone);
   if (sudo) terms += ', with sudo';
   if (jump) terms += `, via jump host ${jump.node}`;
   const details = people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`));
@@ -190,17 +191,16 @@ function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
 }
 
 function accessLine(
-  { people, sudo, leaseSeconds }: InitialAccessIntent,
+  { people, sudo, leaseSeconds, until }: InitialAccessIntent,
   zone: string,
-  { approvedAt }: RunRecord,
+  run: RunRecord,
 ): CardText {
   const names = people.map(({ user }) => user).join(', ');
   const withSudo = sudo ? ', with sudo' : '';
-  if (leaseSeconds === null)
+  const end = leaseSeconds ? describeEndOfAccess(leaseSeconds, run, zone) : until && fullDateOfStamp(until, zone);
+  if (!end)
     return cardText`${names} can log in with no end${withSudo}, until ${commandText('ssh revoke')} removes that.`;
-  let until: CardText = `for ${formatWholeDuration(leaseSeconds)} from the approval`;
-  if (approvedAt !== undefined) until = cardText`until ${fullDateMoment(approvedAt + toMs(leaseSeconds), zone)}`;
-  return cardText`${names} can log in ${until}${withSudo}. Sessions that are open by then stay open.`;
+  return cardText`${names} can log in until ${end}${withSudo}. Sessions that are open by then stay open.`;
 }
 
 function jumpHostOf({ jump }: InitialAccessIntent): string | undefined {

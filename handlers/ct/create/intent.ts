@@ -71,6 +71,8 @@ export type InitialAccessIntent = {
   readonly sudo: boolean;
   /** How long the access lasts, from the approval. It is null for no end. */
   readonly leaseSeconds: number | null;
+  /** A fixed end, as a stamp. `leaseSeconds` is then null. */
+  readonly until?: string;
   readonly jump: {
     readonly node: string;
     readonly account: string;

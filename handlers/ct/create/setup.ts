@@ -119,9 +119,9 @@ export function optionsNeedingSsh(
       next: 'leave start:no out',
     });
   }
-  const needPerson: string[] = [];
-  if (wanted.sudo !== undefined) needPerson.push('sudo:');
-  if (wanted.expires !== undefined) needPerson.push('expires:');
+  const needPerson = (['sudo', 'for', 'until'] as const).flatMap((name) =>
+    wanted[name] === undefined ? [] : `${name}:`,
+  );
   if (needPerson.length > 0 && !wanted.person) {
     fail('bad-input', {
       what,

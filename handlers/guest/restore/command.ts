@@ -26,13 +26,14 @@ const RESTORE_OPTIONS = {
     options.hostnameOption,
     'Name of the copy; default: the old one and the day of the backup',
   ),
-  node: options.optional(options.nodeOption, 'Node to restore it on; default: where the guest is'),
+  node: options.optional(options.destinationOption, 'Node to restore it on; default: where the guest is'),
   storage: options.optional(options.storageOption, 'Storage for its disks; default: that of the guest'),
   start: options.optional(options.yesNoOption('start', 'Start the copy; default: no')),
   network: options.optional(options.yesNoOption('network', 'Connect the copy to the network; default: no')),
-  replace: options.optional(
-    options.yesNoOption('replace', 'In place of the guest itself, which must be stopped; default: no'),
-  ),
+  overwrite: options.optional({
+    ...options.yesNoOption('overwrite', 'In place of the guest itself, which must be stopped; default: no'),
+    formerly: 'replace',
+  }),
   confirm: options.optional(options.confirmOption),
 };
 
@@ -53,7 +54,7 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
       `${noun} restore ${example}`,
       `${noun} restore ${example} yesterday`,
       `${noun} restore vmid:${example} from:"2026-12-01 02:30" start:yes`,
-      `${noun} restore vmid:${example} from:yesterday replace:yes`,
+      `${noun} restore vmid:${example} from:yesterday overwrite:yes`,
     ],
     options: { vmid, ...RESTORE_OPTIONS },
     positional: ['vmid', 'from'],
@@ -66,14 +67,14 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     version: 1,
     plan: async (wanted, context: PlanContext<GuestRestoreIntent>): Promise<PlanBody<GuestRestoreIntent>> => {
       const { guest, gone } = await findGuestOrDestroyed(context, wanted.vmid, type, wanted.node);
-      const { confirm, replace } = wanted;
+      const { confirm, overwrite } = wanted;
       if (confirm !== undefined && confirm !== guest.vmid)
         fail('bad-input', {
           what: `${guestLabel(guest)} was not restored`,
           why: `confirm:${confirm} is not its number`,
           next: `type its number again: confirm:${guest.vmid}`,
         });
-      if (replace) return planRestoreInPlace(guest, { ...wanted, gone }, context);
+      if (overwrite) return planRestoreInPlace(guest, { ...wanted, gone }, context);
       return planRestoreAsCopy(guest, { ...wanted, gone }, context);
     },
     preview: ({ intent, ...plan }) => {

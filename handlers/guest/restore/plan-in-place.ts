@@ -61,7 +61,7 @@ export function planRestoreInPlace(
   if (copyOption)
     fail('bad-input', {
       what,
-      why: `${copyOption}: is for a copy, and replace:yes keeps name and network as the backup has them`,
+      why: `${copyOption}: is for a copy, and overwrite:yes keeps name and network as the backup has them`,
       next: `leave ${copyOption}: out`,
     });
   if (wanted.gone) return planForDestroyedGuest(guest, wanted, context, what);
@@ -94,7 +94,7 @@ async function planOverGuest(
     fail('conflict', {
       what,
       why: 'The backup has an identity and the guest has none. The backup that is made first would give it a new one, and Proxmox would then refuse the restore',
-      next: 'restore a copy: leave replace: out. Or back the guest up, and restore it in Proxmox',
+      next: 'restore a copy: leave overwrite: out. Or back the guest up, and restore it in Proxmox',
     });
   const newer = displayRawLines(rawLinesAddedSince(detail, archived.setup));
   // Without disks here nothing is backed up first, and the copies may be all there is.
@@ -142,8 +142,8 @@ async function planForDestroyedGuest(
   const { archived, backup } = source;
   const name = archived.name ?? guest.name;
   const why = await refusal;
-  if (why) fail('conflict', { what, why, next: 'leave replace: out to restore it as a copy' });
-  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
+  if (why) fail('conflict', { what, why, next: 'leave overwrite: out to restore it as a copy' });
+  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave overwrite: out');
   await assertHostnameFree(name.toLowerCase(), context, what);
   const copy = { node: source.node, type, vmid, name };
   const copies = await planKeepingOldCopies(guest, { node: copy.node, storage: source.storage }, context);
@@ -274,7 +274,7 @@ function assertAddressesFree(guest: Guest, { cards }: ArchivedGuest, { byIp }: T
   fail('conflict', {
     what,
     why: `The backup has the address ${taken}, which another guest has now`,
-    next: 'restore a copy instead: leave replace: out',
+    next: 'restore a copy instead: leave overwrite: out',
   });
 }
 

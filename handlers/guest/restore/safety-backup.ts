@@ -42,7 +42,7 @@ export async function planSafetyBackup(
     fail('conflict', {
       what,
       why: `${describeLostChunks(source.storage)} This one has not, and Proxmox deletes the guest’s disks before it reads the backup`,
-      next: 'verify the backup on the Backup Server, or restore a copy: leave replace: out',
+      next: 'verify the backup on the Backup Server, or restore a copy: leave overwrite: out',
     });
   const unsaved = [
     ...volumesNotBackedUp(volumes),
@@ -52,7 +52,7 @@ export async function planSafetyBackup(
     fail('conflict', {
       what,
       why: `No backup holds ${[...new Set(unsaved)].join(', ')}, and Proxmox may delete that`,
-      next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
+      next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave overwrite: out`,
     });
   const jobs = ((await backupJobsIfPermitted(() => everything.backupJobs())) ?? []).filter((job) =>
     backupJobIncludes(job, detail),
@@ -69,7 +69,7 @@ export async function planSafetyBackup(
     fail('conflict', {
       what,
       why: `${describeLostChunks(usual.id)} So the backup that is made first would be no way back`,
-      next: 'restore a copy: leave replace: out. Or delete the damaged backups, and run garbage collection again',
+      next: 'restore a copy: leave overwrite: out. Or delete the damaged backups, and run garbage collection again',
     });
   const guard = await assertNoBackupRuns(node, context, what);
   const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));

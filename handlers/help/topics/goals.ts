@@ -39,7 +39,7 @@ export const GOALS: readonly Goal[] = [
     findsLittleWithout: 'ssh',
   },
   goal('Give a guest more memory', 'resize GUEST memory:4G', 'ct resize'),
-  goal('Give a guest another disk', 'disk add GUEST size:50', 'disk add'),
+  goal('Give a guest another disk', 'disk add GUEST disk:50', 'disk add'),
   goal('Restart a service in a guest', 'service restart GUEST nginx', 'service restart'),
   goal('Take a snapshot', 'snapshot create GUEST NAME', 'snapshot create'),
   goal('Prove that a backup can be restored', 'backup test GUEST', 'backup test'),

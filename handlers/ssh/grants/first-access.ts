@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { type Plan, withPlanDefaults } from '../../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
+import type { PeriodOptions } from '../../options/period.ts';
 import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
 import { wrongPersonDanger } from '../../person/link/wrong-person.ts';
 import { type LinkedPerson, requireLinkedPerson, requirePerson } from '../github/linked-people.ts';
@@ -16,13 +17,11 @@ export interface Grantee {
   readonly link?: PlanBody<GithubLinkIntent>;
 }
 
-export interface GrantOptions {
+export interface GrantOptions extends PeriodOptions {
   readonly person: string;
   readonly vmid: string;
   /** Their login on GitHub, where they are not linked to one yet. */
   readonly github?: string | undefined;
-  /** The time limit, in seconds. */
-  readonly expires?: number | undefined;
   readonly sudo?: boolean | undefined;
   readonly stopped?: 'refuse' | 'wait' | undefined;
   /** When it is false, the access does not go via the jump host. */
@@ -54,10 +53,11 @@ export async function findGrantee(wanted: GrantOptions, context: PlanContext, wh
 }
 
 /** The options that a corrected line must repeat, so that it asks for the same access. */
-function termsOf({ expires, sudo, stopped, jump }: GrantOptions): Record<string, string> {
+function termsOf({ for: seconds, until, sudo, stopped, jump }: GrantOptions): Record<string, string> {
   const terms: Record<string, string> = {};
-  if (expires !== undefined)
-    terms['expires'] = Number.isFinite(expires) ? formatWholeDuration(expires).replaceAll(' ', '') : 'never';
+  if (seconds !== undefined)
+    terms['for'] = Number.isFinite(seconds) ? formatWholeDuration(seconds).replaceAll(' ', '') : 'never';
+  if (until !== undefined) terms['until'] = until;
   if (sudo !== undefined) terms['sudo'] = sudo ? 'yes' : 'no';
   if (stopped !== undefined) terms['stopped'] = stopped;
   if (jump !== undefined) terms['jump'] = jump ? 'yes' : 'no';

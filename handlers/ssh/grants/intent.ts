@@ -9,7 +9,7 @@ export type GrantIntent = SshRouteIntent & {
   readonly user: string;
   readonly keys: readonly string[];
   readonly sudo: boolean;
-  /** The time limit, in seconds from the approval. A queued grant has its end in `until` instead, as a stamp. Access with no end has neither. */
+  /** The time limit, in seconds from the approval. A fixed end is in `until` instead, as a stamp. Access with no end has neither. */
   readonly lease?: number;
   readonly until?: string;
   readonly zone?: string;

@@ -1,5 +1,6 @@
 import { type Json, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { type Grant, grantKey } from '../../../src/core/store/kept-records.ts';
+import type { Period } from '../../options/period.ts';
 import { SSH_PORT, sshTarget } from './login-command.ts';
 
 /** This file describes a grant while it is planned, and writes its lines for authorized_keys. */
@@ -9,7 +10,10 @@ import { SSH_PORT, sshTarget } from './login-command.ts';
  */
 export type AccessEnd = { readonly seconds: number } | { readonly until: string } | undefined;
 
-export const accessEndAfter = (seconds: number): AccessEnd => (Number.isFinite(seconds) ? { seconds } : undefined);
+export function accessEndAfter({ seconds, until }: Period): AccessEnd {
+  if (until) return { until };
+  return Number.isFinite(seconds) ? { seconds } : undefined;
+}
 
 /** The node program takes no line for a jump host without an end, and sorts the lines by it. So this one stands for none. */
 const NO_END_STAMP = '99991231T235959Z';

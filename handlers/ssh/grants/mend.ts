@@ -38,7 +38,7 @@ export async function offersToMend(
 function termsOf({ until, sudo, jump }: Grant, { clock, defaults }: ScheduleContext): Record<string, string> {
   const left = until === undefined ? Number.POSITIVE_INFINITY : toSeconds(parseStamp(until) - clock.now());
   const seconds = Math.min(left, defaults.ssh.longest);
-  return { expires: roundedExpiry(seconds), sudo: sudo ? 'yes' : 'no', jump: jump ? 'yes' : 'no' };
+  return { for: roundedExpiry(seconds), sudo: sudo ? 'yes' : 'no', jump: jump ? 'yes' : 'no' };
 }
 
 function roundedExpiry(seconds: number): string {

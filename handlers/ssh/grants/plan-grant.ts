@@ -21,12 +21,8 @@ import { askAhead } from '../../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { locksThatPass, requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
-import {
-  describeAccessLength,
-  describeTimeLimit,
-  noExpiryDangers,
-  requireTimeLimit,
-} from '../../options/time-limits.ts';
+import { describePeriod, type Period } from '../../options/period.ts';
+import { describeTimeLimit, noExpiryDangers, requireTimeLimit, withFixedAccess } from '../../options/time-limits.ts';
 import type { GithubLinkIntent } from '../../person/link/plan.ts';
 import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import {
@@ -66,6 +62,7 @@ interface GrantFacts {
   readonly link?: PlanBody<GithubLinkIntent>;
   readonly seen: FetchedGithubKeys;
   readonly access: PlannedGrant;
+  readonly timeLimit: Period;
   readonly route: SshRoute;
   /** The recorded grant for this vmid and account, which may be that of an earlier guest with the vmid. */
   readonly before?: Grant;
@@ -94,7 +91,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
   const { link, who } = await findGrantee(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
   const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
   const user = linuxAccountName(who.login, who.alias);
-  const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
+  const timeLimit = requireTimeLimit(wanted, context, what);
   const sudo = wanted.sudo ?? false;
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
@@ -141,7 +138,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
     node: guest.node,
     ends: accessEndAfter(timeLimit),
   };
-  return { guest, detail, guards, who, seen, access, route, keepJump, link, before, sameGuestGrant, what };
+  return { guest, detail, guards, who, seen, access, timeLimit, route, keepJump, link, before, sameGuestGrant, what };
 }
 
 /** Names the jump host of an earlier grant, if it cannot be reached to end that access now. */
@@ -193,11 +190,11 @@ async function planForNow(
   return {
     ...common,
     observations: [...common.observations, ...ready.observations],
-    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} ${describeAccessLength(timeLimitSeconds(access))}`,
+    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} ${describePeriod(facts.timeLimit, context.zone)}`,
     intent: { ...intent, ...sshPortField(ready.port), account: user ? 'is there' : 'new' },
     guards: [...facts.guards, runningGuard],
     risks: [...grantDangers(facts), ...ready.risks, ...risks],
-    steps,
+    steps: withFixedAccess(steps, facts.timeLimit),
   };
 }
 
@@ -238,7 +235,8 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
       next: cardText`start it with ${startGuestCommand(guest)}, and ask again once that is done`,
     });
   }
-  const timeLimitNote = access.ends ? ' The time limit starts at the approval.' : '';
+  const step = queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue');
+  const timeLimitNote = access.ends && 'seconds' in access.ends ? ' The time limit starts at the approval.' : '';
   return {
     ...commonPlanFields(facts, context),
     title: `Give SSH access: ${who.name} to ${guestLabel(guest)}, once it runs`,
@@ -248,7 +246,7 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
       ...grantDangers(facts),
       { code: 'stopped', says: `The guest is stopped, so they get access once it runs.${timeLimitNote}` },
     ],
-    steps: [queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue')],
+    steps: withFixedAccess([step], facts.timeLimit),
   };
 }
 
@@ -275,9 +273,6 @@ function describeCurrentAccess(grant: Grant, now: number, zone: string): string 
   return `${describeTimeLimit(grant, now, zone)}${sudo}, ${countOf(grant.lines.length, 'key')}`;
 }
 
-const timeLimitSeconds = ({ ends }: PlannedGrant): number =>
-  ends && 'seconds' in ends ? ends.seconds : Number.POSITIVE_INFINITY;
-
 /** The intent holds everything that people rely on. Its zone only says how the end is shown. */
 function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, defaults }: PlanContext): GrantIntent {
   const intent = {
@@ -291,8 +286,8 @@ function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, de
     keys: seen.keys.map(describeGithubKey),
     sudo: access.sudo,
   };
-  const limited = access.ends ? { ...intent, lease: timeLimitSeconds(access) } : intent;
-  return { ...limited, ...sshRouteIntent(route, defaults), zone };
+  const end = access.ends && 'seconds' in access.ends ? { lease: access.ends.seconds } : access.ends;
+  return { ...intent, ...end, ...sshRouteIntent(route, defaults), zone };
 }
 
 export function sshRouteIntent(route: SshRoute, { ssh }: PlanContext['defaults']): SshRouteIntent {
@@ -309,8 +304,8 @@ function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string
   return jump.port === 22 ? login : `${login}:${jump.port}`;
 }
 
-function grantDangers({ guest, seen, access, route }: GrantFacts): readonly PlanDanger[] {
-  const risks = [...noExpiryDangers(timeLimitSeconds(access))];
+function grantDangers({ guest, seen, access, route, timeLimit }: GrantFacts): readonly PlanDanger[] {
+  const risks = [...noExpiryDangers(timeLimit)];
   if ('jump' in route && route.isLeased) risks.push(leasedJumpAddressDanger(route.jump.address, guest));
   if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
   return [...risks, ...githubKeyDangers(seen)];

@@ -2,10 +2,10 @@ import { settingOptions } from '../../guest/settings/options.ts';
 import {
   backupJobOrNoneOption,
   coresOption,
+  destinationOption,
   hostnameOption,
   memoryOption,
   newVmidOption,
-  nodeOption,
   optional,
   personOption,
   replicateOption,
@@ -29,7 +29,7 @@ const { bridge: _bridge, vlan: _vlan, ...settings } = settingOptions('qemu');
 
 export const VM_CREATE_OPTIONS = {
   hostname: { ...hostnameOption, summary: 'Name of the new VM: letters, digits, hyphens' },
-  node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
+  node: optional(destinationOption, 'Node to create it on; default: the one with most free memory'),
   image: { ...optional(vmImageOption), alsoNamed: 'template' },
   person: optional(personOption, 'Its owner, whose GitHub keys are added permanently; default: you'),
   vmid: optional(newVmidOption, 'Number of the new VM; default: the next free one'),

@@ -220,6 +220,8 @@ export interface MenuOption {
   readonly takesPerson?: true;
   /** A platform with too few fields leaves these out, from the last one on. */
   readonly mayLackField?: true;
+  /** Its name in earlier releases, which still works. */
+  readonly formerly?: string;
 }
 
 export interface CommandForm {

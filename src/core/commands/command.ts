@@ -77,6 +77,10 @@ export interface CommandOption<T = unknown> {
   readonly takes?: 'line' | 'words';
   /** A typed line may call the option by this name too, as its twin in another command is called. */
   readonly alsoNamed?: string;
+  /** Its name in earlier releases, which stored requests and buttons still hold. It keeps a field on Discord. */
+  readonly formerly?: string;
+  /** A form asks for it unless that other option is given. */
+  readonly neededWithout?: string;
   /** Where a platform has too few fields, it is typed after the value of another option. */
   readonly mayLackField?: true;
   /** The value is a person; by default the one who typed the command. A form is prefilled with them. */

@@ -80,7 +80,7 @@ export function safetyBackupStep(
     call: { ...step.call, params: { ...step.call.params, protected: 1 } },
     settle: { probe: { kind: 'backup-made', node, type, vmid, storage, holds: disks }, seconds: MINUTE },
     otherwise: 'see its log in Proxmox: without a whole backup nothing is replaced',
-    stays: `The backup that was made first, {made}. If ${guestLabel(guest)} is gone or damaged now, this brings it back: {root}${noun} restore vmid:${vmid} from:{made} node:${node} replace:yes`,
+    stays: `The backup that was made first, {made}. If ${guestLabel(guest)} is gone or damaged now, this brings it back: {root}${noun} restore vmid:${vmid} from:{made} node:${node} overwrite:yes`,
   };
 }
 

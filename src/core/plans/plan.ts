@@ -232,6 +232,8 @@ export interface PlannedStep<E extends Effect = Effect> {
   readonly observes?: Probe;
   /** The result is green only once the guest agent of this VM has answered. It is not part of the fingerprint. */
   readonly awaitsAgentOf?: number;
+  /** It gives SSH access until this stamp, `seconds` away when it was planned. This is not part of the fingerprint. */
+  readonly fixedAccess?: { readonly until: string; readonly seconds: number };
   /** These calls undo the step, in this order. They run only if this run is known to have caused the step's effect. */
   readonly undo?: readonly UndoCall[];
   /**

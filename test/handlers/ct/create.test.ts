@@ -153,7 +153,7 @@ describe('ct create', () => {
 });
 
 describe('ct create with people, Docker and a script', () => {
-  const rich = { person: '@alice, bob', sudo: 'yes', docker: 'yes', setup: 'base', node: 'ovh1', expires: '4h' };
+  const rich = { person: '@alice, bob', sudo: 'yes', docker: 'yes', setup: 'base', node: 'ovh1', for: '4h' };
   const keysOf = (login: string): FetchedGithubKeys => ({
     login,
     id: login.length,
@@ -247,7 +247,7 @@ describe('ct create with people, Docker and a script', () => {
     expect(planFingerprint(await create(rich, { github: { keys: async (login) => other(login) } }))).not.toBe(before);
     const scripts = { base: { text: '#!/bin/sh\necho other\n', sha256: 'ab' } };
     expect(planFingerprint(await create(rich, { defaults: { ...defaults, scripts } }))).not.toBe(before);
-    expect(planFingerprint(await create({ ...rich, expires: '5h' }))).not.toBe(before);
+    expect(planFingerprint(await create({ ...rich, for: '5h' }))).not.toBe(before);
   });
 
   test('old and weak keys are dangers people see', async () => {
@@ -291,7 +291,7 @@ describe('ct create with people, Docker and a script', () => {
     ['sudo for nobody', { sudo: 'yes' }, /sudo: is about the access of people, and nobody is named/],
     ['somebody unknown', { person: 'zoe' }, /Nobody here is called zoe/],
     ['somebody without a login', { person: 'carol' }, /carol is not linked to a GitHub login/],
-    ['too long a lease', { person: 'alice', expires: '60d' }, /longer than the config allows/],
+    ['too long a lease', { person: 'alice', for: '60d' }, /longer than the config allows/],
     ['a script the config has not', { setup: 'nope' }, /The config has no script nope/],
     ['a name of every object', { setup: 'constructor' }, /The config has no script constructor/],
   ])('%s is refused', async (_what, given, why) => {

@@ -25,7 +25,7 @@ function isGone(purge: boolean): void {
 }
 
 async function restores(): Promise<string> {
-  await world.alice.says('ct restore vmid:104 node:ovh2 replace:yes');
+  await world.alice.says('ct restore vmid:104 node:ovh2 overwrite:yes');
   await world.oscar.clicks('Approve', 'with its old number');
   return world.alice.reads('Restored: 104 mongodb is stopped');
 }

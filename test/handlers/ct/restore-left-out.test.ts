@@ -35,7 +35,7 @@ function worldWith(then: string, now = '') {
 }
 
 const COPY = { vmid: '110' };
-const REPLACE = { vmid: '110', replace: 'yes' };
+const REPLACE = { vmid: '110', overwrite: 'yes' };
 
 async function cardsOf(name: string, options: Record<string, string>, world: ReturnType<typeof worldWith>) {
   const plan = await planOf(name, options, world);
@@ -117,7 +117,7 @@ describe('a VM', () => {
     ['rng0: source=/dev/hwrng', '/mapping/hwrng'],
   ])('with %s is restored only by a token that may use it', async (line, path) => {
     const world = worldWith(line);
-    const options = { vmid: '200', replace: 'yes' };
+    const options = { vmid: '200', overwrite: 'yes' };
     expect((await refusalOf('vm restore', options, world)).why).toContain(`lacks Mapping.Use on ${path}`);
     world.permissions[path] = ['Mapping.Use'];
     await planOf('vm restore', options, world);
@@ -126,7 +126,7 @@ describe('a VM', () => {
   test('that got a device since its backup could be brought back only by root, and the plan says so', async () => {
     const { asked } = await cardsOf(
       'vm restore',
-      { vmid: '200', replace: 'yes' },
+      { vmid: '200', overwrite: 'yes' },
       worldWith('', 'usb0: host=1a86:7523'),
     );
     expect(asked).toContain(

@@ -21,7 +21,7 @@ describe('restore in place', () => {
     guest.running = false;
     guest.config.cores = 9;
     arrange(world);
-    await world.alice.says(`${noun} restore vmid:${vmid} replace:yes`);
+    await world.alice.says(`${noun} restore vmid:${vmid} overwrite:yes`);
     await world.alice.confirms(String(vmid));
     await world.oscar.clicks('Approve', `replace ${noun.toUpperCase()} ${vmid}`);
   }
@@ -49,7 +49,7 @@ describe('restore in place', () => {
     expect(card).toContain('CT 110 is gone: Proxmox deleted its old disks, and then the restore failed');
     expect(card).toContain(fail);
     expect(world.guest(110)).toBeUndefined();
-    const [line = ''] = /ct restore vmid:110 from:\S+ node:ovh3 replace:yes/.exec(card) ?? [];
+    const [line = ''] = /ct restore vmid:110 from:\S+ node:ovh3 overwrite:yes/.exec(card) ?? [];
     expect(line).toContain(backups(110)[1]!.volid);
     await world.alice.says(line);
     await world.oscar.clicks('Approve', 'with its old number');
@@ -64,7 +64,7 @@ describe('restore in place', () => {
     await world.oscar.says('backup run vmid:110 storage:backups');
     await world.oscar.runsIt('110 ');
     await world.becomes('done', 'backup run');
-    await world.alice.says('ct restore vmid:110 replace:yes');
+    await world.alice.says('ct restore vmid:110 overwrite:yes');
     await world.oscar.reads('replace CT 110', 'are not restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
     await world.alice.confirms('110');
     await world.oscar.clicks('Approve', 'replace CT 110');
@@ -97,7 +97,7 @@ describe('restore in place', () => {
     await world.oscar.reads('was not tested', line);
     await world.oscar.says('vm restore 200');
     await world.oscar.reads('was not restored', line);
-    await world.alice.says('vm restore 200 replace:yes');
+    await world.alice.says('vm restore 200 overwrite:yes');
     await world.alice.reads('was not restored', line);
   });
 
@@ -152,7 +152,7 @@ describe('restore in place', () => {
     await world.oscar.says('backup run vmid:110 storage:backups');
     await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');
-    await world.oscar.says('ct restore vmid:110 replace:yes');
+    await world.oscar.says('ct restore vmid:110 overwrite:yes');
     await world.oscar.seesRefusal();
   });
 });

@@ -14,9 +14,9 @@ function backedUp() {
   return world;
 }
 const replacing = (world = backedUp(), more = {}) =>
-  planOf('ct restore', { vmid: '110', replace: 'yes', ...more }, world);
+  planOf('ct restore', { vmid: '110', overwrite: 'yes', ...more }, world);
 const refusal = (world = backedUp(), more = {}) =>
-  refusalOf('ct restore', { vmid: '110', replace: 'yes', ...more }, world);
+  refusalOf('ct restore', { vmid: '110', overwrite: 'yes', ...more }, world);
 const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
 
 test('all its disks are backed up first, by a backup that no retention deletes', async () => {
@@ -45,7 +45,7 @@ test('a VM keeps the names of its disks, so its replication stops, and the resul
   world.backups = [backup(200, 11, { volid })];
   world.guests = world.guests.map((guest) => (guest.vmid === 200 ? { ...guest, status: 'stopped' } : guest));
   world.jobs = [job('200-0', 'ovh3', 'ovh4')];
-  const plan = await planOf('vm restore', { vmid: '200', replace: 'yes' }, world);
+  const plan = await planOf('vm restore', { vmid: '200', overwrite: 'yes' }, world);
   expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
   const { lines, offers } = (commandNamed('vm restore') as ChangeCommand).result(plan, {
     id: 'r-1',

@@ -16,14 +16,14 @@ describe('file undo', () => {
   });
 
   test('takes back what that run did, by its id', async () => {
-    const undo = await planOf('file undo', { run: 'r-7' }, fourNodes(), await around());
+    const undo = await planOf('file undo', { id: 'r-7' }, fourNodes(), await around());
     expect(undo.steps[0]!.call).toMatchObject({ node: 'ovh1', verb: 'file.undo', args: { vmid: 103, run: 'r-7' } });
     expect(undo).toMatchObject({ risks: [], title: `Undo the restore of ${CONF} in CT 103 robotoff` });
   });
 
   test('is refused when it is too late, over, or not the container of then', async () => {
     const refused = async (more: Parameters<typeof restoredBefore>[1], world = fourNodes()) =>
-      (await refusalOf('file undo', { run: 'r-7' }, world, await around(more))).why;
+      (await refusalOf('file undo', { id: 'r-7' }, world, await around(more))).why;
     expect(await refused({ undoUntil: NOW / 1000 - 1 })).toContain(
       'That restore could be undone until 2026-11-15 14:02:10',
     );
@@ -43,20 +43,20 @@ describe('file undo', () => {
       fail('changed', { what: 'nothing was undone', why: `${CONF} was changed or moved since`, next: 'look' }),
     );
     expect(
-      await refusalOf('file undo', { run: 'r-7' }, fourNodes(), { ...(await around()), nodes: changed }),
+      await refusalOf('file undo', { id: 'r-7' }, fourNodes(), { ...(await around()), nodes: changed }),
     ).toMatchObject({
       kind: 'changed',
       what: 'The restore r-7 was not undone',
     });
     const before = nodes(async () => ({ would: [] }) as never);
-    expect(
-      (await refusalOf('file undo', { run: 'r-7' }, fourNodes(), { ...(await around()), nodes: before })).why,
-    ).toBe('That restore was undone already');
+    expect((await refusalOf('file undo', { id: 'r-7' }, fourNodes(), { ...(await around()), nodes: before })).why).toBe(
+      'That restore was undone already',
+    );
   });
 
   test('of a run that restored nothing is refused', async () => {
     const other = await planOf('ct start', { vmid: '110' }, fourNodes());
-    const failure = await refusalOf('file undo', { run: 'r-7' }, fourNodes(), {
+    const failure = await refusalOf('file undo', { id: 'r-7' }, fourNodes(), {
       nodes: filesOn(files),
       records: restoredBefore(other),
     });

@@ -117,7 +117,7 @@ describe('a plan to empty a node', () => {
     const { call } = steps.find(({ name }) => name === 'quiet')!;
     expect(call).toMatchObject({ value: { node: 'ovh1', kind: 'node-lost', until: '20261231T170000Z' } });
     const both = { node: 'ovh1', until: '18:00', for: '4h' };
-    expect((await refusalOf('node drain', both, fourNodes())).why).toBe('for: and until: both say when it is back');
+    expect((await refusalOf('node drain', both, fourNodes())).why).toBe('for: and until: both say when it ends');
     const past = await refusalOf('node drain', { node: 'ovh1', until: '2020-01-01 18:00' }, fourNodes());
     expect(past.why).toContain('2020-01-01 18:00');
   });

@@ -11,7 +11,7 @@ describe('exceptions from house rules', () => {
     world = await openWorld();
     const { config } = world.simulator.world.guest(120)!;
     const before = { tags: config.tags, description: config.description };
-    await world.oscar.says('rules except 120 swap reason:it loads large files expires:30d');
+    await world.oscar.says('rules except 120 swap reason:it loads large files for:30d');
     await world.oscar.reads('et CT 120 staging differ from house rule swap', 'it loads large files');
     await world.oscar.runsIt('house rule swap');
     await world.becomes('done', 'rules except');
@@ -41,13 +41,13 @@ describe('exceptions from house rules', () => {
   test('keeps other tags and notes, and the day that was approved', async () => {
     const four = fourNodes();
     four.guests[2] = { ...four.guests[2]!, description: 'The wiki.\nexcept-swap: old reason' };
-    const plan = await planOf('rules except', { ...given, expires: '2d' }, four);
+    const plan = await planOf('rules except', { ...given, for: '2d' }, four);
     const { text, file } = goldenPlan('rules except', plan);
     await expect(text).toMatchFileSnapshot(file);
     const ends = goldenPlan('rules enforce', await planOf('rules enforce', { vmid: '117', rule: 'swap' }, four));
     await expect(ends.text).toMatchFileSnapshot(ends.file);
     const later = { previous: plan, now: NOW + 86_400_000 };
-    expect((await planOf('rules except', { ...given, expires: '2d' }, four, later)).steps).toEqual(plan.steps);
+    expect((await planOf('rules except', { ...given, for: '2d' }, four, later)).steps).toEqual(plan.steps);
   });
 
   test('refuses what is so already, and notes that it could not keep as they are', async () => {

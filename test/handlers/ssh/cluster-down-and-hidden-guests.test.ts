@@ -18,7 +18,7 @@ const ways = (plan: Plan) => [
 test.each([
   ['ssh grant', {}, 'running', access, 'give'],
   ['ssh grant', { stopped: 'wait' }, 'stopped', access, 'give'],
-  ['ssh extend', { expires: '2d' }, 'running', accessGranted, 'give'],
+  ['ssh extend', { for: '2d' }, 'running', accessGranted, 'give'],
   ['ssh revoke', { account: 'keep' }, 'running', accessGranted, 'end'],
   ['ssh revoke', {}, 'stopped', accessGranted, 'end'],
 ] as const)('every step of %s %j in a %s container goes the same way', async (name, more, status, there, how) => {

@@ -30,9 +30,9 @@ const stopped = (): FakeWorld => {
 
 describe('ssh extend', () => {
   const extend = (there: FakeAccess, expires = '1d', world = fourNodes()) =>
-    planOf('ssh extend', { ...ask, expires }, world, around(there));
+    planOf('ssh extend', { ...ask, for: expires }, world, around(there));
   const why = async (there: FakeAccess, expires = '1d', world = fourNodes()) =>
-    (await refusalOf('ssh extend', { ...ask, expires }, world, around(there))).why;
+    (await refusalOf('ssh extend', { ...ask, for: expires }, world, around(there))).why;
 
   test('writes the same keys with a later end, in the container and on the jump node', async () => {
     const there = accessGranted();

@@ -49,7 +49,7 @@ const grant = (there: FakeAccess, options = {}, world = fourNodes(), more = {}) 
 
 describe('ssh grant', () => {
   test('makes the account, writes the keys with their end, opens the way in, and notes it', async () => {
-    const plan = await grant(access(), { expires: '2h', sudo: 'yes' });
+    const plan = await grant(access(), { for: '2h', sudo: 'yes' });
     expect(verbs(plan)).toEqual(['ovh1 ct.user.ensure', 'ovh1 ct.keys.set', 'ovh1 jump.keys.set']);
     expect(lines(plan, 'ct.keys.set')).toEqual(
       ['alice', 'alice-old'].map((seed) => `expiry-time="{expiry:7200}" ${keyOf(seed).line} bascule:{run}`),
@@ -100,7 +100,7 @@ describe('ssh grant', () => {
       { value: null },
     ]);
     const before = accessGranted({ sudo: true });
-    const again = undo(await grant(before, { expires: '2d' }));
+    const again = undo(await grant(before, { for: '2d' }));
     expect(again).toMatchObject([
       { verb: 'ct.user.ensure', args: { sudo: true, marker: 'bascule:r-1' } },
       { verb: 'ct.keys.set', args: { lines: [expect.stringContaining('expiry-time="20261115180211Z"')] } },

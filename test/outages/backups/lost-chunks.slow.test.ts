@@ -15,7 +15,7 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   const keyboard = new Keyboard(world);
   const onServer = (vmid: number) => simulator.backups.of(vmid).filter(({ storage }) => storage === STORAGES.server);
   const replacing = (vmid: number) =>
-    keyboard.considers(`restore ${vmid} replace:yes from:${onServer(vmid)[0]!.volid}`);
+    keyboard.considers(`restore ${vmid} overwrite:yes from:${onServer(vmid)[0]!.volid}`);
   const botLooks = async () => {
     for (const pause of [11 * MINUTE, MINUTE, MINUTE]) await world.pollsAfter(pause);
   };

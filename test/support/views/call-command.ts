@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { checks } from '../../../handlers/checks/index.ts';
 import { commands } from '../../../handlers/index.ts';
+import { ownOptionName } from '../../../src/commands/unknown-option.ts';
 import type { AlertReader } from '../../../src/core/alerts/incident.ts';
 import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
 import { NO_ORDERS } from '../../../src/core/alerts/keep-off.ts';
@@ -115,7 +116,8 @@ export const drawn = (card: CardWithOffers): CardWithOffers => ({
 });
 
 /** Option text to values, as the pipeline does it; the first problem is thrown as an Error with its message. */
-export function parse(command: Command, given: Readonly<Record<string, string>>): never {
+export function parse(command: Command, typed: Readonly<Record<string, string>>): never {
+  const given = Object.fromEntries(Object.entries(typed).map(([name, text]) => [ownOptionName(command, name), text]));
   const values: Record<string, unknown> = {};
   for (const name of Object.keys(given)) {
     if (!(name in command.options)) throw new Error(`${command.name} has no option ${name}`);

@@ -19,7 +19,7 @@ export const JOINT_CASES: Readonly<Record<string, Readonly<Record<string, string
   'snapshot create': { snapshot: 'before' },
   'backup run': { storage: 'backups' },
   'replication add': { target: 'ovh4' },
-  'ssh grant': { person: '@alice', expires: '2h', sudo: 'yes' },
+  'ssh grant': { person: '@alice', for: '2h', sudo: 'yes' },
   'ssh revoke': { person: '@alice' },
 };
 

@@ -154,7 +154,7 @@ const spaceOffer = ({ name, node }: SpaceMember): CommandOffer => ({
 /** A partition of a VM cannot always grow. The disk of a container always can, so it needs no other. */
 function newDiskOffers({ guest }: MeasuredGuestDisk, addedGib: number): readonly CommandOffer[] {
   if (guest.type !== 'qemu') return [];
-  const options = { vmid: String(guest.vmid), size: String(addedGib) };
+  const options = { vmid: String(guest.vmid), disk: String(addedGib) };
   return [{ label: `Give ${guest.vmid} another disk`, command: 'disk add', options }];
 }
 

@@ -69,11 +69,11 @@ describe('a restore from a snapshot', () => {
         result: {
           title: has('Copy saved'),
           tone: 'good',
-          offers: [{ label: 'Undo', command: 'file undo', options: { run: 'r-2' } }],
+          offers: [{ label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
           lines: [
             has(`${PATH}.restored-${STAMP}`),
             has('Only root'),
-            expect.stringMatching(/2026-11-16 13:02 UTC.*run:r-2/),
+            expect.stringMatching(/2026-11-16 13:02 UTC.*id:r-2/),
             has('overwrite:yes'),
           ],
         },

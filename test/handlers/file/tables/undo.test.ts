@@ -32,7 +32,7 @@ async function undo(scene: UndoScene) {
   const history = restoredBefore({ ...(await planRestore(scene.restoredIn ?? {})), ...scene.plan }, scene.request);
   const run = await history.run('r-7');
   const records = { ...history, run: async () => ({ ...run, steps: [stepWith({ ...run.steps[0], ...scene.step })] }) };
-  const plan = await makeCheckedPlan(UNDO, parse(UNDO, { run: 'r-7' }), { ...contextOf(scene), records }, []);
+  const plan = await makeCheckedPlan(UNDO, parse(UNDO, { id: 'r-7' }), { ...contextOf(scene), records }, []);
   return describePlan(plan, UNDO, scene.run);
 }
 

@@ -142,7 +142,7 @@ describe('the buttons that mend a difference', () => {
   const remove = { label: has('Alice'), command: 'ssh revoke', options: { person: 'alice', vmid: '103' } };
   const again = {
     command: 'ssh grant',
-    options: { person: 'alice', vmid: '103', expires: '300min', sudo: 'no', jump: 'yes' },
+    options: { person: 'alice', vmid: '103', for: '300min', sudo: 'no', jump: 'yes' },
   };
   test.each<[string, AccessFinding[], object[]]>([
     ['what is lost is granted again, once', [finding('lost'), finding('lost')], [again]],
@@ -168,7 +168,7 @@ describe('the buttons that mend a difference', () => {
     [undefined, Number.POSITIVE_INFINITY, 'never'],
   ])('access until %s, where %s s are allowed, is offered for %s', async (until, longest, expires) => {
     expect(await offersToMend([finding('lost', { until })], scheduleOf({ config: { longest } }))).toMatchObject([
-      { options: { expires } },
+      { options: { for: expires } },
     ]);
   });
 

@@ -8,7 +8,7 @@ import { ALLOWED_VM, account, cases, GRANTED_KEY, HAS_ACCESS, jumpVia, type Scen
 
 const STEPS = ['account', 'keys', 'jump', 'book'];
 const NO_JUMP_STEPS = ['account', 'keys', 'book'];
-const FOREVER = { typed: { expires: 'never' }, config: { longest: Number.POSITIVE_INFINITY } };
+const FOREVER = { typed: { for: 'never' }, config: { longest: Number.POSITIVE_INFINITY } };
 const FINGERPRINT = keyOf('alice').fingerprint;
 const onGithub = (more: Parameters<typeof seen>[3]): Scene => ({
   there: { github: { 'alice-hub': seen('Alice-Hub', 7, ['alice'], more) } },
@@ -135,13 +135,13 @@ describe('the person and their keys', () => {
     ['somebody without a login gets the line that links them', { typed: { person: '@bob' } }, unlinked('')],
     [
       'that line repeats the terms',
-      { typed: { person: '@bob', expires: '2d', sudo: 'yes', stopped: 'wait', jump: 'no' } },
-      unlinked(' expires:2d\\w* sudo:yes stopped:wait jump:no'),
+      { typed: { person: '@bob', for: '2d', sudo: 'yes', stopped: 'wait', jump: 'no' } },
+      unlinked(' for:2d\\w* sudo:yes stopped:wait jump:no'),
     ],
     [
       'it repeats their opposites too',
-      { typed: { person: '@bob', expires: 'never', sudo: 'no', stopped: 'refuse', jump: 'yes' } },
-      unlinked(' expires:never sudo:no stopped:refuse jump:yes'),
+      { typed: { person: '@bob', for: 'never', sudo: 'no', stopped: 'refuse', jump: 'yes' } },
+      unlinked(' for:never sudo:no stopped:refuse jump:yes'),
     ],
     [
       'a first grant links them, and names a danger of both parts once',

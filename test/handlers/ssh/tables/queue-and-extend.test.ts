@@ -121,12 +121,12 @@ describe('a queued grant', () => {
 describe('ssh extend', () => {
   const done = { steps: ['keys', 'jump', 'book'] };
   const needsGrant = (why: string) => refused('conflict', why, 'ssh grant person:@alice vmid:103');
-  const lastsLonger = refused('conflict', 'lasts longer', 'person:alice vmid:103 expires:…');
-  const forever = { typed: { expires: 'never' }, config: NO_LIMIT };
+  const lastsLonger = refused('conflict', 'lasts longer', 'person:alice vmid:103 for:…');
+  const forever = { typed: { for: 'never' }, config: NO_LIMIT };
   const two = { grants: [{}, { user: 'second', sudo: true }], users: [account(), user('second')] };
   const grantedAt = parseStamp(granted().from);
   const keyless = { users: [account({ keys: [key('bob')] })], gapUntil: grantedAt + 1 };
-  cases('ssh extend', { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { expires: '8h' } }, [
+  cases('ssh extend', { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { for: '8h' } }, [
     [
       'counts from the approval',
       {},
