@@ -371,10 +371,12 @@ class LineReader {
   #appendToUnreadableValue({ index, mayBelongTo: name }: BareWord): boolean {
     const option = this.#optionNamed(name);
     if (name === undefined || option?.takes !== 'words') return false;
-    if (option.schema.safeParse(this.#given[name]).success) return false;
     let last = index;
     while (this.#isBareAt(last + 1)) last += 1;
-    this.#given[name] = `${this.#given[name] ?? ''} ${this.#textBetween(index, last)}`;
+    const rest = this.#textBetween(index, last);
+    const isHourOfEnd = name === 'until' && /^(?:at )?\d\d?$/.test(rest);
+    if (!isHourOfEnd && option.schema.safeParse(this.#given[name]).success) return false;
+    this.#given[name] = `${this.#given[name] ?? ''} ${rest}`;
     return true;
   }
 }

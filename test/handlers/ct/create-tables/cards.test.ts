@@ -88,7 +88,7 @@ table('the card of the result', result, [
   ['so is one that no step reports', { address: 'dhcp' }, { title: text('UNKNOWN') }],
   ['a stopped container needs none yet', { address: 'dhcp', start: false }, { tone: 'good', title: text('not started', 'by DHCP'), lines: [text('when it starts'), NEXT] }],
   ['doubts about reaching it are repeated', warned('address-fits-no-network', 'sudo', LOGIN_IN_DOUBT), { tone: 'warning', lines: ['address-fits-no-network', LOGIN_IN_DOUBT, NEXT] }],
-  ['people get their login', { ...access(), ...warned('sudo') }, { code: ['ssh al@10.1.0.100'], lines: [text(/^al can/, '1 h from the approval.')] }],
+  ['people get their login', { ...access(), ...warned('sudo') }, { code: ['ssh al@10.1.0.100'], lines: [text(/^al can/, '1 h after the approval.')] }],
   ['its end counts from the approval', { ...access({ sudo: true }), approvedAt: NOW }, { lines: [text('15:02', 'with sudo')] }],
   ['or there is none', access({ leaseSeconds: null }), { lines: [text('no end', 'ssh revoke')] }],
   ['port 22 of the jump host is left out', access(jump(22)), { code: [text('-J hop@gate al@')] }],
