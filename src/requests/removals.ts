@@ -1,5 +1,6 @@
 import type { People } from '../access/people.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
+import { hasElapsed } from '../core/clock.ts';
 import { type KeptRecord, REMOVAL_RECORDS } from '../core/store/kept-records.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { Notices } from '../messages/notices.ts';
@@ -16,47 +17,55 @@ interface RemovalsParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly readmissions: () => Promise<string | undefined>;
 }
 
+/** A request or vote that was under way during a removal is stored after it. It counts for nothing meanwhile. */
+const SWEEP_EVERY_MS = 60_000;
+
 /** Puts the stored removals into effect. It goes by the records alone, so a crash leaves nothing half done. */
 export class Removals {
   readonly #parts: RemovalsParts;
   readonly #queue = new KeyedQueue();
-  #drawnFor = '';
+  #records: readonly KeptRecord[] = [];
+  #appliedRuns = '';
+  #sweptAt = 0;
 
   constructor(parts: RemovalsParts) {
     this.#parts = parts;
   }
 
   /** The queue keeps a slow read from overwriting a newer one. */
-  load(): Promise<readonly KeptRecord[]> {
+  load(): Promise<void> {
     return this.#queue.run('load', async () => {
-      const records = await this.#parts.store.keptRecords(REMOVAL_RECORDS);
-      this.#parts.people.removed.load(records);
-      return records;
+      this.#records = await this.#parts.store.keptRecords(REMOVAL_RECORDS);
+      this.#parts.people.removed.load(this.#records);
     });
   }
 
   async apply(): Promise<void> {
-    if ((await this.load()).length === 0 && this.#drawnFor === '') return;
+    const { clock, messages, store } = this.#parts;
+    await this.load();
+    if (this.#records.length === 0 && this.#appliedRuns === '') return;
     await this.#queue.run('apply', async () => {
-      await this.#endRequestsAndVotes();
+      const runs = this.#records.map(({ run }) => run).join();
+      const hasChanged = runs !== this.#appliedRuns;
+      if (hasChanged || hasElapsed(SWEEP_EVERY_MS, this.#sweptAt, clock.now())) await this.#endRequestsAndVotes();
       await this.#readmitForTerminal();
       // Waiting cards name those who can approve.
-      const { messages, people, store } = this.#parts;
-      if (people.removed.ids.join() === this.#drawnFor) return;
-      this.#drawnFor = people.removed.ids.join();
-      for (const { id } of await store.requests({ states: ['waiting'] })) await messages.draw(id);
+      if (hasChanged) for (const { id } of await store.requests({ states: ['waiting'] })) await messages.draw(id);
+      this.#appliedRuns = runs;
     });
   }
 
   async #endRequestsAndVotes(): Promise<void> {
-    const { isUnchecked, people, requests, store } = this.#parts;
+    const { clock, isUnchecked, people, requests, store } = this.#parts;
+    this.#sweptAt = clock.now();
     for (const request of await store.requests({ states: ['waiting', 'approved'] })) {
       const votes = request.votes.filter(({ person }) => people.removed.has(person));
       const isTheirs = people.removed.has(request.requester);
       const person = isTheirs ? request.requester : votes[0]?.person;
-      if (person === undefined || (await isUnchecked(request.id))) continue;
+      if (person === undefined) continue;
       const why = `the access of ${people.nameOf(person)} was removed`;
-      if (isTheirs) await requests.cancel(request.id, 'bot', [], why);
+      if (await isUnchecked(request.id)) this.#sweptAt = 0;
+      else if (isTheirs) await requests.cancel(request.id, 'bot', [], why);
       else await requests.sendBack(request, votes, `${why}, so their approval no longer counts`);
     }
   }
@@ -65,9 +74,11 @@ export class Removals {
   async #readmitForTerminal(): Promise<void> {
     const { clock, config, notices, people, readmissions, store } = this.#parts;
     const lines = (await readmissions())?.split('\n') ?? [];
-    for (const record of await this.load()) {
+    for (const record of this.#records) {
       const by = lines.find((line) => line.startsWith(`${record.run} `))?.slice(record.run.length + 1);
       if (by === undefined) continue;
+      // A late request or vote must not come back with them.
+      await this.#endRequestsAndVotes();
       const entry = { at: clock.now(), id: record.run, kind: 'readmitted', who: record.key, body: { by } };
       await store.writeRecord({ ...record, value: null }, [entry]);
       await this.load();
