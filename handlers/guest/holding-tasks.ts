@@ -1,7 +1,7 @@
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { Failed, failure } from '../../src/core/failure.ts';
 import { isShutdownTask } from '../../src/core/operations/guest/power.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { taskExplainsLock } from '../../src/core/pve/locks.ts';
@@ -11,7 +11,9 @@ import { attempt } from '../cluster/reading/attempt.ts';
 import { describeTaskType } from '../task/reading/words.ts';
 import { IF_LATE_UNDER_HA } from './shutdown-limits.ts';
 
-const held = (says: string): PlanDanger[] => [{ code: 'task-holds-guest', says }];
+const held = (says: string, offers?: PlanDanger['offers']): PlanDanger[] => [
+  { code: 'task-holds-guest', says, offers },
+];
 
 /** A task can hold a guest without showing a lock. A forced stop then fails after 10 s (recorded on PVE 9.2). */
 export async function tasksInTheWay(
@@ -40,8 +42,11 @@ export async function tasksInTheWay(
         `HA is shutting the guest down, and this has to wait for it. If the guest is not off in time, ${IF_LATE_UNDER_HA[guest.type]}`,
       );
     const why = `A task of ${task.who} (${kind}) holds the guest`;
-    const next = cardText`wait for it, or end it first: ${commandText('task stop', { id: handleOfTask(task) })}`;
-    if (guest.lock) fail('conflict', { what, why: `${why}, which is locked (${guest.lock})`, next });
-    return held(`${why}. The stop may fail while it runs, so ${cardTextAsString(next)}`);
+    const stop = { label: 'Stop task', command: 'task stop', options: { id: handleOfTask(task) } };
+    // Only the node program may end the task of somebody else.
+    const offers = task.who === reader.tokenId || context.nodes.has(guest.node) ? [stop] : [];
+    const next = cardText`wait for it, or end it first: ${commandText(stop.command, stop.options)}`;
+    if (!guest.lock) return held(`${why}. The stop may fail while it runs, so ${cardTextAsString(next)}`, offers);
+    throw new Failed(failure('conflict', { what, why: `${why}, which is locked (${guest.lock})`, next }), { offers });
   });
 }

@@ -296,7 +296,7 @@ export class RequestMessages {
 
   async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
     const written = this.#cardOrErrorCard(request, scene, place);
-    // Only what has ended names next steps and offers commands.
+    // Only what has ended names next steps that the set-up may not allow.
     const isOpen = OPEN_REQUEST_STATES.includes(request.state);
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
     const root = commandPrefixAt(place, this.#parts.config);

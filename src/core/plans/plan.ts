@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, type Json } from '../basics/json.ts';
 import type { CausedChange, ChangedGuest } from '../changes/change.ts';
-import type { Fact } from '../chat/card.ts';
+import type { CommandOffer, Fact } from '../chat/card.ts';
 import type { PlanDangerCode } from './danger-codes.ts';
 import type { Effect } from './effects.ts';
 import { type Lock, targetLock } from './lock-names.ts';
@@ -173,6 +173,8 @@ export interface PlanDanger {
   readonly items?: readonly string[];
   /** It comes only from another request with a set time, whose approval covers it. */
   readonly isForeseen?: boolean;
+  /** Commands that remove it, shown as buttons while the request waits. */
+  readonly offers?: readonly CommandOffer[];
 }
 
 /** The same danger for another guest is another danger. */

@@ -32,14 +32,14 @@ const MAX_COMMAND_LENGTH = 200;
 /** Makes the one card of a request, in whatever state it is. A command's own preview and result are in its handler. */
 export function requestCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
   const ofFailure = (card: Card) => fitFailureToCard(withProgress(card, request, scene), request.id, scene.root);
-  const { at } = request.plan;
+  const { at, risks } = request.plan;
   if (at && request.state === 'approved' && !request.note) return awaitingSetTimeCard(request, at, scene);
   if (at && request.state === 'expired') return missedSetTimeCard(request, at, scene);
   const hasResult = request.state === 'in-doubt' || request.state === 'done' || request.state === 'failed';
   if (request.plan.members && hasResult) return jointResultCard(request, scene, doneCard);
   switch (request.state) {
     case 'waiting':
-      return waitingRequestCard(request, scene);
+      return { ...waitingRequestCard(request, scene), offers: risks.flatMap(({ offers = [] }) => offers) };
     case 'approved':
       return approvedCard(request, scene);
     case 'running':

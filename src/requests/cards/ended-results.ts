@@ -109,8 +109,8 @@ export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts
   // What ends at a set time in the night is read hours later, and the rest of several guests waits for a repair.
   const { endedAt, plan } = request;
   const outcomeKey = plan.at && endedAt !== undefined ? outcomeCardKey(id, endedAt) : undefined;
-  const hasRest = plan.members !== undefined && request.state !== 'done';
-  if (!outcomeKey && !hasRest && endingCommandOf(request.command, parts) === undefined) return false;
+  const isUnfinished = request.state === 'waiting' || (plan.members !== undefined && request.state !== 'done');
+  if (!outcomeKey && !isUnfinished && endingCommandOf(request.command, parts) === undefined) return false;
   const card: Card | undefined = (await parts.store.message(outcomeKey ?? requestCardKey(id)))?.card;
   return card?.actions?.some((action) => action.ref === ref) ?? false;
 }
