@@ -121,33 +121,17 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const { setups, offerChecks, planning, messages, override, requests, changeHold, isUnchecked } = pipeline;
   const spellForShortMenu = shortMenuSpelling(registry.menu);
   const downtime = new DowntimeTracker(store, clock);
-  const reminders = new Reminders({ config, store, people, planning, messages, isUnchecked, clock, chats });
-  const lapses = new ResultRechecks({
-    isUnchecked,
-    config,
-    store,
-    registry,
-    people,
-    planning,
-    clusters,
-    messages,
-    outbox,
-    clock,
-    log,
-    onBroken,
-  });
+  const requestParts = { ...pipeline, config, store, chats, outbox, clock, log, onBroken };
+  const reminders = new Reminders(requestParts);
+  const lapses = new ResultRechecks(requestParts);
   const recheck = new LastCheck({
-    people,
-    registry,
-    planning,
-    requests,
-    factor,
-    store,
-    clock,
-    log,
-    closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, { config, store, chats, outbox, messages, clock }),
+    ...requestParts,
+    closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, requestParts),
   });
-  const boots = new BootChecks({ clock, clusters, messages, onBroken, store });
+  const nodes = new Map(given.ssh.map(({ cluster, reader }) => [cluster, reader]));
+  const agentQuestion = (cluster: string, vmid: number) =>
+    recallGuest(cluster, vmid).then(() => seen.agentQuestion(cluster, vmid));
+  const boots = new BootChecks({ ...requestParts, nodes, agentQuestion });
   const runnerHooks = makeRunnerHooks(pipeline, recheck, (id) => {
     boots.runChanged(id);
     return schedules.changed(id);
@@ -160,45 +144,15 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   };
 
   const pbs = new Map((given.pbs ?? []).map((connection) => [connection.name, connection]));
-  const nodes = new Map(given.ssh.map(({ cluster, reader }) => [cluster, reader]));
-  const poller: Poller = new Poller({
-    config,
-    clusters,
-    pbs,
-    nodes,
-    kubernetes,
-    askAddress,
-    store,
-    clock,
-    log,
-    onBroken,
-    onNews: leader.news,
-  });
+  const pollerParts = { config, clusters, pbs, nodes, kubernetes, askAddress, store, clock, log, onBroken };
+  const poller: Poller = new Poller({ ...pollerParts, onNews: leader.news });
   // With `spread`, the owner of each cluster has a poller and a runner for it, and `poller` is not started.
   const url = config.spread && 'url' in config.store ? config.store.url : undefined;
   const loadNames = () => names.load();
   const spread =
     url === undefined
       ? undefined
-      : new Spread({
-          config,
-          clusters,
-          pbs,
-          nodes,
-          kubernetes,
-          askAddress,
-          store,
-          clock,
-          log,
-          onBroken,
-          url,
-          notices,
-          ssh,
-          side: runnerHooks,
-          leader,
-          loadNames,
-          polls: given.polls,
-        });
+      : new Spread({ ...pollerParts, url, notices, ssh, side: runnerHooks, leader, loadNames, polls: given.polls });
   // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
   const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
   const runner = new Runner({
@@ -234,7 +188,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     nameOf: (id) => people.nameOf(id),
     testPagers: (incident) => pagers.test(incident),
     ...seen,
-    hasAgentAnswered: (cluster, vmid) => recallGuest(cluster, vmid).then(() => seen.hasAgentAnswered(cluster, vmid)),
+    hasAgentAnswered: async (cluster, vmid) => (await agentQuestion(cluster, vmid)) !== undefined,
   });
   const { card, onCardOf, isStale, isUndelivered } = incidents.forPagers;
   const [firstChat] = chats;

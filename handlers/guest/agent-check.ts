@@ -22,7 +22,7 @@ export async function readAgentCheck(
   { alerts, reader, clock }: ReadContext,
 ): Promise<{ says: string; tone?: Tone }> {
   if (!(await alerts.hasAgentAnswered(reader.name, vmid)))
-    return { says: 'not checked: monitoring has had no answer from a guest agent, or is set not to ask it' };
+    return { says: 'not checked: monitoring has had no answer from a guest agent, or may not ask it' };
   const outcomes = await alerts.outcomes(reader.name);
   const outcome = outcomes.find(({ question, guest }) => question === 'guest-runs' && guest?.vmid === vmid);
   if (outcome?.state === 'good') return { says: 'its guest agent answered the last check' };

@@ -1,4 +1,5 @@
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
+import type { AgentQuestion } from '../monitoring/conditions/guest-agents/memory.ts';
 import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import { guestAgentsIn } from '../monitoring/detectors/index.ts';
@@ -26,7 +27,7 @@ export type MonitoringFacts = ClusterMemories &
       | 'remoteStorages'
     >
   > & {
-    readonly hasAgentAnswered: (cluster: string, vmid: number) => boolean;
+    readonly agentQuestion: (cluster: string, vmid: number) => AgentQuestion | undefined;
     readonly lostBackups: (cluster: string) => ReturnType<typeof lostBackupsIn>;
     readonly damagedBackups: (cluster: string) => ReturnType<typeof damagedBackupsIn>;
     readonly incompleteBackups: (cluster: string) => IncompleteBackups;
@@ -37,7 +38,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lostBackups: (cluster) => lostBackupsIn(poller.memory(cluster)),
   damagedBackups: (cluster) => damagedBackupsIn(poller.memory(cluster)),
   incompleteBackups: (cluster) => incompleteBackupsIn(poller.memory(cluster)),
-  hasAgentAnswered: (cluster, vmid) => guestAgentsIn(poller.memory(cluster))[vmid]?.answeredAt !== undefined,
+  agentQuestion: (cluster, vmid) => guestAgentsIn(poller.memory(cluster))[vmid]?.question,
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),

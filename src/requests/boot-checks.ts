@@ -1,46 +1,36 @@
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import { hasElapsed } from '../core/clock.ts';
 import { unlessFailed } from '../core/failure.ts';
+import type { NodeReader } from '../core/node-program/nodes.ts';
 import { awaitedBoots, BOOT_WAIT_MINUTES, type PowerResult } from '../core/plans/power-results.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import type { AgentQuestion } from '../monitoring/conditions/guest-agents/memory.ts';
+import { agentEndpoint } from '../monitoring/conditions/guest-agents/queries.ts';
+import { agentsOfNode } from '../monitoring/systems/space/record-vms.ts';
 import { knownChanges } from '../runs/queue.ts';
 import type { ResultRechecksParts } from './result-rechecks.ts';
+import { Rounds } from './rounds.ts';
 
-type Parts = Pick<ResultRechecksParts, 'clock' | 'clusters' | 'messages' | 'onBroken' | 'store'>;
+interface Parts extends Pick<ResultRechecksParts, 'clock' | 'clusters' | 'messages' | 'onBroken' | 'store'> {
+  readonly nodes: ReadonlyMap<string, NodeReader>;
+  readonly agentQuestion: (cluster: string, vmid: number) => Promise<AgentQuestion | undefined>;
+}
 
 const ASK_EVERY_MS = 5000;
 
 /** Waits for the guest agents of started VMs. Their runs have ended by then, so the wait holds up no other request. */
-export class BootChecks {
-  readonly #parts: Parts;
+export class BootChecks extends Rounds<Parts> {
   /** When each run that may await an agent was last looked at. */
   readonly #lookedAt = new Map<string, number>();
-  #round: Promise<void> | undefined;
   #hasResumed = false;
-
-  constructor(parts: Parts) {
-    this.#parts = parts;
-  }
 
   runChanged(id: string): void {
     this.#lookedAt.set(id, 0);
   }
 
-  tick(): void {
-    this.#round ??= this.#checkAll()
-      .catch(this.#parts.onBroken)
-      .finally(() => {
-        this.#round = undefined;
-      });
-  }
-
-  async settled(): Promise<void> {
-    await this.#round;
-  }
-
   /** Agents are asked one at a time, since a silent one holds one of Proxmox's few workers for three seconds. */
-  async #checkAll(): Promise<void> {
-    const { clock, messages, store } = this.#parts;
+  protected async checkAll(): Promise<void> {
+    const { clock, messages, store } = this.parts;
     if (!this.#hasResumed)
       for (const { id } of await store.requests({ endedSince: 0, limit: 100 })) this.runChanged(id);
     this.#hasResumed = true;
@@ -61,14 +51,24 @@ export class BootChecks {
   }
 
   async #judgeBoot({ cluster, id }: RequestRecord, vmid: number, since: number): Promise<PowerResult['boot']> {
-    const { clock, clusters, store } = this.#parts;
+    const { clock, clusters, store } = this.parts;
     const later = await store.requests({ cluster, states: ['done'], endedSince: since + 1 });
     const changes = later.filter((other) => other.id !== id).flatMap(knownChanges);
     if (changes.some((change) => change.kind === 'stop' && change.vmid === vmid)) return 'later-run';
-    const reader = clusters.get(cluster)?.reader();
     // HA may have started the VM on another node.
-    const vm = (await unlessFailed(async () => reader?.guests()))?.find((guest) => guest.vmid === vmid);
-    if (reader && vm && (await unlessFailed(() => reader.vmInterfaces(vm)))) return 'confirmed';
+    const guests = await unlessFailed(async () => clusters.get(cluster)?.reader().guests());
+    const vm = guests?.find((guest) => guest.vmid === vmid);
+    if (vm && (await unlessFailed(() => this.#agentAnswers(cluster, vm.node, vmid)))) return 'confirmed';
     return clock.now() - since >= toMs(BOOT_WAIT_MINUTES * MINUTE) ? 'no-answer' : undefined;
+  }
+
+  /** Asks as monitoring does: an agent may block other questions, and on Proxmox VE 8 only the node program may ask. */
+  async #agentAnswers(cluster: string, node: string, vmid: number): Promise<boolean> {
+    const { agentQuestion, clusters, nodes } = this.parts;
+    const question = (await agentQuestion(cluster, vmid)) ?? 'info';
+    const byApi = await clusters.get(cluster)?.observe(agentEndpoint(node, vmid, question));
+    if (byApi?.status !== 403 || question === 'info') return byApi?.status === 200;
+    const byNode = (await nodes.get(cluster)?.systemFacts(node, { filesystems: { vmids: [vmid] } }))?.['filesystems'];
+    return byNode?.state === 'ok' && agentsOfNode({ status: 200, data: byNode.facts })?.[0]?.state === 'ok';
   }
 }

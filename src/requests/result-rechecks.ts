@@ -11,6 +11,7 @@ import { isRecovery } from '../runs/queue.ts';
 import { readStoredLapse, standingResultsLike, storeLapse } from './cards/ended-results.ts';
 import type { RequestMessages, RequestMessagesParts } from './messages.ts';
 import { whyRecoveryIsNeedless } from './plan-facts/needless-recovery.ts';
+import { Rounds } from './rounds.ts';
 
 export interface ResultRechecksParts
   extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'>,
@@ -22,40 +23,16 @@ export interface ResultRechecksParts
 
 type ResultCheck = NonNullable<ChangeCommand['recheck']>;
 
-const CHECK_EVERY_MS = 15_000;
-
 /**
  * People act on a result such as "may go off" hours after it was posted. So the bot checks it again for as long
  * as it stands. Once it is no longer true, the card says so, and since an edit notifies nobody, a new message does too.
  * The same round ends the waiting requests that have lost their purpose.
  */
-export class ResultRechecks {
-  readonly #parts: ResultRechecksParts;
-  #round: Promise<void> | undefined;
-  #checkedAt = Number.NEGATIVE_INFINITY;
+export class ResultRechecks extends Rounds<ResultRechecksParts> {
+  protected override readonly everyMs = 15_000;
 
-  constructor(parts: ResultRechecksParts) {
-    this.#parts = parts;
-  }
-
-  /** Returns at once, since a cluster may be slow to answer. */
-  tick(): void {
-    const now = this.#parts.clock.now();
-    if (this.#round || Math.abs(now - this.#checkedAt) < CHECK_EVERY_MS) return;
-    this.#checkedAt = now;
-    this.#round = this.#checkAll()
-      .catch(this.#parts.onBroken)
-      .finally(() => {
-        this.#round = undefined;
-      });
-  }
-
-  async settled(): Promise<void> {
-    await this.#round;
-  }
-
-  async #checkAll(): Promise<void> {
-    const { registry, store } = this.#parts;
+  protected async checkAll(): Promise<void> {
+    const { registry, store } = this.parts;
     for (const command of registry.commands.values()) {
       if (!('recheck' in command) || !command.recheck) continue;
       for (const { run } of await store.keptRecords(command.recheck.shelf)) {
@@ -67,7 +44,7 @@ export class ResultRechecks {
   }
 
   async #endIfNeedless(request: RequestRecord): Promise<void> {
-    const { clock, clusters, isUnchecked, messages, registry, store } = this.#parts;
+    const { clock, clusters, isUnchecked, messages, registry, store } = this.parts;
     const { id, plan } = request;
     const command = registry.commands.get(request.command) as ChangeCommand | undefined;
     const whyNeedless = isRecovery(request) ? whyRecoveryIsNeedless : command?.whyNeedless;
@@ -83,17 +60,17 @@ export class ResultRechecks {
 
   #logIfBug({ id }: RequestRecord, error: unknown): undefined {
     if (!(error instanceof Failed))
-      this.#parts.log.error({ run: id, error: String((error as Error).stack) }, 'a request could not be checked again');
+      this.parts.log.error({ run: id, error: String((error as Error).stack) }, 'a request could not be checked again');
   }
 
   async #checkResult(request: RequestRecord, check: ResultCheck): Promise<void> {
-    const { clock, messages, store } = this.#parts;
+    const { clock, messages, store } = this.parts;
     const stored = await readStoredLapse(request, store);
     const before = stored?.run === request.id ? stored : undefined;
     const lapse = await this.#findLapse(request, check, before?.lapse);
     const isUnchanged = stored === before && canonicalJson(lapse ?? null) === canonicalJson(before?.lapse ?? null);
     if (isUnchanged) return;
-    const standing = await standingResultsLike(request, this.#parts);
+    const standing = await standingResultsLike(request, this.parts);
     const at = clock.now();
     // A new reason gets a new message. Otherwise the last one is edited.
     const isKnown = before && lapse?.reasons.every((reason) => before.lapse.reasons.includes(reason));
@@ -114,7 +91,7 @@ export class ResultRechecks {
     check: ResultCheck,
     before: ResultLapse | undefined,
   ): Promise<ResultLapse | undefined> {
-    const { clusters, people, planning } = this.#parts;
+    const { clusters, people, planning } = this.parts;
     const everything = clusters.get(request.cluster)?.reader();
     if (!everything) return before;
     try {
@@ -131,12 +108,11 @@ export class ResultRechecks {
   async #post(message: string, request: RequestRecord, { title, tone, lines }: Card): Promise<void> {
     const { actor, requester } = request;
     const origin: ChatPlace = { platform: request.place.platform, channel: request.place.channel };
-    const places = [origin, ...escalationPlaces(this.#parts.config, request)];
+    const places = [origin, ...escalationPlaces(this.parts.config, request)];
     const placesByKey = new Map(places.map((place) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) {
-      const mentions =
-        place.platform === actor.platform && !this.#parts.people.removed.has(requester) ? [actor.id] : [];
-      await this.#parts.outbox.show(`${message}/${key}`, place, { title, tone, lines, mentions });
+      const mentions = place.platform === actor.platform && !this.parts.people.removed.has(requester) ? [actor.id] : [];
+      await this.parts.outbox.show(`${message}/${key}`, place, { title, tone, lines, mentions });
     }
   }
 }

@@ -38,7 +38,7 @@ interface Guest extends GuestRoutingFacts {
   readonly name?: string;
   /** The last successful backup was made at this time, in epoch seconds. */
   readonly lastGood?: number;
-  readonly hasAgentAnswered?: true;
+  readonly agentQuestion?: ReturnType<MonitoringFacts['agentQuestion']>;
   readonly template?: true;
   readonly good?: readonly Pick<Outcome, 'question' | 'subject' | 'promisedAge'>[];
   /** The rest of what commands show of it while its cluster is silent. */
@@ -68,7 +68,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
       pool,
       lastGood: facts.lastGood(cluster, vmid),
       template,
-      hasAgentAnswered: facts.hasAgentAnswered(cluster, vmid) || undefined,
+      agentQuestion: facts.agentQuestion(cluster, vmid),
       good: byGuest.get(vmid)?.map(({ question, subject, promisedAge }) => ({ question, subject, promisedAge })),
       state: states.get(vmid),
     };
@@ -113,7 +113,7 @@ export class ClusterSummaries {
 
   readonly seen: MonitoringFacts = {
     lastGood: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.lastGood,
-    hasAgentAnswered: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.hasAgentAnswered === true,
+    agentQuestion: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.agentQuestion,
     marks: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid),
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,

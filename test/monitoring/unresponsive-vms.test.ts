@@ -25,6 +25,7 @@ function openSite(count = 1, route = 'API') {
     option: '1',
     tasks: [] as object[],
     asked: 0,
+    endpoints: new Set<string>(),
     mostAtOnce: 0,
     limits,
     reasons: [] as unknown[],
@@ -46,6 +47,7 @@ function openSite(count = 1, route = 'API') {
     if (endpoint.endsWith('/config')) return answer(endpoint, { data: { agent: site.option } });
     if (route === 'SSH') return answer(endpoint, { status: 403 });
     site.asked += 1;
+    site.endpoints.add(endpoint);
     site.mostAtOnce = Math.max(site.mostAtOnce, ++atOnce);
     if (count > 1 && site.agent === SILENT) await new Promise((done) => setTimeout(done, 5));
     atOnce -= 1;
@@ -135,11 +137,20 @@ test('an agent that never answered raises nothing, also under a reused vmid', as
 });
 
 test.each([
-  ['API', 'ignore-space', {}],
-  ['SSH', 'fragile', { byTag: { fragile: { ignore: ['space'] } } }],
-  ['API', '', { ignore: ['space'] }],
-])('an agent is no longer asked by %s with the tag “%s” and the settings %j', async (route, tags, settings) => {
-  const site = await silentSite(1, route);
+  ['ignore-space', {}],
+  ['', { ignore: ['space'] }],
+])('with the tag “%s” and the settings %j, a hang is told without reading file systems', async (tags, settings) => {
+  const site = Object.assign(openSite(), { row: { tags } });
+  Object.assign(site.limits, { systems: { ...site.limits.systems, ...settings } });
+  await site.passes(6);
+  site.agent = SILENT;
+  expect(await site.passes(15)).toEqual([expect.stringContaining('NOT RESPONDING')]);
+  expect([...site.endpoints]).toEqual(['/nodes/pve1/qemu/200/agent/info']);
+});
+
+test('an agent is no longer asked over SSH once the space of its VM is ignored', async () => {
+  const [tags, settings] = ['fragile', { byTag: { fragile: { ignore: ['space'] } } }];
+  const site = await silentSite(1, 'SSH');
   await site.passes(15);
   Object.assign(site.limits, { systems: { ...site.limits.systems, ...settings } });
   Object.assign(site, { row: { tags }, asked: 0 });

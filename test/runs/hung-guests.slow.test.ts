@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { hangVm } from '../../adapters/simulator/cluster/hung-vms.ts';
-import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { requestsIn } from './requests-by-id.ts';
 
 let world: World;
@@ -15,6 +15,19 @@ const { approves, asks, begins, card, ends, task, until } = requestsIn(() => wor
 const vm = () => world.guest(200)!;
 const effects = () =>
   world.simulator.effects.all.map(({ kind }) => kind).filter((kind) => /^(stop|start|reboot)$/.test(kind));
+
+async function reopen(options: WorldOptions) {
+  await world.close();
+  world = await openWorld({ automations: [], ...options });
+}
+
+async function monitorAgents(...vmids: number[]) {
+  for (const vmid of vmids) world.guest(vmid)!.config['agent'] = '1';
+  for (let round = 0; round < 3; round += 1) {
+    world.clock.passes(300_000);
+    await world.polls();
+  }
+}
 
 test.each([
   ['reboot 200', 'qm reset 200', ['stop', 'start']],
@@ -88,11 +101,7 @@ test.each([
 });
 
 test('a boot is green only when the agent answers again, also after a restart of the bot', async () => {
-  vm().config['agent'] = '1';
-  for (let round = 0; round < 3; round += 1) {
-    world.clock.passes(300_000);
-    await world.polls();
-  }
+  await monitorAgents(200);
   vm().hangsAtBoot = true;
   const first = await begins('reboot 200');
   expect((await ends(first)).card).toContain('waiting for its guest agent');
@@ -111,4 +120,36 @@ test('a boot is green only when the agent answers again, also after a restart of
 test('the task of somebody else is named before the approval', async () => {
   world.simulator.tasks.start({ node: vm().node, type: 'qmshutdown', id: '200' }, (run) => run.wait(60_000));
   expect(card(await asks('stop 200'))).toMatch(/root@pam.*holds the guest.*\/pve task stop id:\w+/);
+  expect(world.oscar.sees().join()).not.toContain('[Stop task]');
+});
+
+test('with SSH access, a button ends the task of somebody else, and the stop then works', async () => {
+  await reopen({ ssh: true });
+  const spec = { node: vm().node, type: 'qmshutdown', id: '200' };
+  vm().heldBy = world.simulator.tasks.start(spec, (run) => run.wait(60_000));
+  const stop = await asks('stop 200');
+  await world.oscar.clicks('Stop task');
+  const { id } = await world.becomes('waiting', 'task stop');
+  await world.oscar.reads(id);
+  expect((await ends(await approves(id))).state).toBe('done');
+  expect((await ends(await approves(stop))).state).toBe('done');
+});
+
+test('on Proxmox VE 8, the node program confirms a boot', async () => {
+  await reopen({ ssh: true, pve: '8.4' });
+  await monitorAgents(200);
+  const id = await begins('reboot 200');
+  await expect.poll(() => card(id)).toContain('Its guest agent answers again');
+});
+
+test('a reboot of several VMs awaits each agent, and asks it what monitoring asks', async () => {
+  const config = { ...vm().config, name: 'fragile', tags: 'ignore-space' };
+  world.simulator.world.state.guests.set(299, { ...vm(), vmid: 299, config, hangsAtBoot: true });
+  await monitorAgents(200, 299);
+  const id = await begins('reboot 200,299');
+  await expect.poll(() => card(id)).toMatch(/⏳ Waiting for guest agents.*✓ VM 200.*… VM 299/s);
+  world.clock.passes(300_000);
+  await expect.poll(() => card(id)).toMatch(/1 with WARNINGS.*VM 299[^\n]*not confirmed/s);
+  const asked = world.simulator.requests.flatMap(({ path }) => /(200|299)\/agent\/.*/.exec(path)?.[0] ?? []);
+  expect(new Set(asked)).toEqual(new Set(['200/agent/get-fsinfo', '299/agent/info']));
 });

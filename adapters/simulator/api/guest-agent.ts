@@ -21,6 +21,7 @@ const listInterfaces: Question = (guest, { world }) => {
 
 const QUESTIONS: Readonly<Record<string, Question>> = {
   ping: () => ({}),
+  info: () => ({ version: '10.0.0', supported_commands: [] }),
   'get-fsinfo': fileSystemsOf,
   'network-get-interfaces': listInterfaces,
 };

@@ -8,7 +8,6 @@ import { guestPart, timePart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
 import { forceRebootOffer } from '../detectors/start-offer.ts';
-import { GUEST_FSINFO_PATH } from '../systems/space/record-vms.ts';
 import type { SystemContext } from '../systems/system.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
@@ -27,7 +26,8 @@ import {
 type Told = { readonly vmid: number; readonly node: string };
 
 const KNOWN_WITHIN = 15 * MINUTE;
-const PATHS = [/^\/cluster\/(resources|tasks)$|^ssh:[\w.-]+\/filesystems$/, GUEST_FSINFO_PATH, GUEST_CONFIG_PATH];
+const AGENT_PATH = /^\/nodes\/[^/]+\/qemu\/\d+\/agent\/(get-fsinfo|info)$/;
+const PATHS = [/^\/cluster\/(resources|tasks)$|^ssh:[\w.-]+\/filesystems$/, AGENT_PATH, GUEST_CONFIG_PATH];
 
 export const unresponsiveVmsDetector = defineCondition<{ readonly agents: GuestAgents }, Told>({
   name: 'unresponsive',
@@ -48,7 +48,7 @@ export const unresponsiveVmsDetector = defineCondition<{ readonly agents: GuestA
 function record(agents: GuestAgents, observation: Observation, context: SystemContext): void {
   const { endpoint, status, data } = observation;
   const vmid = Number(/\/qemu\/(\d+)\//.exec(endpoint)?.[1]);
-  if (GUEST_FSINFO_PATH.test(endpoint)) seeApiAnswer(agents, vmid, observation, context);
+  if (AGENT_PATH.test(endpoint)) seeApiAnswer(agents, vmid, observation, context);
   else if (endpoint.startsWith('ssh:')) seeNodeAnswer(agents, observation, context);
   else if (status !== 200) return;
   else if (endpoint.startsWith('/cluster/resources')) seeVms(agents, data, context);

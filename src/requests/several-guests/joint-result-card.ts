@@ -3,6 +3,7 @@ import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limi
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
+import { awaitedBoots } from '../../core/plans/power-results.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
@@ -52,10 +53,12 @@ export function jointResultCard(
     return card ? [{ ...guest, card }] : [];
   });
   const code = [...byHand, ...joinCode([...failed, ...done])];
+  const isAwaited = state === 'done' && awaitedBoots(plan, scene.steps).length > 0;
   const toneIfWell = done.some(({ card }) => card.tone === 'busy') ? 'busy' : 'good';
   const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : toneIfWell;
+  const result = isAwaited ? 'Waiting for guest agents' : resultInWords(request, scene, guests, warned.length);
   const card: CardWithOffers = {
-    title: `${resultInWords(request, scene, guests, warned.length)}: ${titleInSentence(plan)}`,
+    title: `${result}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',
     lines: [...problems, ...listGuestsByState(inState(guests, 'not-begun')), ...results, ...notes, ...next],
     code: code.length > 0 ? code : undefined,

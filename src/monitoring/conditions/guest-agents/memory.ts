@@ -12,11 +12,15 @@ import { heldLock } from '../left-locks.ts';
 
 /** Keeps how the guest agent of each VM has answered. Times are epoch seconds. */
 
+export type AgentQuestion = 'get-fsinfo' | 'info';
+
 export interface GuestAgent {
   readonly name?: string;
   /** `failed`: the question says nothing about the agent, as when it did not reach the node. */
   last?: { readonly at: number; readonly state: 'ok' | 'silent' | 'none' | 'refused' | 'failed' };
   answeredAt?: number;
+  /** What it answered then. */
+  question?: AgentQuestion;
   silentSince?: number;
   isUnresponsive?: boolean;
   tokenRefusedAt?: number;
@@ -32,9 +36,9 @@ export const SILENCE_ALLOWED = 6 * MINUTE;
 export const shouldAnswer = ({ vmid, type, status, node }: ListedGuest, world: DetectorWorld): boolean =>
   type === 'qemu' && status === 'running' && world.nodes[node]?.online === true && !heldLock(vmid, world);
 
-/** The question is the one about disk space, which sites switch off where it harms a VM. */
-export const mayAskAgent = (vmid: number, context: SystemContext): boolean =>
-  !isIgnoredInConfig('space', context) && !tagIgnoringCheck('space', vmid, context.world);
+/** Sites ignore disk space where reading it harms a VM. `info` touches no file system, but only the API offers it. */
+export const questionFor = (vmid: number, context: SystemContext): AgentQuestion =>
+  isIgnoredInConfig('space', context) || tagIgnoringCheck('space', vmid, context.world) ? 'info' : 'get-fsinfo';
 
 type State = NonNullable<GuestAgent['last']>['state'];
 
@@ -46,7 +50,7 @@ export function recordAgent(agents: GuestAgents, vmid: number, state: State, { a
   const kept = isSettled ? { tokenRefusedAt: before?.tokenRefusedAt } : before;
   const agent: GuestAgent = { ...kept, name: vm.name, last: { at, state } };
   agents[vmid] = agent;
-  if (state === 'ok') agent.answeredAt = at;
+  if (state === 'ok') Object.assign(agent, { answeredAt: at, question: questionFor(vmid, { at, world }) });
   if (state !== 'silent' || !shouldAnswer(vm, world)) return;
   agent.silentSince = Math.min(agent.silentSince ?? at, at);
   agent.isUnresponsive ||= agent.answeredAt !== undefined && at - agent.silentSince >= SILENCE_ALLOWED;
@@ -79,13 +83,14 @@ export function seeVms(agents: GuestAgents, data: unknown, { at, world }: System
   for (const { vmid, uptime, status } of guestRows(data)) {
     const [agent, vm] = [agents[vmid], world.guests[vmid]];
     if (!agent || !vm) continue;
+    const { name, answeredAt, question, tokenRefusedAt } = agent;
     const hasStartedSince = (time = at) => !!uptime && at - uptime > time;
-    const isOtherVm = vm.name !== agent.name && hasStartedSince(agent.answeredAt);
+    const isOtherVm = vm.name !== name && hasStartedSince(answeredAt);
     const isExplained = !shouldAnswer(vm, world) || hasStartedSince(agent.silentSince);
     if (isOtherVm) delete agents[vmid];
-    else if (!mayAskAgent(vmid, { at, world })) agents[vmid] = { name: vm.name };
+    else if (tokenRefusedAt && questionFor(vmid, { at, world }) === 'info') agents[vmid] = { name, tokenRefusedAt };
     else if (status !== 'running' && status !== 'unknown')
-      agents[vmid] = { name: agent.name, answeredAt: agent.answeredAt };
+      agents[vmid] = { name, answeredAt, question, tokenRefusedAt };
     else if (isExplained && !agent.isUnresponsive) agent.silentSince = undefined;
   }
 }

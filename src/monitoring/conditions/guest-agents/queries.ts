@@ -1,7 +1,7 @@
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { nodeQuestionEndpoint } from '../../systems/readings.ts';
 import type { SystemContext, SystemQuery } from '../../systems/system.ts';
-import { type GuestAgent, type GuestAgents, mayAskAgent, SILENCE_ALLOWED, shouldAnswer } from './memory.ts';
+import { type GuestAgent, type GuestAgents, questionFor, SILENCE_ALLOWED, shouldAnswer } from './memory.ts';
 
 /** Decides which guest agents are asked. One question shows both that a VM responds and how full its disks are. */
 
@@ -12,10 +12,13 @@ const VMS_PER_NODE_CALL = 8;
 
 type Vm = GuestAgent & { readonly vmid: number };
 
+export const agentEndpoint = (node: string, vmid: number, question: string) =>
+  `/nodes/${node}/qemu/${vmid}/agent/${question}`;
+
 export function guestAgentQueries(agents: GuestAgents, context: SystemContext): SystemQuery[] {
   const { at, world } = context;
   const { systems: every, health } = world.limits.pace;
-  const running = Object.values(world.guests).filter((vm) => shouldAnswer(vm, world) && mayAskAgent(vm.vmid, context));
+  const running = Object.values(world.guests).filter((vm) => shouldAnswer(vm, world));
   const isRefused = ({ tokenRefusedAt = -Infinity }: Vm) => Math.abs(at - tokenRefusedAt) < 24 * health;
   return [...Map.groupBy(running, ({ node }) => node)].flatMap(([node, guests]) => {
     const vms = guests.map(({ vmid }) => ({ ...agents[vmid], vmid }));
@@ -23,13 +26,12 @@ export function guestAgentQueries(agents: GuestAgents, context: SystemContext): 
     // A dead agent holds one of the three API workers of its node for 3 s, so one is asked at a time.
     const queue = `agents of ${node}`;
     const ofApi = dueVms(byToken, context).map(({ vmid }) => ({
-      endpoint: `/nodes/${node}/qemu/${vmid}/agent/get-fsinfo`,
+      endpoint: agentEndpoint(node, vmid, questionFor(vmid, context)),
       every,
       queue,
     }));
-    return world.limits.withAgent.includes(node)
-      ? [...ofApi, ...nodeQueries(node, vms.filter(isRefused), context)]
-      : ofApi;
+    const byNode = vms.filter((vm) => isRefused(vm) && questionFor(vm.vmid, context) !== 'info');
+    return world.limits.withAgent.includes(node) ? [...ofApi, ...nodeQueries(node, byNode, context)] : ofApi;
   });
 }
 

@@ -98,7 +98,7 @@ const nodeAnswer = z.object({
   ),
 });
 
-export const agentsOfNode = ({ status, data }: Observation) =>
+export const agentsOfNode = ({ status, data }: Pick<Observation, 'status' | 'data'>) =>
   status === 200 ? nodeAnswer.safeParse(data).data?.vms : undefined;
 
 export function recordGuestAgentsOfNode(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
