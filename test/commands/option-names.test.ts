@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { discordCommands } from '../../adapters/discord/commands.ts';
+import { alertSnooze } from '../../handlers/alert/snooze.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { readPeriod } from '../../handlers/options/period.ts';
@@ -54,4 +55,11 @@ test('an end is refused beyond the limit of its command, and once the approved o
   expect(() => readPeriod({ until: 'monday' }, { ...WEDNESDAY, longest: 86_400 }, 'Not done')).toThrow(/over 1 d/);
   const late = { ...WEDNESDAY, approvedEnd: '20270113T160000Z' };
   expect(() => readPeriod({ until: '17:00' }, late, 'Not done')).toThrow(/in the past/);
+});
+
+test('a snooze ends exactly at until:', async () => {
+  const snooze = vi.fn(async () => []);
+  const options = { id: 'k3f9w', for: undefined, until: '22:00', reason: undefined };
+  await alertSnooze.actOnAlerts(options, { ...WEDNESDAY, writer: { snooze } } as never);
+  expect(snooze).toHaveBeenCalledWith(Date.parse('2027-01-13T21:00Z'), '');
 });

@@ -183,7 +183,7 @@ describe('reading a command', () => {
     ['ct create host_name:robotoff', 'it has no option host_name:', 'did you mean hostname:?'],
     ['ct create zzz:1', 'it has no option zzz:', 'its options are hostname: node:'],
     ['ct create host:x', 'it has no option host:', 'did you mean hostname:?'],
-    ['ct create stname:blog', 'it has no option name:', 'did you mean hostname:?'],
+    ['ct create ame:blog', 'it has no option ame:', 'did you mean hostname:?'],
     ['whoami zzz:1', 'it has no option zzz:', 'no options: /pve whoami'],
     ['ct create a b c', '"c" is one word too many', 'leave it out, or write what it is: vmid: template:'],
     ['file versions 103 /srv/Shared Docs', '"Docs" is one word too many', 'part of the path, quote that'],

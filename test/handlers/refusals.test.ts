@@ -254,7 +254,7 @@ describe('options', () => {
     ['snapshot create', { vmid: '103', snapshot: 'é-1' }, /not a snapshot's name/],
     ['snapshot create', { vmid: '103', snapshot: 'x'.repeat(41) }, /41 characters, 40 are allowed/],
     ['snapshot create', { vmid: '103', snapshot: 'autohourly261114020001' }, /looks like a name of proxmox-autosnap/],
-    ['snapshot create', { vmid: '103', snapshot: 'v3', description: 'bascule:r-0' }, /the mark of what the bot created/],
+    ['snapshot create', { vmid: '103', snapshot: 'v3', notes: 'bascule:r-0' }, /the mark of what the bot created/],
     ['snapshot rollback', { vmid: '103', snapshot: 'v3', start: 'maybe' }, /start is yes or no/],
   ];
   for (const [command, options, expected] of wrong) {

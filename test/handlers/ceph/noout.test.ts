@@ -32,3 +32,10 @@ test('nothing is planned without Ceph, or to unset what is not set', async () =>
   expect((await refusalOf('ceph noout', { for: '2h' }, fourNodes())).why).toContain('has no Ceph');
   expect((await refusalOf('ceph unset', {}, withCeph({ noout: false }))).why).toBe('noout is not set');
 });
+
+test('until: is recorded as it is, and lies at most a day ahead', async () => {
+  const [world, around] = [withCeph({ noout: true }), { now: Date.parse('2027-01-13T10:00:17Z') }];
+  const plan = await planOf('ceph noout', { until: '18:00 UTC' }, world, around);
+  expect(plan.steps[0]?.call).toMatchObject({ value: { until: '20270113T180000Z' } });
+  expect((await refusalOf('ceph noout', { until: 'friday' }, world, around)).why).toContain('over 1 d');
+});

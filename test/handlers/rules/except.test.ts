@@ -41,6 +41,9 @@ describe('exceptions from house rules', () => {
   test('keeps other tags and notes, and the day that was approved', async () => {
     const four = fourNodes();
     four.guests[2] = { ...four.guests[2]!, description: 'The wiki.\nexcept-swap: old reason' };
+    const { intent } = await planOf('rules except', { ...given, until: '2030-01-10' }, four);
+    expect(intent).toMatchObject({ until: '2030-01-10' });
+    await expect(planOf('rules except', { ...given, until: '18:00' }, four)).rejects.toThrow(/whole days/);
     const plan = await planOf('rules except', { ...given, for: '2d' }, four);
     const { text, file } = goldenPlan('rules except', plan);
     await expect(text).toMatchFileSnapshot(file);
