@@ -7,7 +7,7 @@
 permit (principal, action in [Action::"help", Action::"whoami"], resource);
 
 // Viewers see clusters, nodes, guests and requests, and run every command that only reads.
-// They do not see the audit, who can log in where, what others may do, or what is written in files.
+// They do not see the audit, who can log in where, what others may do, or what is written in files and logs.
 @id("common.viewer.reads")
 permit (principal in Role::"viewer", action in Action::"read", resource)
 unless
@@ -16,6 +16,7 @@ unless
     Action::"audit.show",
     Action::"can.others",
     Action::"file.contents",
+    Action::"node.log",
     Action::"ssh.who"
   ].contains(action)
 };
@@ -31,6 +32,10 @@ permit (
 // The audit shows who did what, where and why, so only admins read it.
 @id("common.admin.audit")
 permit (principal in Role::"admin", action == Action::"audit.show", resource);
+
+// The system log of a node shows logins and the work on every guest, so only admins read it.
+@id("common.admin.node-log")
+permit (principal in Role::"admin", action == Action::"node.log", resource);
 
 // Operators start, stop, create and replicate: everything routine or disruptive.
 @id("common.operator.changes")
@@ -103,7 +108,7 @@ permit (principal in Role::"admin", action == Action::"readonly.off", resource);
 permit (principal is Automation, action in Action::"read", resource)
 unless
 {
-  [Action::"audit.show", Action::"file.contents"].contains(action)
+  [Action::"audit.show", Action::"file.contents", Action::"node.log"].contains(action)
 };
 
 // Keys that their owners removed on GitHub lose their access; no key ever gains access this way.

@@ -54,6 +54,7 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'vm.destroy', risk: 'destructive', on: ANY_RESOURCE },
   // The shipped policies name the rest, whether or not their commands are there.
   { action: 'ssh.who', risk: 'read', on: ANY_RESOURCE },
+  { action: 'node.log', risk: 'read', on: ANY_RESOURCE },
   // This lets a person see the text of files. `file.show` alone shows size, owner and times.
   { action: 'file.contents', risk: 'read', on: ANY_RESOURCE },
   { action: 'file.restore', risk: 'routine', on: ANY_RESOURCE },

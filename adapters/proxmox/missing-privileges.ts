@@ -48,7 +48,7 @@ export function grantPrivilegeLine(
 function pathToGrantOn(path: string, privileges: readonly string[]): string {
   // On every storage, this privilege would let a token that only reads restore backups over guests (PVE 9.2, source).
   if (privileges.join() === 'Datastore.AllocateSpace' && /^\/storage\/[\w.-]+$/.test(path)) return path;
-  const parent = /^\/(?:vms|storage|pool|sdn\/zones\/localnetwork)(?=\/|$)/.exec(path)?.[0];
+  const parent = /^\/(?:vms|nodes|storage|pool|sdn\/zones\/localnetwork)(?=\/|$)/.exec(path)?.[0];
   if (parent !== undefined) return parent;
   const isSafeInShell = /^[\w./:-]+$/.test(path);
   return isSafeInShell ? path : '/';

@@ -17,6 +17,7 @@ import type {
 import type { TagRules } from '../../src/core/cluster/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/cluster/load-history.ts';
 import type { DnsSettings, NodeInterface, Subnet } from '../../src/core/cluster/networks.ts';
+import type { NodeLog, NodeLogFilter } from '../../src/core/cluster/node-log.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/cluster/tasks.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { haPlacementsFrom, haSetupFrom } from '../../src/core/ha/ha-config.ts';
@@ -38,6 +39,7 @@ import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
 import { nodeInterfaceFrom, SubnetsAnswer } from './networks.ts';
+import { fetchNodeLog } from './node-log.ts';
 import { nodeStillAnswers } from './still-answers.ts';
 import { fetchNodeTasks, fetchTaskWithLog } from './task-history.ts';
 
@@ -112,6 +114,10 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
   async tasks(node: string, filter: TaskFilter): Promise<NodeTasks> {
     const { name } = await this.findNode(node);
     return this.withinDeadline({ node: name }, () => fetchNodeTasks(this.client, name, filter));
+  }
+
+  nodeLog(node: string, filter: NodeLogFilter): Promise<NodeLog> {
+    return this.withinDeadline({ node }, () => fetchNodeLog(this.client, node, filter));
   }
 
   taskWithLog(upid: string): Promise<TaskWithLog> {

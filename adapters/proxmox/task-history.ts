@@ -8,7 +8,7 @@ import {
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { TaskLogAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
-import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
@@ -73,13 +73,14 @@ export async function fetchTaskWithLog(client: ReadOnlyClient, upid: string): Pr
   }
 }
 
+export async function fetchLogPage(client: ReadOnlyClient, read: ApiRead) {
+  const { data, total } = await client.get(read);
+  const rows = parseProxmoxAnswer(TaskLogAnswer, data, client.attempt(read));
+  return { page: rows.map(({ t = '' }) => truncate(t, MAX_LINE_LENGTH)), total: num.safeParse(total).data ?? 0 };
+}
+
 async function fetchLog(client: ReadOnlyClient, node: string, upid: string) {
-  const fetchPage = async (start: number) => {
-    const read = apiReads.taskLog(node, upid, start, PAGE_LINES);
-    const { data, total } = await client.get(read);
-    const rows = parseProxmoxAnswer(TaskLogAnswer, data, client.attempt(read));
-    return { page: rows.map(({ t = '' }) => truncate(t, MAX_LINE_LENGTH)), total: num.safeParse(total).data ?? 0 };
-  };
+  const fetchPage = (start: number) => fetchLogPage(client, apiReads.taskLog(node, upid, start, PAGE_LINES));
   const { page: lines, total } = await fetchPage(0);
   if (lines.length === 1 && lines[0] === 'no content') return { lines: [] };
   for (let start = PAGE_LINES; start < Math.min(total, MAX_FIRST_LINES); start += PAGE_LINES)

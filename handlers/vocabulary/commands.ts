@@ -62,6 +62,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'cluster status': by('cluster, status|overview|health|healthy|summary|dashboard|sitrep|ping, everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?', 'overall general LOAD'),
   'node list': by('NODE, LOAD !most|highest|eat|hog, version|pveversion, cluster member|membership', 'free most highest least running pvecm eat hog', 'online offline down'),
   'node show': by('{node}, SHOW|LOAD|version {node}, graph|chart {node} graph:day', 'online offline down dead free running run guest kernel reachable unreachable ping wrong'),
+  'node log': by('LOG|dmesg {node}, node|host LOG', 'u system line'),
   'node drain': by('drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance {node}, MOVE|clear {node}', 'GUEST put enter start enable begin mode off prepare set take hamanager crmcommand'),
   'node return': by('undrain|uncordon, return|back|resume {node}, END maintenance|nodemaintenance|drain, start {node} ?', 'GUEST MOVE bring put take mode service online hamanager crmcommand'),
   'node reboot': by('REBOOT {node}, REBOOT node|host'),

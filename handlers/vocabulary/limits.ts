@@ -16,7 +16,6 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('firewall|iptables, open|block|close port, block|ban|unblock {address}', asInHelp('firewall')),
   limit('clone|duplicate, make|create copy|same {guest}', asInHelp('clone')),
   limit('iso', asInHelp('iso')),
-  limit('LOG|dmesg {node}', asInHelp('log')),
   limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', cardText`Bascule has no shell or console. Use your own ssh: ${asCode('{root}ssh grant')} gives access to a guest.`),
   limit('CHANGE|reset|forgot password, passwd', cardText`Bascule does not change passwords. ${asCode('{root}ssh grant')} gives access with a key.`),
   limit('UPDATE|install {guest}', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),

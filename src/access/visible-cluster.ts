@@ -166,6 +166,7 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     nodeAddresses: async (node) => reader.nodeAddresses(await scope.nodeName(node)),
     nodeInterfaces: async (node) => reader.nodeInterfaces(await scope.nodeName(node)),
     nodeDns: async (node) => reader.nodeDns(await scope.nodeName(node)),
+    nodeLog: async (node, filter) => reader.nodeLog(await scope.nodeName(node), filter),
     cpuTypes: async (node) => reader.cpuTypes(await scope.nodeName(node)),
     clockAheadMs: async (node) => reader.clockAheadMs(await scope.nodeName(node)),
     async contents(node, storage) {

@@ -116,6 +116,7 @@ const MAIN_OPTIONS = new Map<string, readonly string[]>(
     'file restore': ['overwrite'],
     'ha set': ['nodes', 'state'],
     'node drain': ['for'],
+    'node log': ['since', 'until'],
     'node update': ['reboot', 'down'],
     'readonly on': ['for'],
     set: ['tags', 'notes', 'onboot', 'pool', 'address'],

@@ -86,7 +86,7 @@ describe('help', () => {
     expect((await found(word))?.slice(0, first.length)).toEqual(first);
   });
 
-  test.each([['logs', 'System Log']])('about %s says where Proxmox has it and what is nearest', async (word, place) => {
+  test.each([['iso', 'ISO Images']])('about %s says where Proxmox has it and what is nearest', async (word, place) => {
     const { command, options } = parse(`help ${word}`);
     expect(command.name).toBe('help');
     const card = await help(options['command']);

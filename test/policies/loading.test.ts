@@ -111,7 +111,7 @@ describe('the schema', () => {
 
   // biome-ignore format: this is a table
   test.each([
-    ['read', ANY, 'audit.show can.others file.contents help ssh.who whoami'],
+    ['read', ANY, 'audit.show can.others file.contents help node.log ssh.who whoami'],
     ['read', 'Cluster', 'cluster.see'],
     ['read', 'Node', 'node.see'],
     ['read', 'Guest', 'guest.see'],

@@ -1,4 +1,6 @@
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { zoneOffsetMs } from '../cluster/time-zone.ts';
 import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
 import { hostStateOf } from '../systems/hosts.ts';
 import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect } from './call.ts';
@@ -6,6 +8,7 @@ import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
 import { enumParam, nodeParam, optionalParam, type ParamRule } from './param-rules.ts';
 import { CPU_TYPES } from './qemu-settings.ts';
+import { syslogRoute } from './syslog.ts';
 
 const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
 const ovsAndOtherTypes = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];
@@ -165,9 +168,13 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
     method: 'GET',
     path: '/nodes/{node}/time',
     rules: { node: nodeParam },
-    run: ({ world: { clock } }) => ({ timezone: 'UTC', time: nowInSeconds(clock), localtime: nowInSeconds(clock) }),
+    run: ({ world: { clock, zone } }) => {
+      const time = nowInSeconds(clock);
+      return { timezone: zone, time, localtime: time + toSeconds(zoneOffsetMs(zone, clock.now())) };
+    },
     checkRights: requireNodeAudit,
   },
+  syslogRoute,
   {
     method: 'GET',
     path: '/nodes/{node}/services',

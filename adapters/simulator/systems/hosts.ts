@@ -8,6 +8,7 @@ export interface SimulatedHost {
   failed: string[];
   /** How far its clock is off, in seconds. */
   offset: number;
+  journal: { at: number; unit: string; text: string }[];
 }
 
 const hosts = cachePerObject((_: World) => new Map<string, SimulatedHost>());
@@ -15,7 +16,7 @@ const hosts = cachePerObject((_: World) => new Map<string, SimulatedHost>());
 /** A host is healthy until a test or the demo changes the returned object. */
 export function hostStateOf(world: World, node: string): SimulatedHost {
   const byNode = hosts(world);
-  const host = byNode.get(node) ?? { failed: [], offset: 0.000_2 };
+  const host = byNode.get(node) ?? { failed: [], offset: 0.000_2, journal: [] };
   byNode.set(node, host);
   return host;
 }

@@ -47,7 +47,7 @@ export const TOPICS: readonly Topic[] = [
   topic('ip address network', 'ct show, vm show, set, system list'),
   topic('tag note description onboot autostart gateway', 'set, ct show, vm show'),
   topic('task upid', 'task list, task show, task stop, run show, audit show'),
-  topic('log syslog journal journalctl dmesg', 'service log, alert show, run show, file show, audit show', 'The bot shows no logs of nodes. In Proxmox: the node → System → System Log.'),
+  topic('log syslog journal journalctl dmesg', 'node log, service log, alert show, run show, file show, audit show'),
   topic('update upgrade apt patch package kernel', 'update list, node update, update check, node reboot', 'These update the nodes, not what is inside guests. bascule node update, in a terminal, replaces only the program of Bascule on the nodes.'),
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),

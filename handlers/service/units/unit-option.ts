@@ -8,7 +8,7 @@ import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { defineOption, guestOption, quoteTyped } from '../../options/index.ts';
 
-const unitOption = defineOption<string>({
+export const unitOption = defineOption<string>({
   summary: 'Name of the systemd unit, such as nginx',
   example: 'unit:nginx',
   completes: 'unit',

@@ -42,7 +42,7 @@ export async function refuseByPolicy(
 }
 
 /** Every preset keeps these for admins, like all that is destructive. */
-const ADMIN_ACTIONS = ['audit.show', 'readonly.off'];
+const ADMIN_ACTIONS = ['audit.show', 'node.log', 'readonly.off'];
 
 /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask, or with a button for the time at which it is allowed. */
 export async function replyNotAllowed(

@@ -25,6 +25,7 @@ import type { Guest, GuestDetail, GuestLabels, GuestSetup, GuestType, Snapshots,
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
 import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from './networks.ts';
+import type { NodeLog, NodeLogFilter } from './node-log.ts';
 import type { Storage, StorageListing } from './storages.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
 
@@ -95,9 +96,7 @@ export interface ClusterReader {
   settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestSettings>;
   /** Only the settings that wait. Of a guest that has none, nothing is asked that `guestDetail` does not ask too. */
   pendingSettings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestSettings>;
-  /**
-   * Whether a running VM can take along the connections that the node's firewall tracks. Proxmox VE 8 cannot do that.
-   */
+  /** Whether a running VM can take along the connections that the node's firewall tracks. Proxmox VE 8 cannot. */
   canMigrateConntrack(node: string): Promise<boolean>;
   /** How many guests Proxmox itself works on at once, which is a setting of the datacenter. */
   maxWorkers(): Promise<number>;
@@ -252,6 +251,7 @@ export interface ClusterReader {
   /** The newest tasks of a node, running ones included. Without Sys.Audit there, they are only the bot's own. */
   tasks(node: string, filter: TaskFilter): Promise<NodeTasks>;
   taskWithLog(upid: string): Promise<TaskWithLog>;
+  nodeLog(node: string, filter: NodeLogFilter): Promise<NodeLog>;
   /** The privileges of the bot's own token, by path. */
   permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }

@@ -69,6 +69,7 @@ export const apiReads = {
   nodeDns: (node: string) => read(`the DNS settings of ${node}`, ['nodes', node, 'dns']),
   cpuTypes: (node: string) => read(`the CPU types of ${node}`, ['nodes', node, 'capabilities', 'qemu', 'cpu']),
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
+  nodeLog: (node: string, query: ApiRead['query']) => read(`the log of ${node}`, ['nodes', node, 'syslog'], query),
   /** `any_bridge` takes in Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),
   vnets: () => read('the vnets of SDN', ['cluster', 'sdn', 'vnets']),

@@ -4,11 +4,12 @@ import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
-import { DAY, toMs } from '../../core/basics/time-units.ts';
+import { DAY, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
 import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../../monitoring/detectors/ha/copy-text.ts';
+import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
@@ -37,7 +38,7 @@ export function incidentOffers(
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
       (offer) => !judge || judge(offer) === 'stands',
     );
-    return [...lostChangesOffers(incident), ...movesHome].filter(isAvailable);
+    return [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident)].filter(isAvailable);
   }
 
   const { id, acknowledged, snoozed } = incident;
@@ -61,6 +62,13 @@ export function incidentOffers(
     );
   }
   return [...offers, ...expectedOffers(incident)].filter(isAvailable);
+}
+
+/** The log of a node that has failed can be read only once it is back. */
+function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOffer[] {
+  const back = news.findLast((item) => item.kind === 'node-back');
+  if (kind !== 'node-lost' || !back?.node || back.facts?.removed) return [];
+  return [logBeforeBootOffer(`Log of ${back.node} before the outage`, back.node, toSeconds(openedAt), back.at)];
 }
 
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {

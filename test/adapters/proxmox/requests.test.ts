@@ -93,6 +93,9 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   cpuTypes: [['ovh1']],
   nodeDns: [['ovh1']],
   nodeTime: [['ovh1']],
+  nodeLog: [
+    ['ovh1', { since: '2027-01-12 10:10:00', until: '2027-01-13 10:10:00', service: 'ssh', start: 0, limit: 9 }],
+  ],
   nodeServices: [['ovh1']],
   migrationAbilities: [['ovh1']],
   bridges: [['ovh1']],

@@ -496,6 +496,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     vmidRefusal: async (vmid) =>
       world.guests.some((guest) => guest.vmid === vmid) ? `The number ${vmid} is taken` : undefined,
     replicationJobs: async () => world.jobs.filter((each) => sees(each.guest)),
+    nodeLog: async (_, { since = 0, until = 0 }) => ({ lines: [], total: 0, zone: 'UTC', since, until }),
     async replicationLog(name, id) {
       nodeUp(name);
       return world.replicationLogs?.[id] ?? [];

@@ -114,6 +114,7 @@ export const NodeDnsAnswer = z
 
 /** The time is in epoch seconds. */
 export const NodeTimeAnswer = z.object({ time: num });
+export const NodeZoneAnswer = NodeTimeAnswer.extend({ timezone: z.string() });
 
 export const StoragesAnswer = z.array(
   z.object({

@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectedNews, Observation } from '../../../core/alerts/news.ts';
-import { MINUTE } from '../../../core/basics/time-units.ts';
+import { HOUR, MINUTE, toMs } from '../../../core/basics/time-units.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { stated } from '../../../core/text/stated.ts';
@@ -92,6 +92,21 @@ function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedB
     node,
     at,
     ...worded(title, [cause, times], { id: 'read-journal', says, needs: [], shell: ['journalctl -b -1 -e'] }),
+    offers: [
+      logBeforeBootOffer(
+        `Log of ${node} before the ${wasShutDown === false ? 'crash' : 'restart'}`,
+        node,
+        leftAt,
+        bootedAt,
+      ),
+    ],
     facts: { lastSeenAt: leftAt, bootedAt },
   };
+}
+
+/** Neither time is exact, so the period is wider, and the command finds the boot in the log itself. */
+export function logBeforeBootOffer(label: string, node: string, leftAt: number, backAt: number) {
+  const asTyped = (at: number) => new Date(toMs(at)).toISOString();
+  const period = { since: asTyped(leftAt - 2 * HOUR), until: asTyped(backAt + 2 * MINUTE) };
+  return { label, command: 'node log', options: { node, ...period, crash: 'yes' } };
 }

@@ -1,0 +1,97 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
+import { openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { letTimePass } from '../../support/fakes/small-site.ts';
+
+let world: Awaited<ReturnType<typeof openWorld>>;
+afterEach(() => world.close());
+
+function grantSyslog() {
+  for (const id of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(id, '/nodes', 'PVESysAdmin');
+}
+
+async function open(options: WorldOptions = {}) {
+  world = await openWorld(options);
+  grantSyslog();
+  return world;
+}
+
+function log(secondsAgo: number, unit: string, ...texts: string[]) {
+  const at = world.simulator.world.clock.now() - secondsAgo * 1000;
+  hostStateOf(world.simulator.world, 'ovh4').journal.push(...texts.map((text) => ({ at, unit, text })));
+}
+
+test('only the admin who asks sees the end of a long log, masked, and new lines do not shift its pages', async () => {
+  const { alice, oscar } = await open();
+  const key = ['MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj', '-----END PRIVATE KEY-----'];
+  log(90, 'cron', ...Array<string>(10_100).fill('noise'), 'the cause', ...Array<string>(20).fill('retry '.repeat(16)));
+  log(60, 'cron', 'password=hunter2hunter2', ...key, 'gave up');
+  await alice.says('node log ovh4');
+  expect(await alice.reads('Log of ovh4', 'gave up')).not.toMatch(/the cause|hunter2|MIIEvQ/);
+  log(-30, 'cron', ...Array<string>(200).fill('later'));
+  for (const clock of [world.tasks, world.clock]) clock.passes(60_000);
+  await alice.clicks('Earlier lines');
+  await alice.reads('the cause');
+  await oscar.says('node log ovh4');
+  await oscar.reads('node log NOT ALLOWED');
+  expect(oscar.sees().join()).not.toContain('retry');
+});
+
+test.each(['8.4', '9.2'] as const)(
+  'on %s, it names the missing right, and asks in the node’s time zone',
+  async (pve) => {
+    world = await openWorld({ pve });
+    const { alice } = world;
+    await alice.says('node log ovh4');
+    // On the node alone, the role would replace the token's other rights there.
+    await alice.reads('Sys.Audit,Sys.Syslog', 'pveum acl modify /nodes --roles');
+    grantSyslog();
+    Object.assign(world.simulator.world, { zone: 'Asia/Tokyo' });
+    log(9000, 'corosync', 'too early');
+    log(5000, 'corosync', 'link is down');
+    log(5000, 'cron', 'other unit');
+    log(60, 'corosync', 'too late');
+    await alice.says('node log OVH4 corosync.service since:2h until:1h');
+    expect(await alice.reads('link is down', 'Asia/Tokyo')).not.toMatch(/too early|too late|other unit/);
+    await alice.says('node log ovh4 corosnyc');
+    await alice.reads('No entries from', 'check its name');
+    await alice.says('node log ovh4 since:1h until:2h');
+    await alice.reads('ends before it starts');
+    await alice.says('node log ovh4 crash:yes');
+    await alice.reads('No boot was found');
+  },
+);
+
+test.each([
+  ['node.log', 'Node', '(node.log)'],
+  ['file.contents', 'Node', '(file.contents)'],
+  ['guest.see', 'Guest', 'may not see them all'],
+])('a site policy against %s keeps the log closed', async (action, resource, why) => {
+  const folder = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const rule = `@id("site.no") forbid (principal, action == Action::"${action}", resource is ${resource});`;
+  writeFileSync(join(folder, 'site.cedar'), rule);
+  const { alice } = await open({ config: { policies: { preset: 'team', folder } } });
+  await alice.says('node log ovh4');
+  await alice.reads('is not shown', why);
+});
+
+test.each(['crash', 'outage'])('the alert offers the lines before the %s, privately', async (event) => {
+  const { alice, oscar, simulator } = await open({ watch: true });
+  await letTimePass(world, 1);
+  log(0, 'watchdog-mux', 'client watchdog expired');
+  await simulator.unplug('ovh4');
+  if (event === 'outage') await letTimePass(world, 4);
+  else for (const clock of [world.tasks, world.clock]) clock.passes(600_000);
+  await simulator.plug('ovh4');
+  log(-1, 'kernel', ...Array<string>(2000).fill('starting up'));
+  await letTimePass(world, 8, 2);
+  await alice.clicks(`Log of ovh4 before the ${event}`);
+  expect(await alice.reads('before it booted', 'watchdog expired')).not.toContain('starting up');
+  await oscar.clicks(`Log of ovh4 before the ${event}`);
+  await oscar.reads('NOT ALLOWED');
+  expect(oscar.sees().join()).not.toContain('watchdog expired');
+});
