@@ -61,7 +61,7 @@ async function lossDangers(
       says: `${describeNewerData(data, guest, context)}. ${fate}: copy what you need from ${data.node} first.`,
     }));
   if (change.kind === 'replication') {
-    const ofJob = newer.filter(({ job }) => job.id === change.job);
+    const ofJob = newer.filter(({ job }) => job.id === change.job && !(change.how === 'change' && job.disabled));
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
     return dangersFor(ofJob, code, 'This deletes them');
   }

@@ -23,8 +23,8 @@ export const secondCopyCheck = defineCheck({
       if (!guest || !job) return [];
       const node = otherNodeOfJob(job, guest);
       await assertNoSecondCopy(guest, node, context);
-      // Removing a job must also work while its target is away for ever.
-      if (how === 'remove') return [];
+      // Removing or changing a job must also work while its target is away.
+      if (how === 'remove' || how === 'change') return [];
       return [await requireSecondCopyDetectable(guest, node, context)];
     });
     return { guards: (await Promise.all(guards)).flat() };

@@ -13,6 +13,7 @@ const MEGABYTES_PER_UNIT: readonly (readonly [RegExp, number])[] = [
 ];
 
 function readRate(text: string): OptionReading<number> {
+  if (/^(none|unlimited)$/i.test(text)) return { value: 0 };
   const typed = quoteTyped(text);
   const [, count, unit = ''] = /^(\d{1,6}(?:[.,]\d{1,3})?)\s*([a-z]*)(?:\/s(?:ec)?)?$/.exec(text.toLowerCase()) ?? [];
   if (/^[mg]bps$/.test(unit) || /[MG]b\b/.test(text))
@@ -26,7 +27,7 @@ function readRate(text: string): OptionReading<number> {
 }
 
 export const rateOption = defineOption({
-  summary: 'Bandwidth limit in MB/s, or with a unit such as Mbit/s; default: none',
+  summary: 'Bandwidth limit in MB/s, or with a unit such as Mbit/s; none lifts it',
   example: 'rate:50',
   takes: 'words',
   read: readRate,

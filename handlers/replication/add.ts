@@ -3,16 +3,16 @@ import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
-import { type NewReplicationIntent, planNewReplicationJob } from './jobs/plan-new-job.ts';
+import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-new-job.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',
-  summary: 'Copy the disks of a guest to another node regularly (ZFS only)',
+  summary: 'Copy the disks of a guest to another node regularly (ZFS only), or change the schedule or rate',
   examples: ['replication add 103 ovh3', 'replication add vmid:103 target:ovh3 schedule:*/15'],
   options: {
     vmid: guestOption,
-    target: targetOption,
-    schedule: optional(scheduleOption, 'How often; default: as the config says'),
+    target: { ...targetOption, alsoNamed: 'node' },
+    schedule: optional(scheduleOption, 'How often; default: as the config says, or as the job has it'),
     rate: optional(rateOption),
   },
   positional: ['vmid', 'target'],
@@ -26,21 +26,35 @@ export const replicationAdd = defineCommand({
   risk: 'routine',
   severalGuests: true,
   version: 1,
-  plan: (wanted, context: PlanContext<NewReplicationIntent>) => planNewReplicationJob(wanted, context),
+  plan: (wanted, context: PlanContext<NewReplicationIntent>) => planReplicationJob(wanted, context),
   preview: (plan) =>
-    previewCard(plan, [], {
-      summary: `The guest’s disks will be copied to ${plan.intent.target} ${describeRuns(plan.intent)} (job ${plan.intent.job}).`,
-      details: ['The first run copies everything, later ones only the changes.'],
-    }),
+    plan.intent.before
+      ? previewCard(plan, changeLines(plan.intent.before), {
+          summary: `Job ${plan.intent.job} will be set to run ${describeRuns(plan.intent)}.`,
+        })
+      : previewCard(plan, [], {
+          summary: `The guest’s disks will be copied to ${plan.intent.target} ${describeRuns(plan.intent)} (job ${plan.intent.job}).`,
+          details: ['The first run copies everything, later ones only the changes.'],
+        }),
   result: (plan, run) =>
-    resultCard(
-      `Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}, first copy follows`,
-      run,
-      [`Job ${plan.intent.job} runs ${describeRuns(plan.intent)}. The first run copies everything.`],
-    ),
+    plan.intent.before
+      ? resultCard(`Replication changed: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}`, run, [
+          `Job ${plan.intent.job} is set to run ${describeRuns(plan.intent)}.`,
+          ...changeLines(plan.intent.before),
+        ])
+      : resultCard(
+          `Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}, first copy follows`,
+          run,
+          [`Job ${plan.intent.job} runs ${describeRuns(plan.intent)}. The first run copies everything.`],
+        ),
 });
 
-function describeRuns({ schedule, rate }: NewReplicationIntent): string {
+function changeLines(before: NonNullable<NewReplicationIntent['before']>): string[] {
+  return [`Before: ${describeRuns(before)}.`, ...(before.disabled ? ['The job stays disabled.'] : [])];
+}
+
+function describeRuns({ schedule, rate }: Pick<NewReplicationIntent, 'schedule' | 'rate'>): string {
   const when = describeSchedule(schedule);
+  if (rate === 0) return `${when}, with no rate limit`;
   return rate === undefined ? when : `${when}, at up to ${rate} MB/s`;
 }

@@ -48,7 +48,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   can: by('permitted {action} ?'),
   help: by('command|usage|manual|docs|man|menu, what can do, template|pveam command:template, help me|us|please|pls ?, hello|hi|hey ?, getstarted|quickstart|tutorial|intro|guide|cheatsheet|example|syntax'),
 
-  'replication add': by('replicate|mirror !stop|pause|disable|suspend|cancel|end|DELETE, NEW|enable|start|configure|put REPLICA, REPLICA|copy {vmid} {target} ?, createlocaljob, standby|spare|redundant|redundancy {vmid}, zfs send {vmid}', 'job zfs keep turn warm hot'),
+  'replication add': by('replicate|mirror !stop|pause|disable|suspend|cancel|end|DELETE, NEW|enable|start|configure|put REPLICA, CHANGE|reschedule REPLICA, REPLICA|copy {vmid} {target} ?, createlocaljob, standby|spare|redundant|redundancy {vmid}, zfs send {vmid}', 'job zfs keep turn warm hot'),
   'replication list': by('replication|replica|repl|pvesr|replicated, SHOW REPLICA, REPLICA ?, copy {vmid} ?', 'job lag behind date run ran schedule far zfs log history', 'FAILED late {node}'),
   'replication missing': by('not|no|without|missing|lack REPLICA|copy, unreplicated', 'GUEST'),
   'replication run': by('RUN|restart REPLICA, replicate|sync|replication now, sync|resync {job}, schedulenow', 'job failed'),

@@ -103,7 +103,7 @@ test('where all are as wanted, there is nothing to do', async () => {
   ] as const)
     await ask(line, 'Nothing to do for 2 guests', why);
   await ask('set a,b tags:-old,new', '2 of 2 guests would be refused', 'no tag old');
-  await ask('replication add a,b ovh2 rate:5', '2 of 2 guests would be refused', 'already copies');
+  await ask('replication add a,b ovh2 rate:5', 'the replication of', '5 MB/s');
 });
 
 test.each<[string, Guest, string]>([

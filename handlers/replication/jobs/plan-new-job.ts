@@ -1,9 +1,16 @@
 import type { ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { type FailureText, fail } from '../../../src/core/failure.ts';
+import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { addReplicationStep } from '../../../src/core/operations/replication.ts';
+import {
+  changeReplicationStep,
+  hasReplicationSettings,
+  type ReplicationSettings,
+} from '../../../src/core/operations/replication-settings.ts';
 import { guestLabel, volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
@@ -16,12 +23,9 @@ import {
 } from '../safeguards/new-job.ts';
 import { adviceToEnableJob } from '../status/job-states.ts';
 
-export interface NewReplicationRequest {
+export interface NewReplicationRequest extends ReplicationSettings {
   readonly vmid: string;
   readonly target: string;
-  readonly schedule?: string;
-  /** The bandwidth limit in MB/s. */
-  readonly rate?: number;
 }
 
 export type NewReplicationIntent = {
@@ -31,6 +35,8 @@ export type NewReplicationIntent = {
   readonly schedule: string;
   readonly rate?: number;
   readonly storages: readonly string[];
+  /** The job exists, and is only changed. */
+  readonly before?: { readonly schedule: string; readonly rate: number; readonly disabled: boolean };
 };
 
 /** Proxmox also copies disks that are unused or that only a snapshot still has, and refuses the job over one of them. */
@@ -40,6 +46,40 @@ function howToFixStorage(disks: readonly Volume[]): string {
     return `${disk.volid} is ${volumeLabel(disk)}: delete that snapshot if nobody needs it`;
   if (disk?.key.startsWith('unused')) return `${disk.volid} is ${disk.key}: delete it in Proxmox if nobody needs it`;
   return 'move the disk to a ZFS storage that both nodes have';
+}
+
+/** Changes the guest's job to that node if it has other settings than those typed. Otherwise a job is added. */
+export async function planReplicationJob(
+  wanted: NewReplicationRequest,
+  context: PlanContext,
+): Promise<PlanBody<NewReplicationIntent>> {
+  const { reader } = context;
+  const [guest, nodes, jobs] = await Promise.all([
+    reader.findGuest(wanted.vmid),
+    reader.nodes(),
+    reader.replicationJobs(),
+  ]);
+  const node = findByName(nodes, wanted.target, ({ name }) => name)?.name;
+  const job = jobs.find((old) => old.guest === guest.vmid && otherNodeOfJob(old, guest) === node);
+  if (!node || !job || job.removing || hasReplicationSettings(job, wanted))
+    return planNewReplicationJob(wanted, context);
+  const what = `Replication job ${job.id} of ${guestLabel(guest)} was not changed`;
+  await requireGuestReachable(guest, context, what);
+  const [detail, unknownRights] = await Promise.all([
+    reader.guestDetail(guest),
+    checkReplicationRight(context, guest, what),
+  ]);
+  const before = { schedule: job.schedule, rate: job.rate ?? 0, disabled: job.disabled };
+  const { schedule = before.schedule, rate = before.rate } = wanted;
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    title: `Change the replication of ${guestLabel(guest)} to ${node}`,
+    intent: { job: job.id, source: guest.node, target: node, schedule, rate, storages: [], before },
+    guards: [`replication-has:${job.id}/${before.schedule}/${before.rate}/${before.disabled}`],
+    observations: unknownRights ? [{ label: 'Token rights', value: `not checked: ${unknownRights}` }] : [],
+    steps: [changeReplicationStep(job.id, wanted)],
+  };
 }
 
 export async function planNewReplicationJob(
@@ -67,7 +107,7 @@ export async function planNewReplicationJob(
   ];
   const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
   const existingJob = ownJobs.find((job) => job.target === destination.name);
-  if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob, wanted) });
+  if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
   const unknownRights = await checkReplicationRight(context, guest, what);
   const schedule = wanted.schedule ?? defaults.ct.replicateSchedule;
   const { rate } = wanted;
@@ -102,16 +142,9 @@ export async function planNewReplicationJob(
   };
 }
 
-function whyJobIsInTheWay(
-  { id, target, disabled, removing, schedule }: ReplicationJob,
-  wanted: NewReplicationRequest,
-): Omit<FailureText, 'what'> {
+function whyJobIsInTheWay({ id, target, disabled, removing }: ReplicationJob): Omit<FailureText, 'what'> {
   if (removing) return { why: `Job ${id} to that node is being removed`, next: 'try again in a minute' };
   if (disabled) return { why: `Job ${id} to that node is disabled`, next: adviceToEnableJob(id, target) };
-  const isAsWanted = wanted.rate === undefined && (wanted.schedule ?? schedule) === schedule;
-  return {
-    why: `Job ${id} already copies the guest there`,
-    next: 'nothing to do, or choose another target',
-    ...(isAsWanted && { needless: true }),
-  };
+  const next = 'nothing to do, or give another schedule:, rate: or target:';
+  return { why: `Job ${id} already copies the guest there`, next, needless: true };
 }

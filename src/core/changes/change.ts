@@ -87,7 +87,7 @@ type DataChange =
    */
   | {
       readonly kind: 'replication';
-      readonly how: 'add' | 'enable' | 'run' | 'disable' | 'remove';
+      readonly how: 'add' | 'change' | 'enable' | 'run' | 'disable' | 'remove';
       readonly job: string;
       readonly target?: string;
     };

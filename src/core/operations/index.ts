@@ -42,6 +42,7 @@ import {
   RUN_REPLICATION,
   SWITCH_REPLICATION,
 } from './replication.ts';
+import { CHANGE_REPLICATION } from './replication-settings.ts';
 import { CREATE_SNAPSHOT, DELETE_SNAPSHOT, ROLL_BACK } from './snapshots.ts';
 
 type Definition<K extends keyof Probes> = Operation<K> | Condition<K>;
@@ -87,6 +88,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'node-verb': NODE_VERB,
   'old-copies': OLD_COPIES,
   'replication-disabled': SWITCH_REPLICATION,
+  'replication-settings': CHANGE_REPLICATION,
   'replication-exists': ADD_REPLICATION,
   'replication-gone': REMOVE_REPLICATION,
   'replication-ran': RUN_REPLICATION,

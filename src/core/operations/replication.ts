@@ -84,7 +84,7 @@ export function addReplicationStep(
   rate?: number,
 ): PlannedStep<ApiCall> {
   const params: Record<string, string | number> = { id, type: 'local', target, schedule, comment: RUN_MARKER };
-  if (rate !== undefined) params['rate'] = rate;
+  if (rate) params['rate'] = rate;
   const [vmid = id] = id.split('-');
   return {
     name: 'replicate',
@@ -113,9 +113,11 @@ function addReplicationByHand(
   const taken = new Set(facts.replicationJobs?.map(({ id }) => id));
   let number = 0;
   while (taken.has(`${vmid}-${number}`)) number += 1;
-  let line = `pvesr create-local-job ${vmid}-${number} ${wordOr('NODE', target)}`;
+  const job = facts.replicationJobs?.find((old) => old.guest === facts.guest?.vmid && old.target === target);
+  let line = job ? `pvesr update ${job.id}` : `pvesr create-local-job ${vmid}-${number} ${wordOr('NODE', target)}`;
   if (schedule !== undefined) line += ` --schedule ${quoteForShell(schedule)}`;
-  if (rate !== undefined) line += ` --rate ${rate}`;
+  if (rate) line += ` --rate ${rate}`;
+  if (job && rate === 0) line += ' --delete rate';
   return { does: `replicate ${vmid}`, on: nodeOfGuest(facts), lines: [line] };
 }
 
@@ -129,7 +131,7 @@ export const ADD_REPLICATION = {
   proof: 'trace',
   mayLeaveNoTask: true,
   async probe(cluster, wanted, trace) {
-    const job = await findJob(cluster, wanted.id);
+    const job = await fetchReplicationJob(cluster, wanted.id);
     if (!job) return probeAnswer('absent', `there is no replication job ${wanted.id}`);
     const evidence = `replication job ${wanted.id} goes to ${job.target}`;
     if (job.removing) return probeAnswer('absent', `${evidence}, but is marked for removal`);
@@ -140,7 +142,7 @@ export const ADD_REPLICATION = {
 } satisfies Operation<'replication-exists'>;
 
 /** The job is asked for by id, since the list hides jobs of guests that we may not see; a single one says 403. */
-async function findJob(cluster: ProbedCluster, id: string): Promise<ReplicationJob | undefined> {
+export async function fetchReplicationJob(cluster: ProbedCluster, id: string): Promise<ReplicationJob | undefined> {
   const row = await unlessNotFound(cluster.read(apiReads.replicationJob(id), ReplicationJobRow));
   return row && replicationJobFrom(row);
 }
@@ -211,7 +213,7 @@ export const REMOVE_REPLICATION = {
   proof: 'state',
   /** Deleting only marks; the entry goes with the scheduler's next round, and its id is taken until then. */
   async probe(cluster, wanted) {
-    const job = await findJob(cluster, wanted.id);
+    const job = await fetchReplicationJob(cluster, wanted.id);
     if (!job) return probeAnswer('already', `there is no replication job ${wanted.id}`);
     if (job.removing) return probeAnswer('done', `replication job ${wanted.id} is marked for removal`);
     return probeAnswer('absent', `replication job ${wanted.id} to ${job.target} is still there`);
@@ -222,7 +224,7 @@ export const REPLICA_DELETED = {
   onlyWaits: true,
   /** The scheduler deletes the copy first and the job after it; a target that is off keeps both (PVE 9.2, source). */
   async probe(cluster, wanted, trace) {
-    const job = await findJob(cluster, wanted.id);
+    const job = await fetchReplicationJob(cluster, wanted.id);
     if (!job) return probeAnswer('done', `replication job ${wanted.id} and its copy are gone`);
     const absent = probeAnswer('absent', `${job.target} has not deleted its copy (job ${wanted.id})`);
     const error = await unlessFailed(() => whyRemovalFailed(cluster, job, trace));
@@ -251,7 +253,7 @@ export const KEEP_REPLICATION = {
   guard: null,
   proof: 'state',
   async probe(cluster, wanted) {
-    const job = await findJob(cluster, wanted.id);
+    const job = await fetchReplicationJob(cluster, wanted.id);
     if (!job && wanted.target === undefined) return probeAnswer('already', `there is no replication job ${wanted.id}`);
     if (!job) return probeAnswer('absent', `there is no replication job ${wanted.id}`);
     if (job.removing) return probeAnswer('absent', `replication job ${wanted.id} is marked for removal`);
@@ -282,7 +284,7 @@ export const SWITCH_REPLICATION = {
   proof: 'state',
   /** Proxmox does not record who enabled or disabled a job, so the answer is never `done`, only `already`. */
   async probe(cluster, wanted) {
-    const job = await findJob(cluster, wanted.id);
+    const job = await fetchReplicationJob(cluster, wanted.id);
     if (!job) return probeAnswer('unknown', `there is no replication job ${wanted.id}`);
     const evidence = `replication job ${wanted.id} is ${job.disabled ? 'disabled' : 'enabled'}`;
     return probeAnswer(job.disabled === wanted.want ? 'already' : 'absent', evidence);
@@ -352,7 +354,7 @@ export const RUN_REPLICATION = {
 } satisfies Operation<'replication-ran'>;
 
 /** The id of a replication job begins with the number of its guest: `103-0`. */
-function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
+export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
   const { how, job } = facts;
   const change: PlanChange = {
     ...facts,
@@ -364,6 +366,7 @@ function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanCha
     skips: { lock: 'a job is no part of the configuration of its guest' },
   };
   if (how === 'add' || how === 'run') return change;
+  if (how === 'change') return { ...change, countsAs: [routine('replication.add')] };
   if (how === 'remove')
     return { ...change, does: ['deletes', 'ends-failover'], countsAs: [disruptive('replication.remove')] };
   const skips = { ...change.skips, 'node-online': 'after a node has failed, its jobs must be switched off and on' };

@@ -42,6 +42,7 @@ import {
   runReplicationStep,
   switchReplicationStep,
 } from '../../../src/core/operations/replication.ts';
+import { changeReplicationStep } from '../../../src/core/operations/replication-settings.ts';
 import { createSnapshotStep, deleteSnapshotStep, rollbackStep } from '../../../src/core/operations/snapshots.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { BackupJobsAnswer } from '../../../src/core/pve/answers/for-commands.ts';
@@ -247,6 +248,10 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     ),
   ],
   switchReplicationStep: [switchReplicationStep('103-0', true), switchReplicationStep('103-0', false)],
+  changeReplicationStep: [
+    changeReplicationStep('103-0', { schedule: '*/5', rate: 5 }),
+    changeReplicationStep('103-0', { rate: 0 }),
+  ],
   runReplicationStep: [runReplicationStep('103-0', 'ovh1', 'ovh2', 180)],
   safetyBackupStep: [safetyBackupStep(ct, { storage: 'backups', compress: 'zstd' }, ['rootfs'])],
   replaceStep: [
