@@ -60,6 +60,7 @@ import { help } from './help.ts';
 import { guestList } from './list.ts';
 import { nodeDrain } from './node/drain.ts';
 import { nodeList } from './node/list.ts';
+import { nodeLog } from './node/log.ts';
 import { nodeReboot } from './node/reboot.ts';
 import { nodeReturn } from './node/return.ts';
 import { nodeShow } from './node/show.ts';
@@ -210,6 +211,7 @@ export const commands: readonly Command[] = [
   guestList,
   nodeDrain,
   nodeList,
+  nodeLog,
   nodeReboot,
   nodeReturn,
   nodeShow,

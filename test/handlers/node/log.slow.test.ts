@@ -74,7 +74,7 @@ test.each([
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const rule = `@id("site.no") forbid (principal, action == Action::"${action}", resource is ${resource});`;
   writeFileSync(join(folder, 'site.cedar'), rule);
-  const { alice } = await open({ config: { policies: { preset: 'team', folder } } });
+  const { alice } = await open({ config: { policy: { directory: folder } } });
   await alice.says('node log ovh4');
   await alice.reads('is not shown', why);
 });
