@@ -15,6 +15,7 @@ const KEEP = 'Keep lost changes';
 const RESTORE = 'Restore a file of 103…';
 const ENABLE = 'Enable replication 103-0';
 const HOME = 'Move 103 home to ovh2';
+const LOG = 'Log of ovh2 before the outage';
 const PREFERS_HOME = { rule: { nodes: 'ovh2:2,ovh3:1' } };
 const BALANCES = { crs: { ha: 'dynamic', 'ha-auto-rebalance': 1 } };
 const DISABLED = { disable: 1 };
@@ -92,7 +93,7 @@ test('a move home is offered only once its plan is known to stand', () => {
   const alert = [...outage.alerts.values()].find(({ key }) => key === 'node/ovh2')!;
   const buttons = (verdict: 'stands' | 'pending') =>
     incidentOffers(alert, { now: outage.at * 1000 }, Boolean, () => verdict).map(({ label }) => label);
-  expect([buttons('pending'), buttons('stands')]).toEqual([[], [HOME]]);
+  expect([buttons('pending'), buttons('stands')]).toEqual([[LOG], [HOME, LOG]]);
 });
 
 test('nobody is asked to allow a failback that was off before the outage', () => {

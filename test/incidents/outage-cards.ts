@@ -91,7 +91,7 @@ export class OutageCards extends Timeline {
       state: copy?.state,
       until: copy?.at,
       mayRejoin: claims.find((claim) => claim.kind === 'rejoin')?.isSafe,
-      buttons: incidentOffers(alert, scene, (command) => !command.startsWith('alert')).map(({ label }) => label),
+      buttons: incidentOffers(alert, scene, (command) => !/^(alert|node log)/.test(command)).map(({ label }) => label),
     };
   }
 }
