@@ -38,7 +38,7 @@ export function incidentOffers(
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
       (offer) => !judge || judge(offer) === 'stands',
     );
-    return [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident, scene.now)].filter(isAvailable);
+    return [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident)].filter(isAvailable);
   }
 
   const { id, acknowledged, snoozed } = incident;
@@ -64,10 +64,10 @@ export function incidentOffers(
   return [...offers, ...expectedOffers(incident)].filter(isAvailable);
 }
 
-/** The log of a node that has failed can be read only once it is back. The button stays for a day. */
-function outageLogOffers({ kind, news, openedAt }: Incident, now: number): readonly CommandOffer[] {
+/** The log of a node that has failed can be read only once it is back. */
+function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOffer[] {
   const back = news.findLast((item) => item.kind === 'node-back');
-  if (kind !== 'node-lost' || !back?.node || back.facts?.removed || toSeconds(now) - back.at > DAY) return [];
+  if (kind !== 'node-lost' || !back?.node || back.facts?.removed) return [];
   return [logBeforeBootOffer(`Log of ${back.node} before the outage`, back.node, toSeconds(openedAt), back.at)];
 }
 

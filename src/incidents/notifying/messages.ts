@@ -116,7 +116,7 @@ export class IncidentMessages {
     await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
 
-    if (incidentOffers(incident, scene, this.#parts.known).length > 0) {
+    if (incidentOffers(incident, scene, this.#parts.known).some(({ command }) => command !== 'node log')) {
       this.#resolvedWithWorkLeft.add(incident.id);
     } else {
       this.#resolvedWithWorkLeft.delete(incident.id);
