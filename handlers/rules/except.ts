@@ -58,6 +58,6 @@ function lastDay(wanted: PeriodOptions, { clock, previous, zone }: PlanContext<E
   if (!period) return undefined;
   const end = formatIsoDateTime(endFromNow(period, clock.now()), zone);
   const day = end.slice(0, 10);
-  if (!period.until || end.endsWith('23:59')) return day;
+  if (!period.until || end.includes(' 23:59')) return day;
   return fail('bad-input', { what, why: 'An exception lasts for whole days', next: `give its last day: until:${day}` });
 }

@@ -159,7 +159,7 @@ describe('an operation that no check knows', () => {
 
 describe('the disk size that policies see', () => {
   const disk = (n: number, size: string) => `local-zfs:subvol-103-disk-${n},mp=/srv/${n},size=${size}`;
-  const ADD = { size: '5', path: '/new' };
+  const ADD = { disk: '5', path: '/new' };
 
   test.each([
     ['is the total after an addition', 'disk add', ADD, {}, 33],
