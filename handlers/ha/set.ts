@@ -19,7 +19,12 @@ import type { Plan, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { describePreference, readGuestWithFailoverFacts, whyNodesAreFixed } from '../failover/ha-forecast.ts';
+import {
+  describePreference,
+  isSamePreference,
+  readGuestWithFailoverFacts,
+  whyNodesAreFixed,
+} from '../failover/ha-forecast.ts';
 import { resultWithOldCopies } from '../failover/keep-cards.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { yesNoOption } from '../options/define.ts';
@@ -228,7 +233,8 @@ function updateSteps(
   label: string,
 ): readonly PlannedStep[] {
   const { sid } = current;
-  const mayEditRule = whyNodesAreFixed(current) === undefined;
+  const isAsBefore = isSamePreference(home, current) && newFailback === current.failback;
+  const mayEditRule = !isAsBefore && whyNodesAreFixed(current) === undefined;
   const group =
     setup.kind === 'groups' && mayEditRule ? planHaGroup(detail, home, newFailback, setup, channel) : undefined;
   // Both name only what changes.

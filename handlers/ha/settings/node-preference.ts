@@ -80,7 +80,10 @@ export function resolveNodePreference(
   const fittingNodes = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
   const canRunAnywhere = fittingNodes.length === all.length;
   if (nodes === undefined) {
-    if (current && current.nodes.length > 0) return { nodes: current.nodes, strict: strict ?? current.strict };
+    // A guest that HA already manages gets its first rule only if `strict:` or `failback:` needs one.
+    const needsRule = strict || (failback && setup.kind === 'groups');
+    if (current && (current.nodes.length > 0 || !needsRule))
+      return { nodes: current.nodes, strict: strict ?? current.strict };
     if (canRunAnywhere && !strict) return ANY_NODE;
     const areEqual = needsEqualPriorities(current) || (setup.kind === 'rules' && !failback);
     if (areEqual) return preferenceFromRanks([fittingNodes], strict ?? true);

@@ -171,3 +171,12 @@ describe('the plan for a guest that a rule keeps apart from others, or together 
     expect((await refusalOf('ha set', wish, beside({ apart: ['ct:117'] }, onOvh1))).why).toContain('has only ovh1');
   });
 });
+
+test.each([
+  [{ state: 'disabled' }, { state: 'disabled' }],
+  [{ failback: 'no' }, { failback: '0' }],
+])('ha set %j gives a guest without a rule none', async (options, params) => {
+  const world = { ...managed(), homes: [anywhere('ct:103')] };
+  const plan = await planOf('ha set', { vmid: '103', ...options }, world);
+  expect(calls(plan)).toEqual([[expect.stringContaining('PUT /cluster/ha/resources/'), params]]);
+});
