@@ -7,7 +7,7 @@ import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
-import { nextVmLayout } from '../guest/resize/vm-layout.ts';
+import { currentVmLayout, nextVmLayout } from '../guest/resize/vm-layout.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 
@@ -37,8 +37,11 @@ async function checkSizes({ guest, values }: ResizedGuest, context: CheckContext
   assertCoresFit(detail, values, settings, node, what);
   if (!values['memory']) return [];
   const mib = Number(values['memory']);
-  assertMemoryFits(detail, mib, node, what);
-  return memoryDangers(detail, mib, node);
+  // A VM's figure includes its page cache, so it says nothing about what the VM needs after its next start.
+  const hotUnplugs = currentVmLayout(settings).hotplug && mib < currentVmLayout(settings).memory;
+  const isAtOnce = detail.status !== 'stopped' && (detail.type === 'lxc' || hotUnplugs);
+  assertMemoryFits(detail, mib, node, isAtOnce, what);
+  return memoryDangers(detail, mib, node, isAtOnce);
 }
 
 /**
@@ -67,11 +70,12 @@ function assertCoresFit(
   });
 }
 
-/** With less than it uses, the kernel of the node ends processes in a running container. */
+/** If a running guest loses memory that it uses, a kernel ends its processes. */
 function assertMemoryFits(
-  { memoryUsed = 0, status, type, vmid }: GuestDetail,
+  { memoryUsed = 0, type, vmid }: GuestDetail,
   mib: number,
   node: Node,
+  isAtOnce: boolean,
   what: string,
 ): void {
   const bytes = mib * MIB;
@@ -81,7 +85,7 @@ function assertMemoryFits(
       why: `${node.name} has ${formatBytes(node.memoryTotal)} memory in all, less than ${formatMiB(mib)}`,
       next: 'choose less memory',
     });
-  if (status === 'stopped' || bytes > memoryUsed) return;
+  if (!isAtOnce || bytes > memoryUsed) return;
   fail('conflict', {
     what,
     why: `The guest uses ${formatBytes(memoryUsed)} of memory. With ${formatMiB(mib)}, its processes could be killed`,
@@ -90,11 +94,16 @@ function assertMemoryFits(
 }
 
 /** Warns where there is little room above what is in use now, or where more is promised than the node has free. */
-function memoryDangers({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly PlanDanger[] {
+function memoryDangers(
+  { memoryUsed = 0, vmid }: GuestDetail,
+  mib: number,
+  node: Node,
+  isAtOnce: boolean,
+): PlanDanger[] {
   const bytes = mib * MIB;
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
   const risks: PlanDanger[] = [];
-  if (status !== 'stopped' && bytes < memoryUsed * 1.25) {
+  if (isAtOnce && bytes < memoryUsed * 1.25) {
     const says = `The guest uses ${formatBytes(memoryUsed)} now: if it needs more, its processes are killed.`;
     risks.push({ code: 'memory-tight', says, vmid });
   }

@@ -1,6 +1,7 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import { findLayoutFault } from '../guest/resize/layout-faults.ts';
+import { nextVmLayout } from '../guest/resize/vm-layout.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 
@@ -20,8 +21,14 @@ export const vmLayoutCheck = defineCheck({
       const [detail, settings] = await Promise.all([everything.guestDetail(guest), everything.settings(guest)]);
       const fault = findLayoutFault(detail, settings, values);
       if (fault) fail('conflict', { what: refusalTitleFor(guest, context), ...fault });
+      const { cores, sockets, vcpus } = nextVmLayout(settings, values);
+      if (!('cores' in values || 'sockets' in values) || vcpus === 0 || vcpus === cores * sockets) return [];
+      const why = `The VM’s setting vcpus lets it start with only ${vcpus} of the ${cores * sockets} cores`;
+      const before = nextVmLayout(settings);
+      if (cores * sockets <= before.cores * before.sockets) return [`${why}.`];
+      const next = 'change the cores and VCPUs together in Proxmox: the VM → Hardware → Processors';
+      return fail('conflict', { what: refusalTitleFor(guest, context), why, next });
     });
-    await Promise.all(pending);
-    return {};
+    return { notes: (await Promise.all(pending)).flat() };
   },
 });

@@ -19,6 +19,7 @@ const vmHas = (settings: Record<string, string | GuestSetting>) => {
   return world({ settings: { 200: Object.fromEntries(entries) } });
 };
 const memory = (mib: number) => set(103, { memory: mib });
+const fullVm = guest(200, { status: 'running', memoryUsed: 8 * 2 ** 30 });
 const TIGHT = [risk('memory-tight', 103)];
 const SHORT = [risk('node-memory', 103, 'only 44 GiB')];
 
@@ -36,6 +37,10 @@ table(sizesFitCheck, [
   ['refuses nothing for a node of unknown size',
     set(103, { cores: 99, memory: 999_999 }), NOTHING, node('ovh1', { cores: undefined, memoryTotal: undefined })],
   ['refuses just the memory that is in use', memory(1024), refused('conflict', 'could be killed', 'ct shutdown')],
+  ['does not count the page cache of a VM for its next start', set(200, { memory: 2048 }), NOTHING, fullVm],
+  ['refuses to unplug memory that a VM uses',
+    set(200, { memory: 2048 }), refused('conflict', 'could be killed'), fullVm, vmHas({ hotplug: 'memory', memory: '8192' })],
+  ['does not warn a full VM that gets more', set(200, { memory: 9216 }), NOTHING, fullVm, vmHas({ hotplug: 'memory', memory: '8192' })],
   ['warns of a MiB more', memory(1025), TIGHT],
   ['warns just below a quarter more', memory(1279), TIGHT],
   ['takes a quarter more', memory(1280), NOTHING],
@@ -56,6 +61,10 @@ const hotplugEnds = vmHas({ ...hotplug, hotplug: { now: 'memory', next: 'disk' }
 // biome-ignore format: this is a table
 table(vmLayoutCheck, [
   ['takes as many cores as vcpus', set(200, { cores: 2 }), NOTHING, vmHas({ vcpus: '4', sockets: '2' })],
+  ['refuses more cores that vcpus withholds', set(200, { cores: 12 }), refused('conflict', 'only 4 of the 12'), vmHas({ vcpus: '4', cores: '8' })],
+  ['refuses more sockets too', set(200, { sockets: 2 }), refused('conflict', 'only 4 of the 8'), vmHas({ vcpus: '4', cores: '4' })],
+  ['names vcpus with fewer cores', set(200, { cores: 6 }), [note('only 4 of the 6')], vmHas({ vcpus: '4', cores: '8' })],
+  ['does not mind vcpus for memory', vmMemory(4096), NOTHING, vmHas({ vcpus: '4', cores: '8' })],
   ['refuses one fewer', set(200, { cores: 3 }), refused('conflict', 'vcpus is 4', 'VCPUs to 3'), vmHas({ vcpus: '4' })],
   ['takes four cores for the CPUs 0 to 3', set(200, { cores: 4 }), NOTHING, numaNodes],
   ['refuses three', set(200, { cores: 3 }), refused('conflict', 'numa1 names CPU 3'), numaNodes],
