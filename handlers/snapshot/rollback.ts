@@ -1,4 +1,4 @@
-import { toSeconds } from '../../src/core/basics/time-units.ts';
+import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, Fact } from '../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
@@ -10,7 +10,7 @@ import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { assertStatusKnown } from '../../src/core/pve/guest-status.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatAge } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatDateAndTime } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { readGuestBackups } from '../backup/inventory/guest-backups.ts';
 import { lastBackupFact } from '../backup/inventory/known-backups.ts';
@@ -251,10 +251,9 @@ function stateAfterRollback(found: Guest, to: Snapshot, start: boolean | undefin
 }
 
 function lossDangers(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly PlanDanger[] {
-  let since = 'since then';
-  if (to.at > 0) since = `in the last ${formatAge(toSeconds(context.clock.now()) - to.at)}`;
+  const since = to.at > 0 ? formatDateAndTime(toMs(to.at), context.zone) : 'then';
   const risks: PlanDanger[] = [
-    { code: 'loses-changes', says: `Everything written ${since} will be lost. This cannot be undone.` },
+    { code: 'loses-changes', says: `Everything written since ${since} will be lost. This cannot be undone.` },
     {
       code: 'configuration-back',
       says: 'The guest’s configuration is rolled back too: size, network, mount points. Disks added since then are detached.',
@@ -289,7 +288,6 @@ function replicationBaseDangers(
   node: SnapshotsOnNode,
   context: PlanContext,
 ): readonly PlanDanger[] {
-  const now = toSeconds(context.clock.now());
   const lost = copies.filter(({ job, state }) => {
     if (node.kind === 'seen') return isLost(node, to, job.id);
     return zfs !== false && (!state || state.lastSync >= to.at);
@@ -297,7 +295,7 @@ function replicationBaseDangers(
   if (lost.length === 0) return [];
   const named = lost.map(({ job, state }) => {
     const replica = `${job.id} to ${job.target}`;
-    if (state && state.lastSync > 0) return `${replica}, ${formatAge(now - state.lastSync)} old`;
+    if (state && state.lastSync > 0) return `${replica}, from ${formatDateAndTime(toMs(state.lastSync), context.zone)}`;
     return replica;
   });
   return [

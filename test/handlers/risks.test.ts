@@ -103,7 +103,7 @@ describe('risks', () => {
       'replication-restarts',
     ]);
     expect(plan.target.protected).toBe(true);
-    expect(plan.risks[0]?.says).toContain('in the last 5 h');
+    expect(plan.risks[0]?.says).toContain('since Sun 15 Nov 09:02');
     expect((await roll({ start: 'no' })).steps.map((step) => step.name)).toEqual(['rollback']);
     world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
     expect(codes(await roll())).not.toContain('running');

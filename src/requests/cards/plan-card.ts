@@ -1,3 +1,4 @@
+import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChangeCommand, PlanPreview, ResultLapse } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
@@ -9,6 +10,7 @@ import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { mapCardTextWords } from '../../core/text/card-text.ts';
+import { formatDateAndTime } from '../../core/text/format.ts';
 import { decisionFooter } from '../../messages/decision-footer.ts';
 import { joinContents } from '../several-guests/joint-content.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
@@ -101,8 +103,14 @@ export function planCard(
     lines: [...lines.map(fill), ...typedOptionLines(request, scene.command, scene.nameOf), ...bound],
     table: preview.table,
     code,
-    details: details.map(fill),
+    details: [...details.map(fill), ...agedFactsLines(request, scene)],
   };
+}
+
+/** A plan stores ages as text, and its card may be posted again hours later. */
+function agedFactsLines({ createdAt, plan, startedAt }: RequestRecord, { now, zone }: RequestCardContext): string[] {
+  if (startedAt !== undefined || plan.observations.length === 0 || now - createdAt < toMs(10 * MINUTE)) return [];
+  return [`Ages and figures may be as old as the request (${formatDateAndTime(createdAt, zone)}).`];
 }
 
 const previewOf = (plan: Plan, command: ChangeCommand | undefined): PlanPreview =>
