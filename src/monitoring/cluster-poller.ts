@@ -8,7 +8,9 @@ import { pollBackupServer } from './backup-server-poll.ts';
 import { ClusterMemory } from './cluster-memory.ts';
 import { corosyncPollInterval, hasCorosyncCuts } from './conditions/corosync-links.ts';
 import { followUpEndpoints, memoryOf } from './detectors/detector-list.ts';
-import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
+import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT, readClusterStatus } from './detectors/ha/answers.ts';
+import { haDetector } from './detectors/ha/index.ts';
+import { haConfigToAsk } from './detectors/ha/view.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { isHaStatusStale, noAnswerDetector } from './detectors/silent-cluster.ts';
 import { clusterConfigOf } from './from-config.ts';
@@ -140,6 +142,7 @@ export class ClusterPoller {
   async #pollStatus(): Promise<boolean> {
     const firstAnswer = await this.#connection.observe(CLUSTER_STATUS_PATH);
     await this.#missingNodes.askIfAnyMissing(firstAnswer);
+    await this.#readHaConfigIfNodeLeft(firstAnswer);
     const before = this.#known.nodes;
     const answer = await this.#processAnswer(firstAnswer);
     const { nodes } = this.#known;
@@ -147,6 +150,15 @@ export class ClusterPoller {
     // What runs on a node that is back must be compared with where its guests belong by now.
     if (hasNodeReturned) this.#schedule.makeDue((endpoint) => endpoint === '/cluster/resources');
     return answer.status === 200;
+  }
+
+  /** The answer that first misses a node opens its alert, which already has to say what HA will do. */
+  async #readHaConfigIfNodeLeft({ endpoint, status, data }: Observation): Promise<void> {
+    if (endpoint !== CLUSTER_STATUS_PATH || status !== 200) return;
+    const { nodes, quorate } = readClusterStatus(data);
+    if (!quorate || !nodes.some(({ name, online }) => !online && this.#known.nodes[name])) return;
+    const paths = haConfigToAsk(memoryOf(this.#memory.loaded.parts, haDetector), this.#nowInSeconds(), true);
+    await this.#askAll(paths.map((path) => ({ endpoint: path })));
   }
 
   async #pollDueQuestions(): Promise<void> {
@@ -245,6 +257,7 @@ export class ClusterPoller {
     while (tried.length <= Object.keys(this.#known.nodes).length + 1) {
       const answer = await this.#connection.observe(frozen.endpoint, { not: tried });
       if (answer.status === 0 || tried.includes(answer.via)) return undefined;
+      await this.#readHaConfigIfNodeLeft(answer);
       await this.#memory.see(answer);
       if (this.#isCurrent(answer)) return answer;
       tried.push(answer.via);

@@ -91,6 +91,16 @@ describe('the poller', () => {
     await world.alice.reads('103', 'ovh3');
   });
 
+  test.each(['unplugged', 'cut off'])('the first alert of a node that is %s knows the rules of HA', async (how) => {
+    const { world, news } = await watched();
+    await goesOn(world, 30);
+    if (how === 'unplugged') await world.simulator.unplug('ovh2');
+    else world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
+    await goesOn(world, 40);
+    expect(JSON.stringify(news.find(({ kind }) => kind === 'node-lost'))).toContain('HA will');
+    expect(JSON.stringify(news)).not.toContain('have not been read');
+  });
+
   test('a node without quorum is not believed: another one is asked at once', async () => {
     const { world, kinds } = await watched();
     world.simulator.haRound();

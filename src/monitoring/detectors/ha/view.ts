@@ -47,8 +47,8 @@ function endpointsInUse(memory: HaMemory): readonly ConfigEndpoint[] {
   return endpoints;
 }
 
-export function haConfigToAsk(memory: HaMemory, at: number): string[] {
-  if (!needsConfig(memory)) return [];
+export function haConfigToAsk(memory: HaMemory, at: number, isNeeded = needsConfig(memory)): string[] {
+  if (!isNeeded) return [];
   return endpointsInUse(memory).filter(
     (endpoint) => Math.abs(at - (memory.config?.[endpoint]?.askedAt ?? 0)) >= ASK_EVERY,
   );
