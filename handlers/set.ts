@@ -22,7 +22,6 @@ import { refuseOtherSetting } from './guest/settings/other-settings.ts';
 import { rowOfSetting } from './guest/settings/table.ts';
 import { namedSettings } from './guest/settings/wanted.ts';
 import { requireGuestReachable } from './operations/preconditions.ts';
-import { requireRightToSet } from './operations/token-rights.ts';
 import { guestOption, notesEditOption, optional, poolOption, tagEditOption } from './options/index.ts';
 import { address6Option, addressOption, gateway6Option, gatewayOption } from './options/networks.ts';
 
@@ -134,8 +133,6 @@ function refuseUnchanged(rows: readonly string[], { guest: { type, vmid }, setti
 /** The pool comes last, since the token may have its rights on the guest through the old one. */
 async function planParts(wanted: SetOptions, lines: GuestConfig, scene: SetScene): Promise<readonly SetPart[]> {
   const { tags, notes, pool } = wanted;
-  const { guest, context, what } = scene;
-  if (tags || notes) await requireRightToSet(context, 'VM.Config.Options', `/vms/${guest.vmid}`, guest.pool, what);
   const parts: (SetPart | undefined)[] = [];
   if (tags) parts.push(await planTags(tags, scene, !namesMoreThanTags(wanted)));
   if (notes) parts.push(planNotes(notes, scene));
@@ -143,7 +140,7 @@ async function planParts(wanted: SetOptions, lines: GuestConfig, scene: SetScene
   const address = namesAddress(wanted) ? await planAddress(addresses, lines, scene) : undefined;
   // A container gets its network and its address in one call, so it is never in the new one with the old address.
   const { [scene.card]: _card, ...withoutCard } = lines;
-  parts.push(...(await planSettingLines(address && guest.type === 'lxc' ? withoutCard : lines, scene)), address);
+  parts.push(...(await planSettingLines(address && scene.guest.type === 'lxc' ? withoutCard : lines, scene)), address);
   if (pool !== undefined) parts.push(await planPool(pool, scene));
   return parts.filter((part) => part !== undefined);
 }

@@ -56,6 +56,7 @@ import { stoppedBackupCheck } from './stopped-backup.ts';
 import { storageAnswersCheck } from './storage-answers.ts';
 import { tagsAndPoolCheck } from './tags-and-pool.ts';
 import { terraformCheck } from './terraform.ts';
+import { tokenRightsCheck } from './token-rights.ts';
 import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
@@ -140,6 +141,9 @@ export const checks: readonly PlanCheck[] = [
   oldAccessCheck,
   fileAccessCheck,
   fileCopiesCheck,
+
+  // Nobody should grant a right for a plan that another check refuses.
+  tokenRightsCheck,
 
   // What else takes effect. This comes last, so that a line for each of many guests pushes no danger off the card.
   pendingSettingsCheck,

@@ -4,7 +4,7 @@ import { type FailureText, fail } from '../../src/core/failure.ts';
 import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/token-privileges.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { awaitLater } from '../../src/core/waiting/slices.ts';
-import { attempt } from '../cluster/reading/attempt.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 
 /**
  * Checks a right of our token while planning. It throws no-privilege when the token lacks the right. It resolves to
@@ -59,39 +59,33 @@ export const checkStartRight: RightCheck = (context, { vmid, pool }, what) =>
     next: 'an admin runs bascule doctor, which says how to grant it; or leave it stopped: add start:no',
   }));
 
-/** An update finds that out before it installs and empties a node, and not at its reboot. */
-export async function checkRebootRights(
-  context: Pick<PlanContext, 'everything'>,
-  node: string,
-  moving: readonly Pick<Guest, 'vmid' | 'pool'>[],
-  what: string,
-): Promise<void> {
-  const refusal =
-    (privilege: string, path: string): Refusal =>
-    () => ({
-      what,
-      why: `The bot's token lacks ${privilege} on ${path}`,
-      next: 'an admin runs bascule doctor, which says how to grant it; or install without a reboot: add reboot:no',
-    });
-  await requirePrivilege(context, 'Sys.PowerMgmt', `/nodes/${node}`, undefined, refusal('Sys.PowerMgmt', '/nodes'));
-  for (const { vmid, pool } of moving)
-    await requirePrivilege(context, 'VM.Migrate', `/vms/${vmid}`, pool, refusal('VM.Migrate', '/vms'));
+export interface NeededRight {
+  readonly privilege: string;
+  readonly path: string;
+  readonly pool?: string | undefined;
+  /** The path names a guest that the asker may not see. */
+  readonly isHidden?: boolean;
 }
 
-/** A token that was made before there was `set` lacks the right for pools, and the refusal has the line that adds it. */
-export async function requireRightToSet(
-  context: Pick<PlanContext, 'everything'>,
-  privilege: string,
-  path: string,
-  pool: string | undefined,
+/** Names each missing privilege once, with the line that grants it. If the rights cannot be read, Proxmox has the last word. */
+export async function requireRights(
+  { everything }: Pick<PlanContext, 'everything'>,
+  needs: readonly NeededRight[],
   what: string,
 ): Promise<void> {
-  const role = `Bascule-${privilege.replaceAll('.', '')}`;
-  await requirePrivilege(context, privilege, path, pool, (rights) => ({
+  const rights = needs.length > 0 ? answerOf(await attempt(() => everything.permissions())) : undefined;
+  if (!rights || rights.size === 0) return;
+  const lacking = needs.filter(({ privilege, path, pool }) => !isGranted(rights, privilege, path, pool));
+  const missing = [...new Map(lacking.map(({ privilege, path, isHidden }) => [privilege, isHidden ? '/vms' : path]))];
+  if (missing.length === 0) return;
+  const lines = missing.map(([privilege, path]) =>
+    grantCommand(`Bascule-${privilege.replaceAll('.', '')}`, privilege, path, rights, everything.tokenId),
+  );
+  fail('no-privilege', {
     what,
-    why: `The bot's token lacks ${privilege} on ${path}`,
-    next: cardText`an admin runs on a node: ${asCode(grantCommand(role, privilege, path, rights, context.everything.tokenId))}`,
-  }));
+    why: `The bot's token lacks ${missing.map(([privilege, path]) => `${privilege} on ${path}`).join(' and ')}`,
+    next: cardText`an admin runs on a node: ${asCode(lines.join('; '))}`,
+  });
 }
 
 async function requirePrivilege(

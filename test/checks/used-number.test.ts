@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { readVmidTraces } from '../../handlers/guest/used-vmids.ts';
 import type { Storage } from '../../src/core/cluster/cluster.ts';
 import { planContext, planOf } from '../support/views/call-command.ts';
-import { backupJob, type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { backupJob, type FakeWorld, fourNodes, ROUTINE_RIGHTS } from '../support/views/fake-cluster-reader.ts';
 import { switchOff } from './danger.ts';
 
 const CREATE = { hostname: 'shop', node: 'ovh1' };
@@ -25,7 +25,10 @@ test.each<[string, (world: FakeWorld) => void]>([
   ['storage local-zfs of ovh2', (world) => changeStorage(world, 'local-zfs', { active: false }, ['ovh2'])],
   ['the storages of ovh2', (world) => switchOff(world, 'ovh2')],
   ['storage backups, storage local of ovh1', (world) => Object.assign(world.broken, { storedBackups: 'timeout' })],
-  ['storage backups', (world) => Object.assign(world.permissions, { '/': ['Sys.Audit', 'VM.Audit', 'VM.Replicate'] })],
+  [
+    'storage backups',
+    (world) => Object.assign(world.permissions, { '/': ['Sys.Audit', 'VM.Audit', 'VM.Replicate', ...ROUTINE_RIGHTS] }),
+  ],
 ])('a container is planned, and its card says that %s cannot be read', async (place, arrange) => {
   expect(await doubtOf(arrange)).toContain(`Not readable: ${place}`);
 });

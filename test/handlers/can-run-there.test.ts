@@ -4,7 +4,15 @@ import type { Plan } from '../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { changeGuest, switchOff } from '../checks/danger.ts';
 import { answerOf, planOf, refusalOf } from '../support/views/call-command.ts';
-import { backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../support/views/fake-cluster-reader.ts';
+import {
+  backup,
+  type FakeWorld,
+  fourNodes,
+  GIB,
+  job,
+  NOW,
+  ROUTINE_RIGHTS,
+} from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
 
 type Config = Readonly<Record<string, string>>;
@@ -20,7 +28,7 @@ function having(vmid: number, now: Config, pending?: Config): FakeWorld {
   const setup = (more: Config): GuestSetup => parseGuestSetup({ ...USUAL[vmid], unprivileged: '1', ...now, ...more });
   changeGuest(world, vmid, { ...setup({}), next: pending && setup(pending) });
   const rights = ['Sys.Audit', 'Sys.Console', 'VM.Audit', 'VM.Backup', 'VM.Replicate', 'Datastore.Audit', 'SDN.Audit'];
-  world.permissions = { '/': rights };
+  world.permissions = { '/': [...rights, ...ROUTINE_RIGHTS] };
   world.permissions['/sdn/zones/localnetwork'] = ['SDN.Audit', 'SDN.Use'];
   return world;
 }

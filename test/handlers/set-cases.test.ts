@@ -30,9 +30,6 @@ planCases('set', usual, [
   ['needs a setting', { refused: 'bad-input' }],
   ['needs the node of the guest', { refused: 'unavailable', what: /not changed/ }, typed({ tags: 'a' }), off('ovh1')],
   ['is tied to this very guest', { intent: { node: 'ovh1' }, target: { identity: 'BC:24:11:00:01:03', protected: false }, reserves: [], dangers: [] }, typed({ tags: 'a' })],
-  ['needs the right for tags', lacks('VM.Config.Options', '/vms/103'), typed({ tags: 'a' }), without('VM.Config.Options')],
-  ['needs the right for notes', lacks('VM.Config.Options', '/vms/103'), typed({ notes: 'a' }), without('VM.Config.Options')],
-  ['needs the right for the start at boot', lacks('VM.Config.Options', '/vms/103'), typed({ onboot: 'no' }), without('VM.Config.Options')],
   ['does not need that right for a pool', PLANNED, typed({ pool: 'web' }), without('VM.Config.Options')],
   ['shows a single change as the summary', { title: /^Change tags of/, preview: { summary: /added: a$/, lines: [] }, result: { lines: [/added: a$/], offers: undefined } }, typed({ tags: 'a' })],
   ['shows several changes as equals', { title: /tags, start at boot and pool/, preview: { lines: [/added/, /boot: yes → no/, /none → web/, /rights/] }, result: { lines: [/added/, /boot/, /Pool/] } }, typed({ tags: 'a', onboot: 'no', pool: 'web' })],
@@ -135,7 +132,6 @@ const AWAITS_NOTHING = { steps: [expect.not.objectContaining({ settle: expect.an
 
 // biome-ignore format: this is a table
 planCases('set', all(usual, net(V4)), [
-  ['needs the right for an address', lacks('VM.Config.Network', '/vms/103'), moved, without('VM.Config.Network')],
   ['needs a network card', NO_CARD, moved, world({ settings: {} })],
   ['needs it on a bridge', NO_CARD, moved, setting('net0', 'name=eth0')],
   ['takes a container of a known system', PLANNED, moved, setting('ostype', 'debian')],

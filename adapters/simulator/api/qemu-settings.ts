@@ -76,6 +76,12 @@ const PRIVILEGE_BY_KEY: readonly (readonly [RegExp, string])[] = [
 export function requireVmSettingRights(call: RouteCall, key: string, requireOnVm: (privilege: string) => void): void {
   const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
   if (privilege) requireOnVm(privilege);
+  if (key === 'cpu') requireCpuTypeUse(call, call.params.cpu ?? '');
   if (key === 'startup') requirePrivileges(call, '/', 'Sys.Modify');
   if (/^net\d+$/.test(key)) requireBridgeUse(call, call.params[key] ?? '');
+}
+
+export function requireCpuTypeUse(call: RouteCall, cpu: string): void {
+  const name = /\bcustom-([^,]+)/.exec(cpu)?.[1];
+  if (name && call.world.pve !== '8.4') requirePrivileges(call, `/mapping/cpu/${name}`, 'Mapping.Use');
 }

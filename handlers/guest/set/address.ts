@@ -27,7 +27,6 @@ import {
   type NetworkOptions,
   resolveAddressRequest,
 } from '../../ct/create/network-request.ts';
-import { requireRightToSet } from '../../operations/token-rights.ts';
 import { addressReservation } from '../free-address.ts';
 import type { TakenAddresses } from '../taken-addresses.ts';
 import { findWhatLeadsTo, type LeadsToGuest, oldAddressDangers } from './old-address.ts';
@@ -49,7 +48,6 @@ export async function planAddress(
   const before = config[key] ?? '';
   const card = parseGuestSetup({ [scene.card]: cardLine, [key]: line }).networks[0]!;
   assertTakesAddress(scene);
-  await requireRightToSet(context, 'VM.Config.Network', `/vms/${guest.vmid}`, guest.pool, what);
   const request = {
     bridge: card.bridge ?? '',
     vlan: card.tag,

@@ -2,7 +2,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { poolStep } from '../../../src/core/operations/guest/pool.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
-import { requireRightToSet } from '../../operations/token-rights.ts';
+import { requireRights } from '../../operations/token-rights.ts';
 import type { SetPart, SetScene } from './part.ts';
 
 export async function planPool(typed: string, scene: SetScene): Promise<SetPart | undefined> {
@@ -10,11 +10,11 @@ export async function planPool(typed: string, scene: SetScene): Promise<SetPart 
   const from = guest.pool ?? '';
   const to = /^none$/i.test(typed) ? '' : await findPool(typed, scene);
   // The guest may be in a pool that the token cannot see.
-  if (from === '' && to === '') await requireRightToSet(context, 'Pool.Audit', '/pool', undefined, what);
+  if (from === '' && to === '') await requireRights(context, [{ privilege: 'Pool.Audit', path: '/pool' }], what);
   if (from === to) return undefined;
   for (const pool of [from, to].filter((name) => name !== ''))
-    await requireRightToSet(context, 'Pool.Allocate', `/pool/${pool}`, undefined, what);
-  await requireRightToSet(context, 'VM.Allocate', `/vms/${guest.vmid}`, guest.pool, what);
+    await requireRights(context, [{ privilege: 'Pool.Allocate', path: `/pool/${pool}` }], what);
+  await requireRights(context, [{ privilege: 'VM.Allocate', path: `/vms/${guest.vmid}`, pool: guest.pool }], what);
 
   const rights = await context.everything.permissions();
   const stillSees = ['/vms', `/pool/${to}`].some((path) => hasPrivilegeOnPath(rights, path, 'VM.Audit'));
@@ -29,7 +29,7 @@ async function findPool(typed: string, { context, what }: SetScene): Promise<str
   const pools = await context.everything.pools();
   const found = pools.includes(typed) ? typed : pools.find((pool) => pool.toLowerCase() === typed.toLowerCase());
   if (found !== undefined) return found;
-  await requireRightToSet(context, 'Pool.Audit', `/pool/${typed}`, undefined, what);
+  await requireRights(context, [{ privilege: 'Pool.Audit', path: `/pool/${typed}` }], what);
   const known = [...new Set((await context.reader.guests()).flatMap(({ pool }) => pool ?? []))].sort().slice(0, 10);
   const create = 'create it in Proxmox, under Datacenter → Permissions → Pools';
   return fail('not-found', {

@@ -4,12 +4,12 @@ import { fail } from '../../../src/core/failure.ts';
 import type { GuestConfig } from '../../../src/core/pve/guest-config.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { requireRightToSet, tokenHasPrivilege } from '../../operations/token-rights.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { TypedSettings } from './options.ts';
 import { placeOfSetting } from './other-settings.ts';
 import { rowOfSetting, SETTINGS_BY_NAME, type SettingName } from './table.ts';
 
-interface GuestToSet extends Pick<Guest, 'type' | 'vmid' | 'node' | 'pool'> {
+interface GuestToSet extends Pick<Guest, 'type' | 'node'> {
   readonly config: GuestConfig;
 }
 
@@ -20,7 +20,7 @@ export function namedSettings(typed: TypedSettings): Map<string, string> {
 
 /** Returns the typed values as Proxmox spells them. Throws where the guest cannot have one, or the token cannot set it. */
 export async function resolveSettings(typed: TypedSettings, guest: GuestToSet, context: PlanContext, what: string) {
-  const { type, vmid, node, pool, config } = guest;
+  const { type, node, config } = guest;
   const wanted = namedSettings(typed);
   for (const name of wanted.keys()) {
     const row = rowOfSetting({ name });
@@ -31,7 +31,6 @@ export async function resolveSettings(typed: TypedSettings, guest: GuestToSet, c
     }
     const useless = row.useless?.(config);
     if (useless) fail('conflict', { what, why: useless, next: 'change it inside the guest' });
-    await requireRightToSet(context, row.privilege, `/vms/${vmid}`, pool, what);
     if (row.needsSysModify && type === 'qemu' && !(await tokenHasPrivilege(context, 'Sys.Modify', '/')))
       fail('no-privilege', {
         what,

@@ -5,7 +5,6 @@ import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded, usesHa } from '../../../src/core/pve/node-needed.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
-import { checkRebootRights } from '../../operations/token-rights.ts';
 import { drainDangers, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
@@ -73,12 +72,6 @@ export async function planRebootCycle(
   const { moves, stuck } = await placeGuestsForReboot(name, guests, { ...setting, whyNoneMoves }, context);
   assertMayGoDownWithNode(stuck, guests, wanted.down ?? isSole, { what, bot });
   if (!bringsIdentities(updates)) await assertGuestsCanReturn(name, moves, upgraded, context, what);
-  await checkRebootRights(
-    context,
-    name,
-    moves.map(({ guest }) => guest),
-    what,
-  );
   const staying = guests.running.filter(({ vmid }) => stuck.some(({ guest }) => guest.vmid === vmid));
   const drain =
     whyNoneMoves === undefined ? await planDrainSteps(node, { moves, stuck: [], stoppedMoves: [] }, context, what) : [];

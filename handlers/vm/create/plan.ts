@@ -22,13 +22,14 @@ import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from '.
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
+import { requireRights } from '../../operations/token-rights.ts';
 import { chooseCpuType, chooseVmDns } from './cpu-and-dns.ts';
 import { planDiscardUndo } from './discard.ts';
 import type { VmCreateIntent } from './intent.ts';
 import type { VM_CREATE_OPTIONS } from './options.ts';
 import { resolveVmOwner } from './owner.ts';
 import { chooseVmPlacement } from './placement.ts';
-import { assertMayCreateVm } from './rights.ts';
+import { rightsForImage } from './rights.ts';
 import { planNewVmSettings } from './settings.ts';
 import { planVmSetup } from './setup.ts';
 import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
@@ -42,7 +43,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const { hostname } = wanted;
   const what = `${hostname} was not created`;
   const vm = await resolveVm(wanted, context, what);
-  await assertMayCreateVm(vm, context, what);
+  await requireRights(context, rightsForImage(vm), what);
   const [discard] = await Promise.all([planDiscardUndo(vm, context), assertImageFits(vm, context, what)]);
   const { intent, job, network, owner, place, source, taken } = vm;
   const { node, tags, vmid } = intent;

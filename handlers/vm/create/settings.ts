@@ -14,9 +14,9 @@ export async function planNewVmSettings(
   context: PlanContext,
   what: string,
 ) {
-  const { node, pool, vmid } = vm.intent;
+  const { node, vmid } = vm.intent;
   const config = usualVmSettings(vm);
-  const guest = { type: 'qemu', vmid, node, pool: pool ?? undefined, config } as const;
+  const guest = { type: 'qemu', node, config } as const;
   const wanted = await resolveSettings({ ...typed, bridge: undefined, vlan: undefined }, guest, context, what);
   const lines = linesWithSettings(wanted, config, 'net0');
   const settings = settingChangesOf(lines, config, 'qemu');

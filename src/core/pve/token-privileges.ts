@@ -62,7 +62,8 @@ export function mayListBackups(rights: TokenPrivileges, storage: string): boolea
 
 /** The role is granted where the other roles are, such as `/vms`: on the guest alone it would replace them there. */
 export function grantCommand(role: string, privilege: string, path: string, rights: TokenPrivileges, tokenId?: string) {
-  const top = path.split('/', 2).join('/');
+  // On all of `/mapping`, the token could also pass the nodes' devices to guests.
+  const top = path.startsWith('/mapping/') ? path : path.split('/', 2).join('/');
   const privileges = privilegesOfAddedRole(rights, top, [privilege]).join(',');
   return `pveum role add ${role} --privs ${privileges}; pveum acl modify ${top} --roles ${role} ${aclGranteeOptions(tokenId)}`;
 }

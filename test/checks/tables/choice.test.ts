@@ -148,6 +148,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'tags-and-pool': 'tags pool',
   terraform: `${MOVES} recover replace destroy rollback ${SIZES} onboot no-onboot tags address pool ${ARRIVING_DISKS}
     resize-disk ha-add ha-add-stopped ha-start ha-disable ha-ignore ha-remove`,
+  'token-rights': EVERY,
   'unplanned-guests': 'node-reboot node-shutdown node-empty maintenance-off',
   'used-number': NEW_GUESTS,
   'vm-layout': SIZES,

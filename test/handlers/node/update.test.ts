@@ -96,8 +96,13 @@ test('policies are asked about the reboot of each node that has one', async () =
 });
 
 test('a token that may not reboot is refused before anything is installed', async () => {
-  const { why } = await refusalOf('node update', { node: 'ovh4' }, fourNodes(), { nodes });
-  expect(why).toBe("The bot's token lacks Sys.PowerMgmt on /nodes");
+  const { why } = await refusalOf(
+    'node update',
+    { node: 'ovh4' },
+    { ...fourNodes(), permissions: { '/': fourNodes().permissions['/']!, '/nodes': ['Sys.Audit'] } },
+    { nodes },
+  );
+  expect(why).toBe("The bot's token lacks Sys.PowerMgmt on /nodes/ovh4");
 });
 
 test('a node is at rest before its installation, and again right before its reboot', async () => {

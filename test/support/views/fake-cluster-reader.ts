@@ -128,6 +128,12 @@ export interface FakeWorld {
 }
 
 export const GIB = 1024 ** 3;
+/** What the calls of most plans need. */
+export const ROUTINE_RIGHTS = [
+  ...['CPU', 'Disk', 'Memory', 'Network', 'Options'].map((part) => `VM.Config.${part}`),
+  ...['VM.Allocate', 'VM.Migrate', 'VM.PowerMgmt', 'VM.Snapshot', 'Datastore.AllocateSpace', 'Sys.PowerMgmt'],
+];
+
 /** 2026-11-15 14:02:11 in Paris. */
 export const NOW = Date.UTC(2026, 10, 15, 13, 2, 11);
 
@@ -260,7 +266,7 @@ export function fourNodes(): FakeWorld {
         'Datastore.Allocate',
         'VM.Replicate',
         'VM.Snapshot.Rollback',
-        'VM.PowerMgmt',
+        ...ROUTINE_RIGHTS,
       ],
     },
     broken: {},
