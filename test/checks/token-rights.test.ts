@@ -9,6 +9,7 @@ import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 function without(privilege: string) {
   const world = fourNodes();
   world.permissions['/'] = world.permissions['/']!.filter((held) => held !== privilege);
+  world.settings = { 103: { net0: { now: 'name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.103/24' } } };
   return world;
 }
 
@@ -36,14 +37,11 @@ test('a right that the calls do not use is not asked for', async () => {
   expect(steps).toHaveLength(1);
 });
 
-test('a reboot that moves guests names the right once', async () => {
-  const { options, world, around } = cases.find(({ command }) => command.name === 'node drain')!;
-  const { why } = await refusalOf(
-    'node reboot',
-    { node: options['node']!, down: 'yes' },
-    without('VM.Migrate', world()),
-    around,
-  );
+test('a reboot that moves guests to the only other node names the right once', async () => {
+  const four = without('VM.Migrate');
+  const nodes = four.nodes.filter(({ name }) => ['ovh1', 'ovh3'].includes(name));
+  const guests = four.guests.filter(({ node }) => node === 'ovh1');
+  const { why } = await refusalOf('node reboot', { node: 'ovh1' }, { ...four, nodes, guests, services: [] });
   expect(why).toMatch(/^The bot's token lacks VM.Migrate on \/vms(\/\d+)?$/);
 });
 
