@@ -43,6 +43,7 @@ test('the line and settings of the manual update the containers and VMs that hav
   onTestFinished(() => world.close());
   world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   for (const vmid of [102, 200]) world.guest(vmid)!.config.tags = 'updates';
+  world.guest(200)!.config.agent = 1;
   const updated: unknown[] = [];
   simulatedScriptsOf(world.simulator.world).set('update-packages', ({ guest }) => {
     updated.push(guest?.vmid);
