@@ -1,12 +1,11 @@
 import { defineCommand, type ReadContext } from '../src/core/commands/command.ts';
-import { listGuests, listLastSeenGuests } from './guest/list-and-show.ts';
-import { nodeOption, optional, tagOption } from './options/index.ts';
+import { guestFilterOptions, listGuests, listLastSeenGuests } from './guest/list-and-show.ts';
 
 export const guestList = defineCommand({
   name: 'list',
   summary: 'The containers and VMs you may see, where they are and whether they run',
-  examples: ['list', 'list node:ovh1', 'list tag:prod'],
-  options: { node: optional(nodeOption, 'Only guests on this node'), tag: optional(tagOption) },
+  examples: ['list', 'list node:ovh1', 'list tag:prod status:stopped'],
+  options: guestFilterOptions,
   positional: ['node'],
   action: 'ct.list',
   aliases: ['ls', 'ls {node}', 'guests'],

@@ -2,27 +2,18 @@ import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
-import type { GuestSetting, GuestSettings } from '../../src/core/cluster/guest-settings.ts';
+import type { GuestSettings } from '../../src/core/cluster/guest-settings.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { describePendingSetting, SHOWN_NUMBERS } from '../guest/settings/shown.ts';
 import { SETTINGS_BY_NAME } from '../guest/settings/table.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 import { makesHaStart, makesHaStop } from './changes/ha-state.ts';
 
 const MOST_GUESTS_NAMED = 4;
-
-/** Only the values of these settings are shown, with their units. Any other may hold a password, as `args` can. */
-const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
-  ['balloon', ' MiB'],
-  ['cores', ''],
-  ['memory', ' MiB'],
-  ['sockets', ''],
-  ['swap', ' MiB'],
-  ['vcpus', ''],
-]);
 
 /**
  * Proxmox applies all pending settings of a guest when it stops it and when it starts it, whoever set them and however
@@ -87,7 +78,8 @@ function pendingDangers(guest: Guest, pending: GuestSettings, earlier: readonly 
   const foreseen = previous
     ? set.filter(([key, next]) => pending.get(key)?.next === (next || null)).map(([key]) => key)
     : [];
-  const describe = (keys: string[]) => keys.map((key) => describeSetting(key, pending.get(key)!)).sort(naturalOrder);
+  const describe = (keys: string[]) =>
+    keys.map((key) => describePendingSetting(key, pending.get(key)!)).sort(naturalOrder);
   const items = describe([...pending.keys()].filter((key) => !foreseen.includes(key)));
   let danger: Omit<PlanDanger, 'says'> = { code: 'pending-settings', vmid: guest.vmid };
   if (previous && items.length === 0) danger = { ...danger, isForeseen: true };
@@ -107,14 +99,6 @@ const waitingValuesOf = (
 function mayWait(key: string): boolean {
   const applies = SETTINGS_BY_NAME.get(key)?.applies;
   return applies === 'at-restart' || typeof applies === 'function';
-}
-
-function describeSetting(key: string, { now, next }: GuestSetting): string {
-  if (next === null || next === undefined) return `${key} removed`;
-  const unit = SHOWN_NUMBERS.get(key);
-  const areNumbers = [now ?? '0', next].every((value) => /^\d+$/.test(value));
-  if (unit !== undefined && areNumbers) return `${key} ${now ?? 'default'} → ${next}${unit}`;
-  return now === undefined ? `${key} added` : `${key} changed`;
 }
 
 function describeUnread(guests: readonly Guest[], { label }: CheckContext): string {

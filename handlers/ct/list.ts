@@ -1,12 +1,11 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
-import { nodeOption, optional, tagOption } from '../options/index.ts';
+import { guestFilterOptions, listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 
 export const ctList = defineCommand({
   name: 'ct list',
   summary: 'The containers you may see, where they are and whether they run',
-  examples: ['ct list', 'ct list node:ovh1', 'ct list tag:prod'],
-  options: { node: optional(nodeOption, 'Only containers on this node'), tag: optional(tagOption) },
+  examples: ['ct list', 'ct list node:ovh1', 'ct list tag:prod status:stopped'],
+  options: guestFilterOptions,
   positional: ['node'],
   action: 'ct.list',
   aliases: ['ct', 'ct ls', 'cts', 'lxc', 'lxc ls', 'pct list'],

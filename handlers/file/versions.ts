@@ -74,11 +74,10 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
   const damaged = damagedVersionLines(versions);
   const claims = backupClaims(rows.filter(([version]) => isReliableVersion(version)).map(([{ backup }]) => backup));
-  const lines = [...searchLines({ ...found, obstacle }), ...damaged, ...notComparedLines(listedVersions, perContent)];
+  const lines = [describeFindings(labelled), ...searchLines({ ...found, obstacle })];
+  lines.push(...damaged, ...notComparedLines(listedVersions, perContent));
   if (unopened > 0)
-    lines.push(
-      `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path. Choose one to open it.`,
-    );
+    lines.push(`${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path.`);
   if (newestLeftOut > 0)
     lines.push(cardText`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context.root)}`);
 
@@ -128,6 +127,22 @@ function countVersions(rows: readonly Row[], unopened: number): string {
   return countOf(possible, possible > different ? 'possible version' : 'version');
 }
 
+/** Gives `Unchanged in 11 snapshots. Probably different in 1 backup.` */
+function describeFindings(rows: readonly Row[]): string {
+  const hasCurrent = rows.some(([, label]) => label === 'current');
+  const findingOf = ([version, label]: Row) => {
+    if (!hasCurrent || label === '') return 'Found';
+    if (label === 'current') return isGuessed(version) ? 'Probably unchanged' : 'Unchanged';
+    return version.sha256 ? 'Different' : 'Probably different';
+  };
+  const read = rows.filter(([one]) => one.source !== 'live' && one.type !== 'unread' && !isUnopened(one));
+  const sentences = [...Map.groupBy(read, findingOf)].map(([finding, some]) => {
+    const sources = Map.groupBy(some, ([{ source }]) => (source === 'backup' ? source : 'snapshot'));
+    return `${finding} in ${[...sources].map(([source, { length }]) => countOf(length, source)).join(' and ')}.`;
+  });
+  return sentences.join(' ') || 'No older version was found so far.';
+}
+
 /** These lines say what the search ran into, and what it could not check. */
 function searchLines(found: FoundVersions): readonly CardText[] {
   const lines: CardText[] = [];
@@ -143,7 +158,7 @@ function searchLines(found: FoundVersions): readonly CardText[] {
 /** So many older contents get buttons. There may be many, and the newest are asked for most. */
 const MAX_OFFERED = 2;
 
-/** The buttons compare and restore the newest older contents, as far as the asker may and the bot can. */
+/** The buttons compare and restore the newest older contents, and open each row that is not opened yet. */
 function versionOffers(
   rows: readonly Row[],
   { guest, isDeleted = false, obstacle, failure }: FoundVersions,
@@ -159,14 +174,15 @@ function versionOffers(
   const hasCurrent = rows[0]?.[0].source === 'live';
   const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
   const offers: CommandOffer[] = [];
-  for (const [version, rowLabel] of older.filter((row) => offered.includes(row))) {
+  for (const row of older.filter((one) => offered.includes(one) || (isUnopened(one[0]) && !damageOfVersion(one[0])))) {
+    const [version, rowLabel] = row;
     const label = older.length > 1 ? rowLabel : undefined;
     const options = versionOptions(guest, path, version.name);
     if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
       offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
     else if (mayReadContents && hasCurrent)
       offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
-    if (canRestore) offers.push(...restoreOffers(options, isDeleted, label));
+    if (canRestore && offered.includes(row)) offers.push(...restoreOffers(options, isDeleted, label));
   }
   return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }

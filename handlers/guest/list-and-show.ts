@@ -15,7 +15,8 @@ import type {
 import type { LastSeenCluster } from '../../src/core/cluster/last-seen.ts';
 import type { HistoryPeriod } from '../../src/core/cluster/load-history.ts';
 import { adviceForOneOfTwo } from '../../src/core/cluster/regain-quorum.ts';
-import type { CardWithOffers, ReadContext } from '../../src/core/commands/command.ts';
+import type { CardWithOffers, ParsedOptions, ReadContext } from '../../src/core/commands/command.ts';
+import { requireSightOfPool } from '../../src/core/commands/guest-selection.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { describeUnknownHaState, haServiceFor, haSid } from '../../src/core/ha/ha.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
@@ -33,6 +34,7 @@ import {
   formatPercent,
   formatUsedOfTotal,
 } from '../../src/core/text/format.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { lastBackupFact, readKnownGuestBackups } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
@@ -40,18 +42,27 @@ import { graphCard, graphOffers } from '../cards/graphs.ts';
 import { lastSeenGuestList, listedName, listedWord, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
+import { choiceOption } from '../options/define.ts';
+import { nodeOption, optional, poolOption, tagOption } from '../options/index.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { NOT_RESPONDING, readAgentCheck, readUnresponsiveVmids } from './agent-check.ts';
 import { volumesNotBackedUp } from './backups.ts';
 import { splitNotes } from './bot-notes.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
+import { showSettings } from './settings/shown.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 
-export interface GuestFilter {
-  readonly node?: string;
-  readonly tag?: string;
-}
+const STATUSES = ['running', 'stopped', 'paused', 'unknown'] as const;
+
+export const guestFilterOptions = {
+  node: optional(nodeOption, 'Only guests on this node'),
+  tag: optional(tagOption),
+  status: optional(choiceOption(STATUSES, { summary: 'Only guests with this status', example: 'status:stopped' })),
+  pool: optional(poolOption, 'Only guests in this pool, or in none'),
+};
+
+type GuestFilter = Partial<ParsedOptions<typeof guestFilterOptions>>;
 
 export async function listGuests(
   type: GuestType | undefined,
@@ -61,6 +72,8 @@ export async function listGuests(
   const { reader, root } = context;
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
+  if (filter.pool && !guests.some(({ pool }) => pool?.toLowerCase() === filter.pool?.toLowerCase()))
+    await requireSightOfPool(filter.pool, reader, 'check the name of the pool, or give the token that right');
   const shown = guests.filter((guest) => matchesFilter(guest, type, filter));
   let [running, unknown, silent] = [0, 0, 0];
   const unresponsive = await readUnresponsiveVmids(context);
@@ -110,7 +123,7 @@ export function listLastSeenGuests(
 /** An empty list must not come from a misspelt node. */
 function emptyListCard(
   type: GuestType | undefined,
-  { node, tag }: GuestFilter,
+  { node, tag, status, pool }: GuestFilter,
   nodes: readonly Node[],
   { reader }: ReadContext,
 ): Card {
@@ -120,12 +133,17 @@ function emptyListCard(
     which += ` on ${name}`;
   }
   if (tag !== undefined) which += ` with the tag ${tag}`;
+  if (pool !== undefined) which += ` in pool ${pool}`;
+  if (status !== undefined) which += ` with the status ${status}`;
   return { title: `No ${listedWord(type)}${which} was found: cluster ${reader.name}`, tone: 'plain' };
 }
 
 function matchesFilter(guest: Guest, type: GuestType | undefined, filter: GuestFilter): boolean {
   if (type !== undefined && guest.type !== type) return false;
   if (filter.node !== undefined && guest.node.toLowerCase() !== filter.node.toLowerCase()) return false;
+  if (filter.pool !== undefined && (guest.pool ?? 'none').toLowerCase() !== filter.pool.toLowerCase()) return false;
+  // A guest whose status is unknown may have any, so it stays in the list.
+  if (filter.status !== undefined && guest.status !== filter.status && guest.status !== 'unknown') return false;
   const wanted = filter.tag?.split(/[,;\s]+/);
   return wanted === undefined || guest.tags.some((tag) => wanted.includes(tag.toLowerCase()));
 }
@@ -133,6 +151,7 @@ function matchesFilter(guest: Guest, type: GuestType | undefined, filter: GuestF
 /** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
 export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
   if (offline.has(guest.node)) return 'unknown (node unreachable)';
+  if (guest.template) return 'template';
   return guest.hasIoError ? 'halted (disk I/O error)' : guestStatusWord(guest);
 }
 
@@ -154,14 +173,15 @@ export async function showGuest(
   context: ReadContext,
 ): Promise<CardWithOffers> {
   const { reader } = context;
-  const guest = await reader.findGuest(wanted, type);
+  const guest = await reader.findGuest(wanted, type, { orTemplate: true });
   const showCommand = { command: `${GUEST_NOUN[type]} show`, options: { vmid: String(guest.vmid) } };
-  if (period)
+  if (period && !guest.template)
     return graphCard(guestLabel(guest), showCommand, period, await reader.guestHistory(guest, period), context);
   const nodes = await reader.nodes();
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
-  const [detail, jobs, states, services, lastBackup] = await Promise.all([
+  const [detail, settings, jobs, states, services, lastBackup] = await Promise.all([
     attempt(() => reader.guestDetail(guest)),
+    attempt(() => reader.settings(guest)),
     attempt(() => reader.replicationJobs()),
     attempt(() => reader.replicationState(guest.node)),
     attempt(() => reader.haServices()),
@@ -175,10 +195,13 @@ export async function showGuest(
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
   const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
+  const table = 'value' in settings ? showSettings(settings.value, type) : undefined;
+  if ('value' in detail)
+    facts.push(...(table?.facts ?? [{ label: 'Settings', value: describeAttempt(settings, () => '') }]));
   const agent = type === 'qemu' && status === 'running' ? await readAgentCheck(guest, context) : undefined;
   if (agent) facts.unshift({ label: 'Response', value: agent.says });
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
-  const lacksHa = nodes.length <= 2 && answerOf(services)?.length === 0;
+  const lacksHa = guest.template || (nodes.length <= 2 && answerOf(services)?.length === 0);
   if (!lacksHa) facts.push({ label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) });
   if (nodes.length > 1 || answerOf(jobs)?.length !== 0)
     facts.push({
@@ -192,7 +215,11 @@ export async function showGuest(
   facts.push(lastBackupFact('Backup', lastBackup, toSeconds(context.clock.now())));
   if (guest.lock) facts.push({ label: 'Lock', value: guest.lock });
   if (guest.pool) facts.push({ label: 'Pool', value: guest.pool });
-  if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
+  if (current.tags.length > 0) facts.push({ label: 'Tags', value: current.tags.join(' ') });
+  // People keep passwords in notes, so only those who may change them get more than the first line.
+  const notes = linesOfNotes(splitNotes(current.description ?? '').ofPeople);
+  const wholeNotes =
+    notes.length > 1 && context.mayRun('set') ? [cardText`Notes: ${quoted(maskSecrets(notes.join('\n')))}`] : [];
 
   const card: CardWithOffers = {
     title: `${guestLabel(current)}: ${agent?.tone === 'warning' ? NOT_RESPONDING : status} on ${guest.node}`,
@@ -201,7 +228,8 @@ export async function showGuest(
       : toneOf(current, status, agent?.tone),
     nodes: offline.has(guest.node) ? [guest.node] : undefined,
     facts,
-    offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
+    details: [...(table?.details ?? []), ...wholeNotes],
+    offers: offline.has(guest.node) || guest.template ? [] : graphOffers(showCommand),
     private: true,
   };
   const membership = offline.has(guest.node) ? answerOf(await attempt(() => reader.membership())) : undefined;
@@ -245,7 +273,7 @@ async function configurationFacts(
     ...guest.volumes.map(volumeFact),
     { label: 'Options', value: optionsText(guest) },
   ];
-  const note = firstLineOfNotes(splitNotes(guest.description).ofPeople) ?? firstLineOfNotes(guest.description);
+  const note = linesOfNotes(splitNotes(guest.description).ofPeople)[0] ?? linesOfNotes(guest.description)[0];
   if (note) facts.push({ label: 'Note', value: [quoted(note)] });
   return facts;
 }
@@ -259,12 +287,12 @@ function volumeFact(volume: Volume): Fact {
 }
 
 /** Proxmox shows notes as Markdown, and scripts that make guests fill them with HTML. */
-function firstLineOfNotes(notes: string): string | undefined {
+function linesOfNotes(notes: string): readonly string[] {
   const text = notes.replace(/<!--[\s\S]*?(-->|$)|<\/?[a-z][a-z0-9]*(\s[^<>]*)?\/?>/gi, '');
   return text
     .split('\n')
     .map((line) => line.trim())
-    .find((line) => line !== '');
+    .filter((line) => line !== '');
 }
 
 function sizeText({ cores, memoryTotal, swap }: GuestDetail): string {

@@ -8,7 +8,7 @@ import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { readAddressesWithAgent } from '../guest/current-address.ts';
-import { guestOption } from '../options/index.ts';
+import { guestOption, optional } from '../options/index.ts';
 import { describeTimeLimit } from '../options/time-limits.ts';
 import { readAccountsAndHomes } from './accounts/guest-accounts.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
@@ -16,20 +16,22 @@ import { describeStrayHome } from './accounts/stray-homes.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/who-lines.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
+import { listGrants } from './grants/list.ts';
 import { queuedForGrant, queuedWithoutGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { nameRequest } from './grants/requested.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',
   aliases: ['ssh list', 'ssh list {vmid}'],
-  summary: 'Who has SSH access to a guest: since when, until when, with which keys',
-  examples: ['ssh who vmid:103'],
-  options: { vmid: guestOption },
+  summary: 'Who has SSH access and until when: all grants, or the accounts and keys of one guest',
+  examples: ['ssh who vmid:103', 'ssh who'],
+  options: { vmid: optional(guestOption, 'Number or name of the guest; default: the grants of all guests') },
   positional: ['vmid'],
   action: 'ssh.who',
   risk: 'read',
   private: true,
-  answer: ({ vmid }, context) => answer(vmid, context),
+  everyCluster: 'rows',
+  answer: ({ vmid }, context) => (vmid === undefined ? listGrants(context) : answer(vmid, context)),
 });
 
 async function answer(wanted: string, context: ReadContext): Promise<Card> {

@@ -1,12 +1,11 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
-import { nodeOption, optional, tagOption } from '../options/index.ts';
+import { guestFilterOptions, listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 
 export const vmList = defineCommand({
   name: 'vm list',
   summary: 'The VMs you may see, where they are and whether they run',
-  examples: ['vm list', 'vm list node:ovh1', 'vm list tag:prod'],
-  options: { node: optional(nodeOption, 'Only VMs on this node'), tag: optional(tagOption) },
+  examples: ['vm list', 'vm list node:ovh1', 'vm list tag:prod status:stopped'],
+  options: guestFilterOptions,
   positional: ['node'],
   action: 'vm.list',
   aliases: ['vm', 'vm ls', 'vms', 'qm list'],

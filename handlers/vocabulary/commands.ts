@@ -26,9 +26,9 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   set: by('set ?, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, start|CHANGE boot|startup !order|delay {onboot}, CHANGE|give|assign {address}, CHANGE gateway|gw {gateway}, pool {pool}, balloon|ballooning {balloon}, balloon|ballooning off|disable {vmid} balloon:off, vlan {vlan}, dns|nameserver {nameserver}, CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:', 'add enable turn move'),
   'ct create': by('PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?', 'small running'),
   'vm create': by('PROVISION VM, PROVISION VM {disk}, PROVISION VM {memory}, PROVISION VM {vmid}, PROVISION {hostname} ?, PROVISION guest|server|machine|box, give VM {hostname} ?', 'small running'),
-  list: by('list|ls !NODE|CT|VM, guest|machine|instance|inventory|running|stopped|ps !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid, most|highest|eat|hog MEMORY|CORES|load !NODE|CT|VM', 'run not LOAD most', 'running stopped down offline off'),
-  'ct list': by('CT, pod', 'guest run not LOAD most', 'running stopped down offline off'),
-  'vm list': by('VM', 'guest machine run not LOAD most', 'running stopped down offline off'),
+  list: by('list|ls !NODE|CT|VM, guest|machine|instance|inventory|ps !CT|VM, running !CT|VM|not status:running, stopped !CT|VM|not status:stopped, running|stopped not !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid, most|highest|eat|hog MEMORY|CORES|load !NODE|CT|VM', 'run not LOAD most', 'not down offline off'),
+  'ct list': by('CT, pod', 'guest run not LOAD most', 'not down offline off'),
+  'vm list': by('VM', 'guest machine run not LOAD most', 'not down offline off'),
 
   'ssh grant': by('GRANT SSH|key|sudo|root, GRANT {person} {vmid}, SSH {person} {vmid} ?, copy ssh|key {person} {vmid}, need|want SSH|sudo|root {vmid} person:me, permission denied {vmid} person:me, ssh {vmid} person:me ?, sudo|root {person} {vmid}, mkuser|adduser, share|invite|onboard|whitelist {person} {vmid}', 'PERSON github temporary temp rights permission publickey'),
   'ssh revoke': by('revoke, REVOKE SSH|key, REVOKE {person} {vmid}, take|lock {person} {vmid} ?, REVOKE {person} ?', 'PERSON off out everywhere'),

@@ -1,5 +1,5 @@
 import { distance } from 'fastest-levenshtein';
-import type { Guest, GuestType } from '../core/cluster/cluster.ts';
+import type { ClusterReader, Guest, GuestType } from '../core/cluster/cluster.ts';
 import { fail } from '../core/failure.ts';
 import { GUEST_WORD } from '../core/pve/type-words.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
@@ -69,6 +69,21 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
     });
   const what = describeNotFound(type ? GUEST_WORD[type] : 'guest', wanted);
   return fail('not-found', { what, why: what, next });
+}
+
+/** The list in which to look for a number or name. A guest comes before a template of the same name. */
+export async function guestsOrTemplates(reader: Pick<ClusterReader, 'guests' | 'guestTemplates'>, wanted: string) {
+  const guests = await reader.guests();
+  if (guestsCalled(guests, wanted).length > 0) return guests;
+  return [...guests, ...(await reader.guestTemplates())];
+}
+
+export function failAsTemplate({ name, type, vmid }: Guest): never {
+  return fail('not-found', {
+    what: `${TYPE_LABELS[type]} ${vmid} ${name} is a template`,
+    why: 'This command does not take templates',
+    next: cardText`manage it in Proxmox. ${asCode(`{root}show ${vmid}`)} shows its settings`,
+  });
 }
 
 function similarGuests(guests: readonly Guest[], typed: string): readonly string[] {

@@ -8,7 +8,7 @@ import { readStorageUse } from '../core/pve/volume-use.ts';
 import { involve } from '../core/waiting/bystanders.ts';
 import { inSlices } from '../core/waiting/slices.ts';
 import { type FormerLocations, findDestroyedGuests } from './destroyed-guests.ts';
-import { describeNotFound, failAsAmbiguous, pickGuest } from './pick-guest.ts';
+import { describeNotFound, failAsAmbiguous, failAsTemplate, guestsOrTemplates, pickGuest } from './pick-guest.ts';
 import { visibleTaskReads } from './visible-tasks.ts';
 
 type SeesDestroyed = (guest: Guest, where: Pick<FormerLocations, 'nodes' | 'pools'>) => boolean;
@@ -87,6 +87,10 @@ class Scope {
     return this.filterGuests(await this.#reader.guests());
   }
 
+  async guestTemplates(): Promise<readonly Guest[]> {
+    return this.filterGuests(await this.#reader.guestTemplates());
+  }
+
   async nodes(): Promise<readonly Node[]> {
     return this.#filterNodes(await this.#reader.nodes());
   }
@@ -115,7 +119,7 @@ class Scope {
   }
 
   async hasGuest(vmid: number): Promise<boolean> {
-    return (await this.vmids()).has(vmid);
+    return (await this.vmids()).has(vmid) || vmidsOf(await this.guestTemplates()).has(vmid);
   }
 
   async hasGuestOrDestroyed(vmid: number): Promise<boolean> {
@@ -187,15 +191,16 @@ function guestReads(reader: ClusterReader, scope: Scope) {
   return {
     guests: () => scope.guests(),
     guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
-    guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
-    async findGuest(wanted, type) {
-      const guests = await scope.guests();
+    guestTemplates: () => scope.guestTemplates(),
+    async findGuest(wanted, type, takes) {
+      const guests = await guestsOrTemplates(scope, wanted);
       if (/^\d+$/.test(wanted) && !guests.some(({ vmid }) => vmid === Number(wanted))) {
         const why = (await scope.nodes()).flatMap(describeUnknownGuests).join('\n');
         const what = describeNotFound('container or VM', wanted);
         if (why) fail('not-found', { what, why, next: 'look for it in Proxmox' });
       }
       const guest = pickGuest(guests, wanted, type);
+      if (guest.template && !takes?.orTemplate) failAsTemplate(guest);
       involve([guest.node]);
       return guest;
     },

@@ -91,8 +91,8 @@ export class Planning {
     // The policies on a guest's files are asked about the guest as it was found, so it must carry its protection.
     return {
       ...view,
-      async findGuest(wanted, type) {
-        const [guest] = await addProtection([await view.findGuest(wanted, type)]);
+      async findGuest(...asked) {
+        const [guest] = await addProtection([await view.findGuest(...asked)]);
         // One guest went in, so one comes out.
         return guest!;
       },

@@ -26,7 +26,7 @@ const guests = [
   { vmid: 205, name: 'vm102', type: 'qemu' },
 ];
 const reader = visibleClusterOf(
-  { name: 'demo', guests: async () => guests } as unknown as ClusterReader,
+  { name: 'demo', guests: async () => guests, guestTemplates: async () => [] } as unknown as ClusterReader,
   () => true,
   () => true,
 );

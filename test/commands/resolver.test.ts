@@ -51,7 +51,8 @@ test('every command declares its words, and they name only options that it has',
 
 test.each([
   ['failed backups', ['failed']],
-  ['stopped containers', ['stopped']],
+  ['offline containers', ['offline']],
+  ['stopped containers', []],
   ['offline nodes', ['offline']],
   ['failed tasks', []],
 ])('the answer to “%s” names the filters that its list lacks', (line, filters) => {

@@ -174,7 +174,7 @@ describe('chat commands', () => {
     ['/pve ct craete wiki', 'There is no command'],
     ['/ct create wiki colour:red', 'colour'],
     ['ct create wiki cores:many', 'cores'],
-    ['/pve ssh who', 'vmid is missing'],
+    ['/pve ct show', 'vmid is missing'],
   ])('%s fails', (line, why) => {
     expect(refused(codeLines(`Type \`${line}\`.`).filter(isChatLine), readChatLine)).toEqual([
       expect.stringMatching(`→.*${why}`),

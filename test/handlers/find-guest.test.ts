@@ -12,7 +12,7 @@ const guests = [
   { vmid: 201, name: 'docker-prod', type: 'qemu' },
 ];
 const reader = visibleClusterOf(
-  { name: 'off', guests: async () => guests } as unknown as ClusterReader,
+  { name: 'off', guests: async () => guests, guestTemplates: async () => [] } as unknown as ClusterReader,
   () => true,
   () => true,
 );

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { settingRowsFor } from '../../handlers/guest/settings/table.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { answerOf } from '../support/views/call-command.ts';
 import { type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
@@ -66,6 +67,46 @@ describe('lists', () => {
       (await answerOf('ct list', options, fourNodes())).table?.rows.map((row) => row[0]);
     expect(await ids({ node: 'OVH1' })).toEqual(['103 robotoff', '110 metabase']);
     expect(await ids({ tag: 'PROD' })).toEqual(['117 wiki']);
+  });
+
+  test.each([
+    [{ status: 'stopped' }, ['110 metabase', '117 wiki']],
+    [{ status: 'Running' }, ['103 robotoff', '117 wiki']],
+    [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
+    [{ pool: 'web', status: 'running' }, ['103 robotoff']],
+    [{ pool: 'none' }, ['117 wiki']],
+  ])('%j lists %j, since an unknown status may be any', async (filter, names) => {
+    const world = fourNodes();
+    world.permissions['/pool'] = ['Pool.Audit'];
+    Object.assign(world.guests[0]!, { status: 'running', pool: 'web' });
+    Object.assign(world.guests[1]!, { status: 'stopped', pool: 'web' });
+    Object.assign(world.guests[2]!, { status: 'unknown', pool: undefined });
+    expect((await answerOf('ct list', filter, world)).table?.rows.map(([name]) => name)).toEqual(names);
+  });
+
+  test('a pool that the token cannot see is not called empty', async () => {
+    const asked = answerOf('list', { pool: 'secret' }, { ...fourNodes(), permissions: {} });
+    await expect(asked).rejects.toMatchObject({ failure: { what: 'The guests of pool secret are unknown' } });
+  });
+
+  test('a guest’s card has its unusual and pending settings, and its details have every row of set', async () => {
+    const world = fourNodes();
+    const net1 = { now: 'bridge=vmbr0,rate=5', next: 'bridge=vmbr0,rate=5,mtu=1400' };
+    world.settings = { 200: { net1, cpu: { now: 'host', next: null }, numa: { now: '0' }, args: { next: 'secret' } } };
+    const { facts, details } = await answerOf('vm show', { vmid: '200' }, world);
+    expect(facts).toContainEqual({ label: 'Settings', value: 'CPU type: host; Rate limit of net1: 5 MB/s' });
+    expect(facts).toContainEqual({
+      label: 'Pending until its next start',
+      value: 'args added; CPU type: host → kvm64; net1 mtu none → 1400',
+    });
+    expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
+  });
+
+  test('the whole notes are only for those who may change them', async () => {
+    const world = fourNodes();
+    Object.assign(world.guests[0]!, { description: 'Wiki\nAsk before a reboot' });
+    expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
+    expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
   });
 
   test('nodes show who is down and that their guests are unknown', async () => {

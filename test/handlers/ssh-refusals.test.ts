@@ -148,6 +148,15 @@ describe('ssh who', () => {
     return { ...card, text: [card.title, ...(card.lines ?? []), ...(card.code ?? [])].join('\n') };
   };
 
+  test('without a guest lists the grants of the guests that the asker sees, and counts no others', async () => {
+    const list = (more: Around) => answerOf('ssh who', {}, fourNodes(), { ...around(accessGranted()), ...more });
+    expect((await list({})).table?.rows).toEqual([
+      ['CT 103 robotoff', 'Alice as alice-hub', 'until Sun 2026-11-15 19:02 CET'],
+    ]);
+    const hidden = await list({ sees: (vmid) => vmid !== 103 });
+    expect([hidden.title, hidden.table]).toEqual(['0 SSH grants: cluster off', undefined]);
+  });
+
   test('tells an account as it was granted, without a mark', async () => {
     const { tone, text } = await who(accessGranted());
     expect(tone).toBe('plain');

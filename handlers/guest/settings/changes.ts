@@ -66,11 +66,13 @@ function describeSettingValue({ words = {}, values: { unit } }: SettingRow, valu
   return unit ? `${value} ${unit}` : value;
 }
 
+export const describeSettingLine = (row: SettingRow, key: string, value: string): string =>
+  `${row.label}${row.cardProperty ? ` of ${key}` : ''}: ${describeSettingValue(row, value)}`;
+
 /** Gives `VLAN tag of net0: 10 → 20`. */
 export function describeSettingChange(change: SettingChange): string {
   const row = rowOfSetting(change);
-  const label = row.cardProperty ? `${row.label} of ${change.key}` : row.label;
-  return `${label}: ${describeSettingValue(row, change.from)}${change.wasPending ? ' (pending)' : ''} → ${describeSettingValue(row, change.to)}`;
+  return `${describeSettingLine(row, change.key, change.from)}${change.wasPending ? ' (pending)' : ''} → ${describeSettingValue(row, change.to)}`;
 }
 
 /** A new guest has no old values. */

@@ -21,6 +21,7 @@ export interface ClusterContents {
   /** `unknown` means that the cluster does not answer and was never seen, so that it may have any name. */
   readonly source: 'answer' | 'memory' | 'unknown';
   readonly guests: readonly Guest[];
+  readonly templates?: readonly Guest[];
   readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
 }
 
@@ -42,8 +43,8 @@ export async function readClusterContents(
   const answers = new Map<string, ClusterContents>();
   const ask = async (view: VisibleCluster) => {
     try {
-      const [guests, nodes] = await Promise.all([view.guests(), view.nodes()]);
-      answers.set(view.name, { cluster: view.name, source: 'answer', guests, nodes });
+      const [guests, templates, nodes] = await Promise.all([view.guests(), view.guestTemplates(), view.nodes()]);
+      answers.set(view.name, { cluster: view.name, source: 'answer', guests, templates, nodes });
     } catch (error) {
       if (!(error instanceof Failed)) parts.log.error({ error: String(error) }, 'a cluster could not be searched');
     }

@@ -34,7 +34,8 @@ interface NameSearch {
 
 export async function findClusterByName(search: NameSearch, parts: ChatParts): Promise<ClusterChoice> {
   const { parsed, targets } = search;
-  const contents = await readContents(search, parts);
+  const read = await readContents(search, parts);
+  const contents = clustersWith(targets, read).length > 0 ? read : read.map(withTemplates);
   const having = clustersWith(targets, contents);
   const unknown = contents.filter((one) => !having.includes(one) && mayHaveUnseen(one, targets));
   const [first] = having;
@@ -46,6 +47,8 @@ export async function findClusterByName(search: NameSearch, parts: ChatParts): P
   const lines = [...having.map((one) => foundLine(one, targets)), ...unknown.map(unsearchedLine)];
   return failWhichCluster(parsed, [...having, ...unknown].map(nameOf), lines);
 }
+
+const withTemplates = (one: ClusterContents) => ({ ...one, guests: [...one.guests, ...(one.templates ?? [])] });
 
 /** The chosen cluster would only say that it has no such guest, although the person knows that it exists. */
 function assertInOneCluster({ parsed, targets }: NameSearch, chosen: ClusterContents, all: readonly ClusterContents[]) {
@@ -80,7 +83,7 @@ export async function findClusterOutsideChannel(
   const seen = await visibleLastSeen(own, asker, parts);
   if (seen && hasTarget({ ...seen, cluster: own, source: 'memory' })) return stays;
   const [here] = await readClusterContents(viewsOf([own], asker, parts), asker, parts);
-  if (here?.source !== 'answer' || hasTarget(here) || mayHaveUnseen(here, [target])) return stays;
+  if (here?.source !== 'answer' || hasTarget(withTemplates(here)) || mayHaveUnseen(here, [target])) return stays;
 
   const others = { ...search, visible: visible.filter((name) => name !== own) };
   const having = (await readContents(others, parts)).filter(hasTarget);

@@ -1,4 +1,4 @@
-import { pickGuest } from '../../access/pick-guest.ts';
+import { guestsOrTemplates, pickGuest } from '../../access/pick-guest.ts';
 import { takesSeveralGuests } from '../../commands/guest-lists.ts';
 import { checkOptions, formatCommandLine, type ParsedCommand, parseStructuredCommand } from '../../commands/parse.ts';
 import { CLUSTER_OPTION } from '../../commands/registry.ts';
@@ -20,7 +20,7 @@ import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { selectGuests } from './select-guests.ts';
 
 /** Where the guests and nodes come from. A silent cluster has only what was last seen. */
-type Names = Pick<VisibleCluster, 'guests' | 'nodes' | 'findDestroyedGuest'>;
+type Names = Pick<VisibleCluster, 'guests' | 'guestTemplates' | 'nodes' | 'findDestroyedGuest'>;
 
 interface Asker {
   readonly person: Person;
@@ -92,6 +92,7 @@ export async function toLongForm(
 
 const namesIn = ({ guests, nodes }: LastSeenCluster): Names => ({
   guests: async () => guests,
+  guestTemplates: async () => [],
   nodes: async () => nodes,
   findDestroyedGuest: async () => undefined,
 });
@@ -105,7 +106,7 @@ async function chooseLongLine(line: ShortLine, reader: Names): Promise<LongLine>
   if (named.length > 1 || (named.length === 1 && nodeRival !== undefined)) return askWhich(line, named, nodeRival);
   if (named.length === 0 && node !== undefined) return lineForNode(line, node);
   try {
-    return lineForGuest(line, pickGuest(guests, target));
+    return lineForGuest(line, pickGuest(await guestsOrTemplates(reader, target), target));
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
     // A guest that was destroyed can still be restored, and its backups say of which kind it was.

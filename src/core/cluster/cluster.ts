@@ -260,8 +260,9 @@ export interface ClusterReader {
 export interface VisibleCluster extends ClusterReader {
   /**
    * Finds a guest by vmid or name. It throws `not-found` with similar names, or `conflict` if the name is not unique.
+   * A template is refused as such, unless the caller takes one.
    */
-  findGuest(wanted: string, type?: GuestType): Promise<Guest>;
+  findGuest(wanted: string, type?: GuestType, takes?: { readonly orTemplate: boolean }): Promise<Guest>;
   /**
    * Finds a destroyed guest that has backups which `node`, or any node, can read. The person must be allowed to restore
    * it wherever it was. From then on this reader shows its backups.

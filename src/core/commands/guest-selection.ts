@@ -63,14 +63,18 @@ async function findGroup(group: GuestGroup, reader: VisibleCluster): Promise<rea
   const found = guestsInGroup(guests, group);
   if (found.length > 0) return found;
   const next = adviceForEmptyGroup(group, guests);
-  if (kind === 'pool' && !hasPrivilegeOnPath(await reader.permissions(), `/pool/${name}`, 'Pool.Audit'))
-    return fail('conflict', {
+  if (kind === 'pool') await requireSightOfPool(name, reader, next);
+  const what = `No guest with ${kind}:${name} was found`;
+  return fail('not-found', { what, why: what, next });
+}
+
+export async function requireSightOfPool(name: string, reader: VisibleCluster, next: string): Promise<void> {
+  if (!hasPrivilegeOnPath(await reader.permissions(), `/pool/${name}`, 'Pool.Audit'))
+    fail('conflict', {
       what: `The guests of pool ${name} are unknown`,
       why: `The bot’s token lacks Pool.Audit on /pool/${name}, so Proxmox does not show whether it exists or what is in it`,
       next,
     });
-  const what = `No guest with ${kind}:${name} was found`;
-  return fail('not-found', { what, why: what, next });
 }
 
 /** It names only the groups of these guests, so it gives no hidden one away. */

@@ -260,6 +260,27 @@ describe('file versions', () => {
     expect(card.tone).toBe('warning');
   });
 
+  test('begins with what it found', async () => {
+    expect((await versions()).lines?.[0]).toBe(
+      'Unchanged in 2 snapshots. Different in 3 snapshots. Probably different in 1 backup.',
+    );
+    const deleted = await versions({ nodes: filesOn({ versions: { ovh1: [daily] } }) });
+    expect(deleted.lines?.[0]).toBe('Found in 1 snapshot and 1 backup.');
+  });
+
+  test('has a button for each row that is not opened, also behind two older contents', async () => {
+    const known = filesOn(files);
+    const unopened = [{ from: 'slow', class: 'manual', taken: 1 }] as const;
+    const nodes: typeof known = {
+      ...known,
+      versions: async (...asked) => ({ ...(await known.versions(...asked)), unopened }),
+    };
+    const { offers }: CardWithOffers = await versions({ nodes });
+    expect(offers?.slice(6)).toMatchObject([
+      { label: 'Open snapshot 1', command: 'file show', options: { from: 'slow' } },
+    ]);
+  });
+
   test('counts what does not fit', async () => {
     const hourly = Array.from({ length: 100 }, (_, at) =>
       fileVersion(`autohourly${at}`, at + 1, at < 50 ? 'new' : 'old'),

@@ -1,0 +1,62 @@
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { GuestType } from '../../../src/core/cluster/cluster.ts';
+import type { GuestSetting, GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
+import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { naturalOrder } from '../../../src/core/text/order.ts';
+import { describeSettingChange, describeSettingLine, settingChangesOf, settingValueIn } from './changes.ts';
+import { settingRowsFor } from './table.ts';
+
+/** Only the values of these settings are shown, with their units. Any other may hold a password, as `args` can. */
+export const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
+  ['balloon', ' MiB'],
+  ['cores', ''],
+  ['memory', ' MiB'],
+  ['sockets', ''],
+  ['swap', ' MiB'],
+  ['vcpus', ''],
+]);
+
+/** The card has these among the options and in the line of each network card. */
+const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan']);
+
+/** The card of `show` has the rows that differ from their defaults, and what is pending. Its details have every row. */
+export function showSettings(settings: GuestSettings, type: GuestType): { facts: Fact[]; details: string[] } {
+  const lineOf = (key: string) => settings.get(key)?.now ?? '';
+  const cards = [...settings.keys()].filter((key) => /^net\d+$/.test(key) && lineOf(key)).sort(naturalOrder);
+  const rows = settingRowsFor(type).flatMap(([name, row]) =>
+    (row.cardProperty ? cards : [name]).map((key) => ({
+      says: describeSettingLine(row, key, settingValueIn(lineOf(key), row)),
+      isOnCard: !SHOWN_ELSEWHERE.has(name) && settingValueIn(lineOf(key), row) !== settingValueIn('', row),
+    })),
+  );
+  const pending = [...settings].flatMap(([key, setting]) => describePending(key, setting, type));
+  const facts = [
+    { label: 'Settings', value: rows.flatMap(({ says, isOnCard }) => (isOnCard ? says : [])).join('; ') },
+    { label: 'Pending until its next start', value: pending.sort(naturalOrder).join('; ') },
+  ];
+  return { facts: facts.filter(({ value }) => value !== ''), details: rows.map(({ says }) => says) };
+}
+
+function describePending(key: string, { now, next }: GuestSetting, type: GuestType): string[] {
+  if (next === undefined) return [];
+  const changes = /^(net|ipconfig)\d+$/.test(key)
+    ? describeCardChanges(key, { now, next })
+    : settingChangesOf({ [key]: next ?? '' }, { [key]: now ?? '' }, type).map(describeSettingChange);
+  return changes.length > 0 ? changes : [describePendingSetting(key, { now, next })];
+}
+
+export function describePendingSetting(key: string, { now, next }: GuestSetting): string {
+  if (next === null || next === undefined) return `${key} removed`;
+  const unit = SHOWN_NUMBERS.get(key);
+  const areNumbers = [now ?? '0', next].every((value) => /^\d+$/.test(value));
+  if (unit !== undefined && areNumbers) return `${key} ${now ?? 'default'} → ${next}${unit}`;
+  return now === undefined ? `${key} added` : `${key} changed`;
+}
+
+/** A network card has more properties than rows, such as its address, and none of them is secret. */
+function describeCardChanges(key: string, { now, next }: GuestSetting): string[] {
+  if (!now || !next) return [];
+  const [from, to] = [parsePropertyString(now), parsePropertyString(next)];
+  const changed = Object.keys({ ...from, ...to }).filter((name) => from[name] !== to[name]);
+  return changed.map((name) => `${key} ${name} ${from[name] ?? 'none'} → ${to[name] ?? 'none'}`);
+}
