@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { FleetClusterName } from '../../adapters/simulator/fleet/worlds.ts';
 import { APPROVAL_NEEDED, RUN_IT } from '../../src/core/text/common-words.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
@@ -256,6 +256,28 @@ describe('a silence for all clusters', () => {
   });
 });
 
+test('a template is shown and refused as a template, except to somebody who may not see it', async () => {
+  const guest = world.fleet.cluster('s6').world.state.guests.get(101)!;
+  onTestFinished(async () => {
+    guest.template = false;
+    await world.passes(1, 1);
+  });
+  guest.template = true;
+  await world.passes(1, 1);
+  await alice.says('show s6-g1');
+  await alice.reads('s6-g1: template on s6a', 'Size');
+  await alice.says('set s6-g1 onboot:yes');
+  await alice.reads('101 s6-g1 is a template');
+  await oscar.says('set 101 onboot:yes cluster:s6');
+  await oscar.reads('No guest with the number 101 was found');
+  expect(oscar.sees().join()).not.toContain('is a template');
+});
+
+test('ssh list answers for all clusters', async () => {
+  await alice.says('ssh list');
+  await alice.reads('All 3 clusters', 'Cluster s6: 0 SSH grants');
+});
+
 describe('a silent cluster', () => {
   test('is only a bystander in a list of all clusters, which does not wait for its late sign of life', async () => {
     const { faults } = world.fleet.cluster('s6');
@@ -290,23 +312,4 @@ describe('a silent cluster', () => {
     expect(await answer('alice', 'shutdown s6-g2')).toContain('could not be read: cluster s6');
     expect(await answer('alice', 'shutdown s1-g2')).toContain('shut down CT 102 s1-g2');
   });
-});
-
-test('a template is shown and refused as a template, except to somebody who may not see it', async () => {
-  const guest = world.fleet.cluster('s6').world.state.guests.get(101)!;
-  guest.running = false;
-  guest.config['template'] = 1;
-  await world.passes(1, 1);
-  await alice.says('show s6-g1');
-  await alice.reads('s6-g1: template on s6a', 'Size');
-  await alice.says('set s6-g1 onboot:yes');
-  await alice.reads('101 s6-g1 is a template');
-  await oscar.says('set 101 onboot:yes cluster:s6');
-  await oscar.reads('No guest with the number 101 was found');
-  expect(oscar.sees().join()).not.toContain('is a template');
-});
-
-test('ssh list answers for all clusters', async () => {
-  await alice.says('ssh list');
-  await alice.reads('All 3 clusters', 'Cluster s6: 0 SSH grants');
 });

@@ -55,9 +55,16 @@ export function lastSeenGuestList(
   seen: LastSeenCluster,
   scene: Scene,
 ): Card {
-  const rows = guests.map((guest) => [listedName(guest, type), stateOf(guest), guest.node, '', guest.tags.join(' ')]);
+  const rows = guests.map((guest) => [
+    listedName(guest, type),
+    stateOf(guest),
+    guest.node,
+    '',
+    '',
+    guest.tags.join(' '),
+  ]);
   return lastSeenCard(seen, scene, `${countOf(guests.length, listedWord(type))}, ${countRunning(guests)} running`, {
-    table: tableOf(['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows),
+    table: tableOf(['Guest', 'Status', 'Node', 'CPU', 'Memory', 'Notes'], rows),
   });
 }
 
