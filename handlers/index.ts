@@ -25,6 +25,7 @@ import { backupTest } from './backup/test.ts';
 import { can } from './can.ts';
 import { cephNoout } from './ceph/noout.ts';
 import { cephUnset } from './ceph/unset.ts';
+import { guestClone } from './clone.ts';
 import { clusterStatus } from './cluster/status.ts';
 import { ctCreate } from './ct/create.ts';
 import { ctDestroy } from './ct/destroy.ts';
@@ -176,6 +177,7 @@ export const commands: readonly Command[] = [
   can,
   cephNoout,
   cephUnset,
+  guestClone,
   clusterStatus,
   ctCreate,
   ctDestroy,

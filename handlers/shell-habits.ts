@@ -1,7 +1,7 @@
 import type { CardText } from '../src/core/chat/card.ts';
 import { type CommandAlias, shownCommandName } from '../src/core/commands/command.ts';
 import { asCode, cardText } from '../src/core/text/card-text.ts';
-import { translateSetLine } from './guest/settings/shell-line.ts';
+import { translateCloneLine, translateSetLine } from './guest/settings/shell-line.ts';
 import { commands } from './index.ts';
 
 /**
@@ -14,7 +14,7 @@ export function translateShellHabit(words: readonly string[]): AliasTranslation 
   const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;
-  const exact = translateExactly(typed) ?? translateSetLine(typed);
+  const exact = translateExactly(typed) ?? translateSetLine(typed) ?? translateCloneLine(typed);
   if (exact) return exact;
   const tool = TOOL_OF[first];
   if (tool === undefined) return fixedHint(typed) ?? translateSameVerb(typed);
@@ -22,7 +22,7 @@ export function translateShellHabit(words: readonly string[]): AliasTranslation 
   if (/^\d+$/.test(second)) return translateVmidFirst(tool, second, rest);
   const asTool = [tool.name, second.toLowerCase(), ...rest];
   if (isCommand(`${tool.noun} ${second}`)) return undefined;
-  return translateExactly(asTool) ?? translateSetLine(asTool) ?? fixedVerbHint(asTool);
+  return translateExactly(asTool) ?? translateSetLine(asTool) ?? translateCloneLine(asTool) ?? fixedVerbHint(asTool);
 }
 
 /** `sudo /usr/sbin/pct list` becomes `pct list`, and `--memory=2048` two words. Arguments keep their case, tools do not. */
@@ -137,7 +137,6 @@ const NO_SHELL = cardText`guests have no shell here: use your own ssh, ${asCode(
 const MOVE_DISK = cardText`${asCode('{root}disk move')} moves a disk to another storage, ${asCode('{root}disk list')} shows the disks of a guest`;
 
 const GUEST_HINTS: Readonly<Record<string, CardText | undefined>> = Object.assign(Object.create(null), {
-  clone: cardText`${asCode('{root}vm create')} clones a VM template that the config names, ${asCode('{root}ct create')} makes a container`,
   set: cardText`these change a guest here: ${asCode('{root}set')}, ${asCode('{root}ct rename')}, ${asCode('{root}vm rename')}, ${asCode('{root}ct resize')}, ${asCode('{root}vm resize')}`,
   enter: NO_SHELL,
   exec: cardText`${NO_SHELL}; ${asCode('{root}service restart')} restarts a service`,

@@ -17,7 +17,7 @@ import { nodeRoutes } from './api/node.ts';
 import { poolRoutes } from './api/pool.ts';
 import { powerRoutes } from './api/power.ts';
 import { qemuRoutes } from './api/qemu-config.ts';
-import { qemuCloneRoutes } from './api/qemu-create.ts';
+import { cloneRoutes } from './api/qemu-create.ts';
 import { qemuRestoreRoutes } from './api/qemu-restore.ts';
 import { replicationRoutes } from './api/replication.ts';
 import { resizeRoutes } from './api/resize.ts';
@@ -130,7 +130,7 @@ export const simulatorRoutes = (certificates?: ClusterCertificates): ApiRoute[] 
   ...resizeRoutes,
   ...diskRoutes,
   ...qemuRestoreRoutes,
-  ...qemuCloneRoutes,
+  ...cloneRoutes,
   ...downloadUrlRoutes,
   ...fileRestoreRoutes,
   ...cephRoutes,

@@ -1,4 +1,4 @@
-import { toMs } from '../../src/core/basics/time-units.ts';
+import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -16,7 +16,7 @@ type DiskChange = ChangeOf<'rollback' | 'create' | 'replace' | 'recover'>;
 export const oldAccessCheck = defineCheck({
   name: 'old-access',
   kinds: ['rollback', 'create', 'replace', 'recover'],
-  concerns: (change) => change.kind !== 'create' || change.backup !== undefined,
+  concerns: (change) => change.kind !== 'create' || (change.backup ?? change.original) !== undefined,
   async inspect(changes, context) {
     const history = await readGrantHistory(context.kept);
     // sshd itself refuses a key after its end, wherever it comes from.
@@ -36,7 +36,8 @@ async function findDangers(
   context: CheckContext,
 ): Promise<readonly PlanDanger[]> {
   const { vmid } = change;
-  const sourceVmid = 'backup' in change ? vmidOfBackup(change.backup ?? '') : vmid;
+  const isMade = change.kind === 'create' || change.kind === 'replace';
+  const sourceVmid = isMade ? (change.original ?? vmidOfBackup(change.backup ?? '')) : vmid;
   const related = history.filter(({ grant }) => grant.vmid === vmid || grant.vmid === sourceVmid);
   if (related.length === 0) return [];
   const source = await readSource(change, context);
@@ -69,7 +70,7 @@ async function findDangers(
     ? 'SSH keys come along, although nobody granted them here'
     : 'SSH access that was removed can come back';
   // After a restore the backup decides whether the guest is privileged, which the check `privileged-root` reads.
-  const guest = 'backup' in change ? undefined : context.guest(vmid);
+  const guest = isMade ? undefined : context.guest(vmid);
   const asRoot = guest && returning.some(({ sudo }) => sudo) ? await privilegedRootDangers(guest, context) : [];
   return [
     ...(await dangerFor(returning, { code: 'access-returns', vmid, says: comesBack }, context)),
@@ -122,7 +123,8 @@ async function readSource(change: DiskChange, context: CheckContext): Promise<Di
     const snapshots = guest && answerOf(await attempt(() => everything.snapshots(guest)));
     return { mac: guest?.mac, at: snapshots?.all.find(({ name }) => name === change.snapshot)?.at };
   }
-  const { backup = '', node } = change;
+  const { backup = '', node, original } = change;
+  if (original !== undefined) return { mac: context.configured(original)?.mac, at: toSeconds(context.clock.now()) };
   const [archived, backups] = await Promise.all([
     attempt(() => everything.backupGuest(node, backup)),
     attempt(() => everything.backups({ vmid: vmidOfBackup(backup), node })),

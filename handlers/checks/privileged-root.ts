@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { countsAsPrivileged } from '../../src/core/node-program/privileged-containers.ts';
 import { isRecordWrite } from '../../src/core/plans/effects.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
@@ -47,11 +48,13 @@ function givesRoot(vmid: number, { risks, steps, target }: Plan): boolean {
 }
 
 async function leavesPrivilegedContainer(
-  { backup, given, node, type, vmid }: ChangeOf<'create' | 'replace'>,
-  { changes, everything }: CheckContext,
+  { backup, given, node, original, type, vmid }: ChangeOf<'create' | 'replace'>,
+  { changes, configured, everything }: CheckContext,
 ): Promise<boolean> {
   // Nobody gets into the copy of a backup test, which the same run destroys.
   if (type !== 'lxc' || changes.some((other) => other.kind === 'destroy' && other.vmid === vmid)) return false;
+  const cloned = original !== undefined && configured(original);
+  if (cloned) return countsAsPrivileged(cloned);
   if (backup === undefined || 'unprivileged' in given) return given['unprivileged'] !== '1';
   // The id map of the backup does not count, because Proxmox restores it only for root.
   return !(await everything.backupGuest(node, backup)).setup.unprivileged;

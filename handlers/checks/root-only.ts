@@ -39,7 +39,7 @@ async function rootOnlyDangers(restore: PlannedRestore, context: CheckContext): 
   ];
 }
 
-async function whyTokenCannotRestore(
+export async function whyTokenCannotRestore(
   type: GuestType,
   { devices = [], unprivileged }: GuestSetup,
   context: CheckContext,
@@ -72,7 +72,8 @@ async function whyDeviceNeedsRoot(
 ): Promise<string | undefined> {
   const folder = MAPPING_PATHS[key.replace(/\d+$/, '')];
   if (folder === undefined) return undefined;
-  if (mapping === undefined) return `The guest has a device of its node (${key}), and only root may restore that`;
+  if (mapping === undefined)
+    return `The guest has a device of its node (${key}), and only root may restore or clone that`;
   const path = `${folder}/${mapping}`;
   if (await tokenHasPrivilege(context, 'Mapping.Use', path)) return undefined;
   return `The guest has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;

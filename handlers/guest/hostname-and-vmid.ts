@@ -52,8 +52,9 @@ export async function chooseFreeVmid(
   context: PlanContext,
   what: string,
   avoid: ReadonlySet<number> = new Set(),
+  option = 'vmid',
 ): Promise<number> {
-  if (wanted !== undefined) return requireFreeVmid(wanted, addresses, context, what);
+  if (wanted !== undefined) return requireFreeVmid(wanted, addresses, context, what, option);
   const before = previouslyPlannedVmid(context);
   const ofOtherClusters = await readVmidsOfOtherClusters(context);
   if (
@@ -135,9 +136,10 @@ async function requireFreeVmid(
   { patterns, taken }: VmidAddresses,
   context: PlanContext,
   what: string,
+  option = 'vmid',
 ): Promise<number> {
   const { defaults, reader, everything } = context;
-  const next = 'leave vmid: out to get the next free one';
+  const next = `leave ${option}: out to get the next free one`;
   const range = defaults.ct.range;
   if (range && (vmid < range[0] || vmid > range[1])) {
     const why = `New containers get a number from ${range[0]} to ${range[1]}, not ${vmid} (house.ct.range in the config)`;

@@ -17,6 +17,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   migrate: by('MOVE, put|send|failover {vmid} {target}', 'live online restart off back elsewhere somewhere else different'),
   resize: by('GROW|CHANGE|give|add {disk}, GROW|CHANGE|give|add {memory}, {vmid} {memory}, {vmid} {cores}, {vmid} {swap} ?, {vmid} {disk}, CORES {cores}, GROW|CHANGE|add MEMORY memory:, GROW|CHANGE|add CORES cores:, GROW DISK|space|storage disk:', 'full big size root limit allocate assign additional'),
   restore: by('restore|undelete|qmrestore !FILE, recover|revert|rollback BACKUP, back from BACKUP', 'last newest most recent copy new bring'),
+  clone: by('clone|duplicate, make|create copy {vmid}', 'full'),
   recover: by('recover|rescue, failover {vmid}, start elsewhere, start|bring {vmid} {target} ?', 'dead failed down'),
   unlock: by('unlock, DELETE|clear|release lock', 'stuck'),
   rename: by('rename, CHANGE name|hostname, hostname|call {vmid} {hostname}'),

@@ -14,7 +14,6 @@ const asInHelp = (word: string): string =>
 // biome-ignore format: a table reads best with one row on each line
 export const LIMITS: Vocabulary['limits'] = [
   limit('firewall|iptables, open|block|close port, block|ban|unblock {address}', asInHelp('firewall')),
-  limit('clone|duplicate, make|create copy|same {guest}', asInHelp('clone')),
   limit('iso', asInHelp('iso')),
   limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', cardText`Bascule has no shell or console. Use your own ssh: ${asCode('{root}ssh grant')} gives access to a guest.`),
   limit('CHANGE|reset|forgot password, passwd', cardText`Bascule does not change passwords. ${asCode('{root}ssh grant')} gives access with a key.`),

@@ -103,7 +103,7 @@ test.each([
   ['approval show zzzzzzzz', 'There is no request zzzzzzzz'],
   ['migrate matomo nope', 'no node nope'],
   ['show backups', 'Understood as'],
-  ['clone matomo', 'Bascule cannot do that'],
+  ['console matomo', 'Bascule cannot do that'],
   ['reboot ovh22', 'did you mean node ovh2?'],
   ['poweroff 115', 'shutdown vmid:115'],
   ['stop ovh2', 'node shutdown node:ovh2'],

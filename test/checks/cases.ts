@@ -1,3 +1,4 @@
+import { guestClone } from '../../handlers/clone.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { translateShellHabit } from '../../handlers/shell-habits.ts';
@@ -32,6 +33,11 @@ export interface Case {
 const nothing = () => {};
 const mayAll = (world: FakeWorld) => {
   world.permissions = { '/': [...world.permissions['/']!, 'Sys.Modify', 'Sys.Console', 'Datastore.Audit'] };
+};
+const mayClone = (world: FakeWorld) => {
+  world.permissions = {
+    '/': [...world.permissions['/']!, ...guestClone.privileges!.flatMap(({ privileges }) => privileges)],
+  };
 };
 const maySet = (world: FakeWorld) => {
   world.permissions = { '/': [...world.permissions['/']!, ...SET_PRIVILEGES] };
@@ -107,6 +113,8 @@ const more: Readonly<Record<string, Normal>> = {
   'backup test': [{ vmid: '103' }, backedUp(103)],
   'ceph noout': [{ for: '2h' }, ceph(false)],
   'ceph unset': [{}, ceph(true)],
+  clone: [{ vmid: '103', hostname: 'trial' }, mayClone],
+  'clone, of a VM': [{ vmid: '200', hostname: 'trial' }, mayClone],
   'ct recover': lost(117, 'ovh2', 'subvol-117-disk-0', {
     hostname: 'wiki',
     rootfs: 'local-zfs:subvol-117-disk-0,size=8G',

@@ -71,6 +71,8 @@ const TABLE: readonly Row[] = [
   [[...both('destroy'), 'snapshot rollback'], ['interrupts', 'deletes'], ALL],
   [both('restore, in its place'), ['interrupts', 'deletes', 'adds-size', 'keeps-data'], ALL],
   [[...both('resize'), 'disk add', 'disk attach, as a further disk'], ['adds-size'], ALL],
+  [['clone'], ['adds-size', 'keeps-data'], ALL],
+  [['clone, of a VM'], ['adds-size'], ALL],
   [['disk attach'], ['interrupts', 'adds-size'], ALL],
   [['disk remove', 'snapshot delete'], ['deletes'], ALL],
   [['snapshot create', 'backup run'], ['keeps-data'], ALL],

@@ -187,7 +187,7 @@ describe('reading a command', () => {
     ['whoami zzz:1', 'it has no option zzz:', 'no options: /pve whoami'],
     ['ct create a b c', '"c" is one word too many', 'leave it out, or write what it is: vmid: template:'],
     ['file versions 103 /srv/Shared Docs', '"Docs" is one word too many', 'part of the path, quote that'],
-    ['qm clone 100', 'commands of its own', 'vm create clones a VM template'],
+    ['qm clone 100 101 --full 0', 'commands of its own', 'makes a full copy'],
     ['hostname:robotoff', 'No command was given', '/pve help lists'],
   ];
   test.each(mistakes)('"%s" is refused with a way on', (text, why, next) => {

@@ -26,6 +26,7 @@ const VALUES: Record<SettingName, [Record<string, string>, string[]]> = {
   cpuunits: [{ 1: '1', 10000: '10000' }, ['0', '10001']],
   numa: [{ true: '1', 0: '0' }, ['auto']],
   hotplug: [{ 'Memory, disk': 'disk,memory', off: '0', 1: '' }, ['pci']],
+  network: [{ on: '1', no: '0' }, ['vmbr1']],
 };
 
 test.each(Object.entries(VALUES))('%s takes its values as people type them, and no others', (name, [right, wrong]) => {
@@ -70,4 +71,13 @@ describe.skipIf(!factsAreHere).each([
       expect(() => refuseOtherSetting(key.replace('[n]', '3'), 'Not run'), key).toThrow('Not run');
     }
   });
+});
+
+test.each([
+  ['0', '', ',link_down=1'],
+  ['0', ',link_down=0', ',link_down=1'],
+  ['1', ',link_down=1', ''],
+])('network:%s is the opposite of link_down, in a card with "%s"', (value, before, after) => {
+  const lines = linesWithSettings(new Map([['network', value]]), { net0: CARDS.lxc + before }, 'net0');
+  expect(lines).toEqual({ net0: CARDS.lxc + after });
 });

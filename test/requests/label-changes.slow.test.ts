@@ -27,7 +27,7 @@ afterAll(() => world.close());
 test.each([
   ['rules except 120 swap reason:test', 'The guest gets the tag except-swap'],
   ['vm rename 200 prod-docker', 'The guest gets the name prod-docker'],
-  ['ct restore 115 hostname:open', 'The restored guest loses the tag frozen and gets the name open'],
+  ['ct restore 115 hostname:open', 'The new guest loses the tag frozen and gets the name open'],
   ['ct restore 115 overwrite:yes', 'The guest loses the tag frozen'],
   ['snapshot rollback 115 before', 'The guest loses the tag frozen'],
 ])('%s names the policy, and the admin who asks waits for another', async (line, change) => {
@@ -57,4 +57,10 @@ test.each(['ct rename 120 stage', 'backup test 115'])('%s stays one click', asyn
   await world.oscar.says(line);
   const { id } = await world.becomes('waiting', line.split(' ', 2).join(' '));
   expect(await world.oscar.reads(id, 'Confirmation needed')).not.toContain('site.frozen');
+});
+
+test('a clone whose name a policy reads differently needs an admin', async () => {
+  await world.oscar.says('clone 120 prod-trial');
+  const card = await world.oscar.reads('gets the name prod-trial', `alice ${CAN_APPROVE_UNTIL}`);
+  expect(card).toContain('site.frozen');
 });

@@ -165,3 +165,12 @@ test('a guest that was made anew under its number is not stopped on the old appr
   await nina.reads('Asked again', 'CT 120 staging is not the guest that was approved');
   expect(world.guest(120)!.running).toBe(true);
 });
+
+test.each([
+  ['ct.restore', 'resource == Guest::"off/110"', ''],
+  ['ct.create', 'resource is Guest', IN_DATA],
+])('a clone obeys a rule for %s', async (action, resource, condition) => {
+  const { oscar } = await open(forbid(`principal, action == Action::"${action}", ${resource}`, condition));
+  await oscar.says('clone 110 trial');
+  await oscar.seesRefusalOf('clone', 'site.rule');
+});

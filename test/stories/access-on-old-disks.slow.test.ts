@@ -190,3 +190,11 @@ test('a revoke goes on while GitHub is down, and says that it could not look for
   await world.alice.reads('The search for other keys could not read the keys of alice-hub on GitHub');
   world.github.down.clear();
 });
+
+test('a clone names the keys that come along, which keep their end and are reported at its start', async () => {
+  await does('ssh grant person:oscar vmid:117 for:1h');
+  expect(await does('clone 117 trial newid:150')).toContain('nobody granted them here: oscar');
+  await does('ct start 150');
+  expect(keysOf(150, 'oscar-hub')).toContain('expiry-time=');
+  expect(await reported(150)).toContain('without a grant: oscar');
+});

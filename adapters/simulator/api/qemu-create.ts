@@ -24,14 +24,14 @@ import {
 } from './call.ts';
 import { propertyValue, volidIn } from './formats.ts';
 import { configuredDiskBytes } from './guest-rows.ts';
-import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
+import { allocateContainerVolume, parseDiskRequest, randomMacAddress, storedConfigValue } from './lxc-create.ts';
 import { requireBridgeUse } from './networks.ts';
 import { beforeCreation } from './next-id.ts';
 import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
 import { requireVmSettingRights, storedVmValue } from './qemu-settings.ts';
 import { diskSizeText } from './resize.ts';
 
-/** A new VM, with imported disks or as a full clone (qemu-server 8.4 and 9.2, source). */
+/** A new VM with imported disks, and a full clone of any guest (Proxmox VE 8.4 and 9.2, source). */
 
 /** An imported disk has the size of the one in its image. */
 export const IMPORTED_BYTES = 3 * GIB;
@@ -40,7 +40,7 @@ const DRIVE_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 const NOT_SETTINGS = new Set(['node', 'vmid', 'pool']);
 
 /** The rights on a pool count for a VM that is made into it. */
-function requireOnNewVm(call: RouteCall, vmid: number, privilege: string): void {
+function requireOnNewGuest(call: RouteCall, vmid: number, privilege: string): void {
   const { pool } = call.params;
   if (pool !== undefined && !call.state.pools.has(pool)) throw permissionDenied(`pool '${pool}' does not exist`);
   if (pool !== undefined && hasPrivilege(call, `/pool/${pool}`, privilege)) return;
@@ -56,20 +56,12 @@ function requireImageStorage(call: RouteCall, id: string): SimulatedStorage {
 }
 
 const storageIdIn = (line: string | number): string => String(line).split(':')[0] ?? '';
+const withNewMac = (line: string): string => line.replace(/(?:[0-9A-F]{2}:){5}[0-9A-F]{2}/i, randomMacAddress());
 const isCloudInit = (line: string | number): boolean => /[:-]cloudinit\b/.test(volidIn(line));
 
-function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGuest {
+function addLockedGuest(call: RouteCall, vmid: number, lock: string, kind: SimulatedGuest['kind'] = 'qemu') {
   const node = call.node.name;
-  const vm: SimulatedGuest = {
-    vmid,
-    kind: 'qemu',
-    node,
-    config: {},
-    lock,
-    running: false,
-    snapshots: [],
-    template: false,
-  };
+  const vm: SimulatedGuest = { vmid, kind, node, config: {}, lock, running: false, snapshots: [], template: false };
   beforeCreation(call, vmid);
   call.state.guests.set(vmid, vm);
   return vm;
@@ -117,7 +109,7 @@ async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: s
     state.guests.delete(vm.vmid);
     throw new Error(`${errorPrefix} ${(error as Error).message}`);
   }
-  Object.assign(vm.config, { smbios1: `uuid=${randomUUID()}`, vmgenid: randomUUID() });
+  if (vm.kind === 'qemu') Object.assign(vm.config, { smbios1: `uuid=${randomUUID()}`, vmgenid: randomUUID() });
   setIdentity(world, vm);
   vm.lock = undefined;
   state.pools.get(call.params.pool ?? '')?.vms.push(vm.vmid);
@@ -128,9 +120,9 @@ export function startVmCreation(call: RouteCall): string {
   const vmid = Number(call.params.vmid);
   const given = Object.entries(call.params).filter(([key]) => !NOT_SETTINGS.has(key));
   requireQuorumToWrite(call);
-  requireOnNewVm(call, vmid, 'VM.Allocate');
+  requireOnNewGuest(call, vmid, 'VM.Allocate');
   for (const [key, value] of given) {
-    requireVmSettingRights(call, key, (privilege) => requireOnNewVm(call, vmid, privilege));
+    requireVmSettingRights(call, key, (privilege) => requireOnNewGuest(call, vmid, privilege));
     if (DRIVE_KEY.test(key)) requireImageStorage(call, storageIdIn(value));
     if (value.includes('import-from=') && !volidIn(value).endsWith(':0'))
       throw badParameters({ [key]: "'import-from' requires special syntax - use <storage ID>:0,import-from=<source>" });
@@ -141,7 +133,7 @@ export function startVmCreation(call: RouteCall): string {
     throw serverError(
       `${errorPrefix} ${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`,
     );
-  const vm = addLockedVm(call, vmid, 'create');
+  const vm = addLockedGuest(call, vmid, 'create');
   const upid = call.tasks.start(taskSpec(call, 'qmcreate', vmid), (run) =>
     buildOrRemove(call, vm, errorPrefix, async () => {
       await run.pass(0.1, 'locked');
@@ -170,11 +162,12 @@ function startClone(call: RouteCall): string {
   const original = requireGuestOnNode(call, 'qemu');
   const { storage, target = call.node.name } = call.params;
   const vmid = Number(call.params.newid);
-  requireOnNewVm(call, vmid, 'VM.Allocate');
+  requireOnNewGuest(call, vmid, 'VM.Allocate');
   requireQuorumToWrite(call);
   if (original.lock !== undefined) throw serverError(`VM is locked (${original.lock})`);
   if (original.template && !isParamOn(call, 'full')) throw serverError('the simulator makes only full clones');
   if (runsPve93(call.node) && !runsPve93(call.world.node(target))) throw serverError(identityRefusal(target));
+  if (original.running && original.config['tpmstate0']) throw serverError('cannot clone TPM state while VM is running');
   const isElsewhere = target !== call.node.name;
   if (storage !== undefined && !requireImageStorage(call, storage).shared && isElsewhere)
     throw serverError(`can't clone to non-shared storage '${storage}'`);
@@ -184,7 +177,7 @@ function startClone(call: RouteCall): string {
       throw serverError(`can't clone VM to node '${target}' (VM uses local storage)`);
   }
   if (call.state.guests.has(vmid)) throw serverError(`unable to create VM ${vmid}: config file already exists`);
-  const vm = addLockedVm(call, vmid, 'clone');
+  const vm = addLockedGuest(call, vmid, 'clone');
   const upid = call.tasks.start(taskSpec(call, 'qmclone', original.vmid), (run) =>
     buildOrRemove(call, vm, 'clone failed:', async () => {
       await copyVm(call, original, vm, run);
@@ -204,7 +197,7 @@ async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGu
   for (const [key, value] of Object.entries(original.config)) {
     if (/^(template|unused\d+)$/.test(key)) continue;
     const line = String(value);
-    config[key] = /^net\d+$/.test(key) ? line.replace(/(?:[0-9A-F]{2}:){5}[0-9A-F]{2}/i, randomMacAddress()) : value;
+    config[key] = /^net\d+$/.test(key) ? withNewMac(line) : value;
     if (!DRIVE_KEY.test(key) || (line.includes('media=cdrom') && !isCloudInit(line))) continue;
     const onStorage = requireStorageOnNode(call, storage ?? storageIdIn(line));
     config[key] = allocateDrive(call, vm.vmid, onStorage, line, configuredDiskBytes(original, key));
@@ -213,26 +206,74 @@ async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGu
   config.name = name ?? `Copy-of-VM-${original.config.name ?? original.vmid}`;
   if (description !== undefined) config.description = storedConfigValue('description', description);
   vm.config = config;
+  call.disks.clone(original, vm);
   await run.pass(0.1, 'complete');
 }
 
-export const qemuCloneRoutes: ApiRoute[] = [
-  {
-    method: 'POST',
-    path: '/nodes/{node}/qemu/{vmid}/clone',
-    rules: {
-      node: nodeParam,
-      vmid: vmidParam,
-      newid: vmidParam,
-      description: optionalParam(textParam()),
-      format: optionalParam(enumParam('raw', 'qcow2', 'vmdk')),
-      full: flagParam,
-      name: optionalParam(formatParam('dns-name')),
-      pool: optionalParam(formatParam('pve-poolid')),
-      storage: optionalParam(formatParam('pve-storage-id')),
-      target: optionalParam(nodeParam),
-    },
-    checkRights: guestPrivilegeCheck('VM.Clone'),
-    run: startClone,
+/** The copy has its settings at once, and its disks later. A kill leaves the locks of both containers. */
+function startContainerClone(call: RouteCall): string {
+  const original = requireGuestOnNode(call, 'lxc');
+  const { description, hostname, snapname, storage } = call.params;
+  const vmid = Number(call.params.newid);
+  requireOnNewGuest(call, vmid, 'VM.Allocate');
+  requireQuorumToWrite(call);
+  if (original.lock !== undefined) throw serverError(`CT is locked (${original.lock})`);
+  if (call.state.guests.has(vmid)) throw serverError(`CT ${vmid} already exists on node '${call.node.name}'`);
+  const source = snapname ? original.snapshots.find(({ name }) => name === snapname) : original;
+  if (!source) throw serverError(`snapshot '${snapname ?? ''}' does not exist`);
+  if (original.running && !snapname)
+    throw serverError('Full clone of a running container is only possible from a snapshot');
+  const config: SimulatedGuest['config'] = {};
+  const disks = Object.entries({ ...source.config, ...(hostname && { hostname }) }).flatMap(([key, value]) => {
+    const line = String(value);
+    if (/^(rootfs|mp\d+)$/.test(key)) {
+      if (line.startsWith('/')) throw serverError(`unable to clone mountpoint '${key}' (type bind)`);
+      const volume = `${storage ?? storageIdIn(line)}:${configuredDiskBytes(original, key) / GIB}`;
+      return { ...parseDiskRequest(call, key, volume), line };
+    }
+    if (key.startsWith('net')) requireBridgeUse(call, line);
+    if (!/^(template|unused\d+)$/.test(key)) config[key] = key.startsWith('net') ? withNewMac(line) : value;
+    return [];
+  });
+  if (description) config.description = storedConfigValue('description', description);
+  const copy = Object.assign(addLockedGuest(call, vmid, 'create', 'lxc'), { config });
+  original.lock = 'disk';
+  const upid = call.tasks.start(taskSpec(call, 'vzclone', original.vmid), (run) =>
+    buildOrRemove(call, copy, 'clone failed:', async () => {
+      for (const disk of disks)
+        config[disk.key] = disk.line.replace(/^[^,]+/, allocateContainerVolume(call, vmid, disk).volid);
+      await run.pass(1, 'copying');
+      call.disks.clone(original, copy);
+    }).finally(() => delete original.lock),
+  );
+  recordEffect(call, 'create', vmid, { upid });
+  return upid;
+}
+
+const cloneRoute = (kind: string, run: ApiRoute['run'], rules: ApiRoute['rules']): ApiRoute => ({
+  method: 'POST',
+  path: `/nodes/{node}/${kind}/{vmid}/clone`,
+  rules: {
+    node: nodeParam,
+    vmid: vmidParam,
+    newid: vmidParam,
+    description: optionalParam(textParam()),
+    full: flagParam,
+    pool: optionalParam(formatParam('pve-poolid')),
+    storage: optionalParam(formatParam('pve-storage-id')),
+    ...rules,
   },
+  checkRights: guestPrivilegeCheck('VM.Clone'),
+  run,
+});
+
+const nameParam = optionalParam(formatParam('dns-name'));
+const diskFormatParam = optionalParam(enumParam('raw', 'qcow2', 'vmdk'));
+
+export const cloneRoutes: ApiRoute[] = [
+  cloneRoute('qemu', startClone, { name: nameParam, format: diskFormatParam, target: optionalParam(nodeParam) }),
+  cloneRoute('lxc', startContainerClone, {
+    hostname: nameParam,
+    snapname: optionalParam(formatParam('pve-configid', { maxLength: 40 })),
+  }),
 ];

@@ -166,9 +166,10 @@ export async function judgeCreatedGuest(
 }
 
 async function archivedSetup(
-  { backup, kind, node, vmid }: ChangeOf<'create' | 'replace'>,
+  { backup, kind, node, original, vmid }: ChangeOf<'create' | 'replace'>,
   context: CheckContext,
 ): Promise<GuestSetup | undefined> {
+  if (original !== undefined) return context.configured(original);
   if (backup === undefined) return undefined;
   const { setup } = await context.everything.backupGuest(node, backup);
   if (kind === 'create') return withoutHookScript(setup);

@@ -33,7 +33,7 @@ export function restoredCopyPreview(plan: CopyPlan): PlanPreview {
   const details = [
     `Backup ${backup}`,
     `The copy’s disks are on ${storage}. It does not start with its node, and HA and replication leave it out`,
-    addressLine(plan),
+    copyAddressLine(restoredGuestType(plan), plan.intent),
   ];
   return {
     ...previewCard(plan, [origin, startLine(start, network)], { dangers, details }),
@@ -66,11 +66,13 @@ function tiedLines(plan: CopyPlan): readonly CardText[] {
   return [cardText`Before you start the copy, run this on ${node}: ${asCode(line)}. Otherwise it ${otherwise}.`];
 }
 
-function addressLine(plan: CopyPlan): string {
-  const { address, gone, network } = plan.intent;
+export const connectCopyLine = (vmid: number): CardText =>
+  cardText`The copy has no network. To connect it: ${commandText('set', { vmid, network: 'yes' })}`;
+
+export function copyAddressLine(type: GuestType, { address, gone, network }: Partial<CopyIntent>): string {
   const before = network ? 'before you start it' : 'before you connect it';
-  if (isVm(plan) && gone) return `The VM still has its old address: check that nothing else uses that ${before}`;
-  if (isVm(plan)) return `The copy may still have the address of the original: change that ${before}`;
+  if (type === 'qemu' && gone) return `The VM still has its old address: check that nothing else uses that ${before}`;
+  if (type === 'qemu') return `The copy may still have the address of the original: change that ${before}`;
   if (address) return `The copy’s address is ${address}, with a new MAC`;
   return 'The copy has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
 }
@@ -97,10 +99,10 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   }
   lines.push(...tiedLines(plan));
   if (network) lines.push('The copy is connected to the network.');
-  else lines.push('The copy has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
+  else lines.push(connectCopyLine(vmid));
   lines.push(cardText`Next: ${next}`);
 
-  const details = [`Backup ${backup}`, addressLine(plan)];
+  const details = [`Backup ${backup}`, copyAddressLine(restoredGuestType(plan), plan.intent)];
   if (jobs.length > 0) {
     details.push(
       `Backup job ${jobs.join(', ')} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`,

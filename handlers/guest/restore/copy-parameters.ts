@@ -35,8 +35,7 @@ export function copyParameters(archived: ArchivedGuest, copy: CopySettings): Api
     params['name'] = name;
     params['unique'] = 1;
   }
-  for (const [index, card] of archived.cards.entries())
-    params[card.key] = networkCardSetting(card, index, archived, copy);
+  Object.assign(params, copyCardSettings(archived, copy));
   if (type === 'lxc') {
     // With disks of our own choice Proxmox leaves out folders of the node, which only root may restore.
     for (const disk of disksOnStorages(archived)) params[disk.key] = restoredDiskSetting(disk, storage);
@@ -60,18 +59,19 @@ export function copyAddressSetting(
   return `ip=${address.cidr}`;
 }
 
-function networkCardSetting(
-  card: ArchivedCard,
-  index: number,
-  { setup: { networks } }: ArchivedGuest,
-  copy: CopySettings,
-): string {
-  const address = copy.type === 'lxc' ? copyAddressSetting(card, copy, index === 0) : '';
-  // A card that was disconnected beside others that were not is so on purpose.
-  const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
-  const settings = [card.rest, address].filter((setting) => setting !== '');
-  if (!copy.network || staysDown) settings.push('link_down=1');
-  return settings.join(',');
+export function copyCardSettings(
+  { cards, setup: { networks } }: ArchivedGuest,
+  copy: Pick<CopySettings, 'type' | 'network' | 'address' | 'brief'>,
+): Record<string, string> {
+  const entries = cards.map((card, index) => {
+    const address = copy.type === 'lxc' ? copyAddressSetting(card, copy, index === 0) : '';
+    // A card that was disconnected beside others that were not is so on purpose.
+    const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
+    const settings = [card.rest, address].filter((setting) => setting !== '');
+    if (!copy.network || staysDown) settings.push('link_down=1');
+    return [card.key, settings.join(',')];
+  });
+  return Object.fromEntries(entries);
 }
 
 export const disksOnStorages = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>

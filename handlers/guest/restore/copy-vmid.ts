@@ -23,14 +23,15 @@ export interface CopyNumbers {
 export async function chooseCopyVmid(
   type: GuestType,
   avoid: Promise<ReadonlySet<number>>,
-  context: PlanContext<BaseRestoreIntent & { readonly address?: string | null }>,
+  context: PlanContext<{ readonly vmid: number; readonly address?: string | null }>,
   what: string,
+  newid?: number,
 ): Promise<CopyNumbers> {
   const rule = addressRuleOf(context.defaults.ct.address, 4);
   const usesRange = rule.kind === 'range' && type === 'lxc';
   const taken =
     usesRange || rule.kind === 'pattern' ? await readTakenAddresses(context, usesRange) : NO_TAKEN_ADDRESSES;
-  const numbers = await chooseByPattern(taken, await avoid, context, what);
+  const numbers = await chooseByPattern(taken, await avoid, context, what, newid);
   const planned = context.previous?.intent.address;
   // A copy that was approved without an address stays so, though a node that was silent may answer by now.
   const mayGetAddress =
@@ -47,15 +48,11 @@ async function chooseByPattern(
   avoid: ReadonlySet<number>,
   context: PlanContext,
   what: string,
+  newid?: number,
 ): Promise<CopyNumbers> {
   const { kind, text } = addressRuleOf(context.defaults.ct.address, 4);
-  const vmid = await chooseFreeVmid(
-    undefined,
-    { patterns: kind === 'pattern' ? [text] : [], taken },
-    context,
-    what,
-    avoid,
-  );
+  const patterns = kind === 'pattern' ? [text] : [];
+  const vmid = await chooseFreeVmid(newid, { patterns, taken }, context, what, avoid, 'newid');
   const address = deriveAddress(text, vmid);
   return 'ip' in address ? { vmid, address } : { vmid };
 }

@@ -30,7 +30,7 @@ import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readUsedVmids } from '../used-vmids.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
 import { backupJobsCoveringCopy } from './backup-jobs.ts';
-import { copyDescription } from './copy-notes.ts';
+import { copyDescription, withAddressWarning } from './copy-notes.ts';
 import { copyAddressSetting, copyParameters, settingsTiedToNode } from './copy-parameters.ts';
 import { chooseCopyVmid, chooseTemporaryVmid } from './copy-vmid.ts';
 import { planDetachStep } from './detach.ts';
@@ -95,7 +95,7 @@ export async function resolveRestoredCopy(
     fail('conflict', {
       what,
       why: 'The copy may have the address of the original, and then both would answer there',
-      next: 'leave network:yes out, change the address in its console, then connect it in Proxmox',
+      next: 'leave network:yes out, change the address in its console, then connect it',
     });
   const skipsPool = wanted.brief && (await tokenHasPrivilege(context, 'VM.Allocate', `/vms/${copy.vmid}`));
   const pool = skipsPool ? undefined : guest.pool;
@@ -154,9 +154,8 @@ export function restoreCopySteps(
   let steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
   // With `unique`, Proxmox ignores the network cards that are sent for a container.
   if (guest.type === 'lxc' && params['unique'] && cards.length > 0) {
-    const warning = `${description}\nDo not start it yet: it still has the addresses of its original.`;
     steps = [
-      restoreStep(copy, backup.volid, { ...params, description: warning }),
+      restoreStep(copy, backup.volid, { ...params, description: withAddressWarning(description) }),
       copyCardsStep(copy, Object.fromEntries(cards), description),
     ];
   }
@@ -164,14 +163,17 @@ export function restoreCopySteps(
   return steps;
 }
 
+export function copyReservations({ address, copy }: Pick<ResolvedCopy, 'address' | 'copy'>, cluster: string) {
+  const addresses = address ? [`address/${cluster}/${address.ip}`] : [];
+  return [`vmid/${cluster}/${copy.vmid}`, ...addresses, `hostname/${cluster}/${copy.name}`];
+}
+
 /** Returns what must hold, and what no other request may take meanwhile. */
-export function copyGuardsAndLocks({ address, backup, copy: { name, vmid }, guards }: ResolvedCopy, cluster: string) {
-  const reserves = [`vmid/${cluster}/${vmid}`];
-  if (address) reserves.push(`address/${cluster}/${address.ip}`);
-  reserves.push(`hostname/${cluster}/${name}`);
+export function copyGuardsAndLocks({ address, backup, copy, guards }: ResolvedCopy, cluster: string) {
+  const { name, vmid } = copy;
   return {
     guards: [...guards, `backup:${backup.volid}`, `vmid-free:${vmid}`, `hostname-free:${name}`],
-    reserves,
+    reserves: copyReservations({ address, copy }, cluster),
     locks: [guestLock(cluster, vmid)],
   };
 }

@@ -25,6 +25,9 @@ interface StorageRequest {
 /** A storage fuller than this makes trouble for all other guests on it. */
 const MAX_FILL = 0.95;
 
+export const leavesTooLittleRoom = ({ free, total = 0 }: Storage, needs: number): boolean =>
+  free !== undefined && free - needs < total * (1 - MAX_FILL);
+
 export function chooseRestoreStorage(
   request: StorageRequest,
   storages: readonly Storage[],
@@ -33,14 +36,14 @@ export function chooseRestoreStorage(
   original: GuestDetail | undefined,
   what: string,
 ): RestoreStorage {
-  const storage = chooseStorage(request, storages, what);
-  const { free, total = 0, id } = storage;
+  const storage = chooseDiskStorage(request, storages, what);
+  const { free, id } = storage;
   const { node } = request;
   const guard = `storage:${node}/${id}`;
   if (free === undefined) return { storage, guards: [guard], risks: [] };
   // Unpacked it is at least as large as the archive; what the original holds now is the better guess.
   const needs = Math.max(backup.size, original?.disk ?? 0);
-  if (free - needs < total * (1 - MAX_FILL)) {
+  if (leavesTooLittleRoom(storage, needs)) {
     return fail('conflict', {
       what,
       why: `The restore needs at least ${formatBytes(needs)}, and ${id} of ${node} has ${formatBytes(free)} free, which its other guests need too`,
@@ -57,7 +60,7 @@ export function chooseRestoreStorage(
   return { storage, guards: [guard], risks };
 }
 
-function chooseStorage(
+export function chooseDiskStorage(
   { type, node, storage: typed, usual }: StorageRequest,
   storages: readonly Storage[],
   what: string,

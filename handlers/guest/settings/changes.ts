@@ -12,6 +12,7 @@ export function settingValueIn(line: string, { cardProperty, mainProperty, value
     const reading = values.read(text);
     return ('value' in reading ? reading.value : text) || (row.default ?? '');
   };
+  if (cardProperty && row.isInverted) return spell(parsePropertyString(line)[cardProperty] ?? '0') === '1' ? '0' : '1';
   if (cardProperty) return spell(parsePropertyString(line)[cardProperty]);
   if (!mainProperty) return spell(line);
   const { '': bare, [mainProperty]: named, ...others } = parsePropertyString(line);
@@ -26,7 +27,8 @@ export function linesWithSettings(typed: ReadonlyMap<string, string>, config: Gu
     const key = row.cardProperty ? card : name;
     const old = lines[key] ?? config[key] ?? '';
     let line = value;
-    if (row.cardProperty) line = withProperties(old, { [row.cardProperty]: value });
+    if (row.isInverted) line = value === '0' ? '1' : '';
+    if (row.cardProperty) line = withProperties(old, { [row.cardProperty]: line });
     if (row.mainProperty && value) line = withProperties(settingValueIn(old, row), parsePropertyString(value));
     if (settingValueIn(line, row) !== settingValueIn(old, row)) lines[key] = line;
   }

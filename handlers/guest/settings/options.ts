@@ -25,7 +25,7 @@ function optionOfRow(name: string, { label, types, values }: SettingRow): Comman
 
 /** A `--net0` line repeats what the card has, such as its model. Such properties follow the key, and must be true. */
 export const networkCardOption = defineOption({
-  summary: 'Network card that the address, bridge, vlan, firewall or rate is for; default: net0',
+  summary: 'Network card that the address, bridge, vlan, firewall, rate or network is for; default: net0',
   example: 'card:net1',
   read(text) {
     const [first = '', ...has] = text.split(',');

@@ -24,7 +24,7 @@ const IN_PROXMOX = {
   'nameserver searchdomain ciupgrade': 'the VM → Cloud-Init',
   'ostype arch console tty': 'the guest → Options',
   'rootfs unused#': 'the guest → Hardware or Resources',
-  'mtu trunks queues link_down hwaddr macaddr model': 'the guest → Hardware or Network',
+  'mtu trunks queues hwaddr macaddr model': 'the guest → Hardware or Network',
   'citype debug hugepages keephugepages keyboard migrate_downtime migrate_speed numa# reboot tdf template timezone vmgenid watchdog':
     BY_TOOL,
 };
@@ -35,6 +35,7 @@ const IN_BASCULE = {
   protection: cardText`use ${asCode('{root}protect')} or ${asCode('{root}unprotect')}`,
   lock: cardText`${asCode('{root}unlock')} removes a lock`,
   description: 'use notes:',
+  link_down: 'use network:no to disconnect the guest, or network:yes to connect it',
   autostart: 'use onboot:',
   tag: 'use vlan: for a VLAN tag, or tags: for the tags of the guest',
   'net#': 'use bridge:, vlan:, firewall: or rate:, with card: for another card than net0',

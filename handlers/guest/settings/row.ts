@@ -15,6 +15,8 @@ export interface SettingRow {
   readonly words?: Readonly<Record<string, string>>;
   /** Its name inside the line of a network card. Other rows have the name of their line. */
   readonly cardProperty?: string;
+  /** That property is a flag which says the opposite of the row. */
+  readonly isInverted?: true;
   /** The property that a bare value sets. The other properties of the line stay. */
   readonly mainProperty?: string;
   readonly privilege: `VM.Config.${string}`;

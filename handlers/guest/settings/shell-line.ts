@@ -2,6 +2,7 @@ import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { SIZE_KEYS } from '../resize/sizes.ts';
+import { settingValueIn } from './changes.ts';
 import { placeOfSetting } from './other-settings.ts';
 import { SETTINGS_BY_NAME } from './table.ts';
 
@@ -34,6 +35,24 @@ export function translateSetLine([tool, verb, vmid = '', ...words]: readonly str
   };
 }
 
+/** Translates `qm clone 200 210 --name test --full`. Flags that the command lacks, such as `--target`, get a hint. */
+export function translateCloneLine([tool, verb, vmid = '', copy = '', ...words]: readonly string[]) {
+  const flags = readFlags(words)?.filter((flag) => !/^full,(1|yes|true|on)$/i.test(flag.join()));
+  if (
+    (tool !== 'qm' && tool !== 'pct') ||
+    verb !== 'clone' ||
+    !/^\w[\w.-]* \w[\w-]*$/.test(`${vmid} ${copy}`) ||
+    !flags
+  )
+    return undefined;
+  if (flags.some(([name]) => !['name', 'hostname', 'storage'].includes(name)))
+    return {
+      hint: cardText`${asCode('{root}clone')} makes a full copy of the current state, on the same node and in the same pool. It takes --name and --storage`,
+    };
+  const options = flags.map(([name, value]) => `${name === 'name' ? 'hostname' : name}:${quoteWord(value)}`);
+  return { text: [`clone vmid:${vmid} ${/^\d+$/.test(copy) ? 'newid' : 'hostname'}:${copy}`, ...options].join(' ') };
+}
+
 function readFlags(words: readonly string[]): Option[] | undefined {
   const flags: Option[] = [];
   const isFlag = (word: string) => /^--?[a-z][\w-]*$/i.test(word);
@@ -51,12 +70,14 @@ function readFlags(words: readonly string[]): Option[] | undefined {
 
 const ADDRESS_OPTIONS = { ip: 'address', gw: 'gateway', ip6: 'address6', gw6: 'gateway6' };
 
-/** As in Proxmox, a whole line resets the rows that it leaves out. Unlike there, the MAC and IP addresses stay. */
+/** As in Proxmox, a whole line resets the rows that it leaves out. Unlike there, addresses and `link_down` stay. */
 function optionsOfCard(key: string, line: string): readonly Option[] {
   const given = parsePropertyString(line);
   const names = new Map(Object.entries(ADDRESS_OPTIONS));
   for (const [name, { cardProperty }] of SETTINGS_BY_NAME) if (cardProperty) names.set(cardProperty, name);
   const options = [...names].flatMap(([property, name]): Option[] => {
+    const row = SETTINGS_BY_NAME.get(name);
+    if (row?.isInverted) return property in given ? [[name, settingValueIn(line, row)]] : [];
     const isReset = 'bridge' in given && SETTINGS_BY_NAME.has(name);
     return property in given || isReset ? [[name, given[property] ?? 'default']] : [];
   });

@@ -181,6 +181,18 @@ export const SETTING_ROWS = {
       !from.includes('memory') &&
       warn('may-not-boot', 'A system that does not take up hotplugged memory boots with 1 GiB, or not at all.'),
   },
+  network: {
+    ...OF_CARD,
+    ...FLAG,
+    label: 'Connection',
+    cardProperty: 'link_down',
+    isInverted: true,
+    default: '1',
+    danger: ({ to }) =>
+      to === '1'
+        ? warn('network', 'If the guest is a copy, it may use its original’s address, or send its mail a second time.')
+        : warn('disconnected', 'The guest loses all connections over this network card.'),
+  },
 } satisfies Record<string, SettingRow>;
 
 export type SettingName = keyof typeof SETTING_ROWS;

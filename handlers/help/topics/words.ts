@@ -52,7 +52,6 @@ export const TOPICS: readonly Topic[] = [
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'set, ct show, vm show', 'The bot does not change firewall rules. In Proxmox: Datacenter, the node or the guest → Firewall.'),
-  topic('clone', 'vm create, ct restore, vm restore, ct create', 'The bot clones the VM templates of its config, and restores a backup as a copy. Other clones, in Proxmox: the guest → More → Clone.'),
   topic('cloud cloud-init image qcow2 template', 'vm create, ct create'),
   topic('iso', 'vm create, ct create', 'The bot installs from no ISO. In Proxmox: the storage → ISO Images, then Create VM.'),
 ];

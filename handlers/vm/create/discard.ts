@@ -9,9 +9,10 @@ import type { NewVm } from './steps.ts';
  * A create or clone whose task is killed leaves a locked VM, which only the node program can remove. Resolves undefined
  * where the node would refuse: the card then has the lines for root. A killed clone stays beside its template.
  */
-export async function planDiscardUndo({ intent, source }: NewVm, context: PlanContext): Promise<UndoCall | undefined> {
-  const { storage, vmid } = intent;
-  const node = source.kind === 'template' ? source.template.node : intent.node;
+export async function planDiscardUndo(
+  { node, storage, vmid }: Pick<NewVm['intent'], 'node' | 'storage' | 'vmid'>,
+  context: PlanContext,
+): Promise<UndoCall | undefined> {
   const args = { vmid, marker: RUN_MARKER, storage };
   const call = nodeCall({ cluster: context.reader.name, node }, 'vm.discard', args);
   if ((await whyNodeWouldRefuse(call, context)) !== undefined) return undefined;

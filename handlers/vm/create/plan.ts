@@ -44,7 +44,8 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const what = `${hostname} was not created`;
   const vm = await resolveVm(wanted, context, what);
   await requireRights(context, rightsForImage(vm), what);
-  const [discard] = await Promise.all([planDiscardUndo(vm, context), assertImageFits(vm, context, what)]);
+  const halfMade = vm.source.kind === 'template' ? { ...vm.intent, node: vm.source.template.node } : vm.intent;
+  const [discard] = await Promise.all([planDiscardUndo(halfMade, context), assertImageFits(vm, context, what)]);
   const { intent, job, network, owner, place, source, taken } = vm;
   const { node, tags, vmid } = intent;
   const pool = intent.pool ?? undefined;
@@ -112,7 +113,7 @@ async function resolveVm(wanted: CreateRequest, context: CreateContext, what: st
     chooseVmDns(node, context),
   ]);
   const addresses = { patterns: vmidPatterns(request), taken };
-  const vmid = await chooseFreeVmid(wanted.vmid, addresses, withVmRange(wanted.vmid, rules, context, what), what, used);
+  const vmid = await chooseFreeVmid(wanted.vmid, addresses, withVmRange(wanted.vmid, context, what), what, used);
   const network = await chooseContainerNetwork(request, { vmid, node, bridge: place.bridge }, taken, context, what);
   const job = place.replicaOn ? await planReplicationJob(vmid, place.replicaOn, context, what) : undefined;
   const intent: VmCreateIntent = {
@@ -142,13 +143,13 @@ async function resolveVm(wanted: CreateRequest, context: CreateContext, what: st
 }
 
 /** The number of a VM is chosen as that of a container, but from the range for VMs where the config has one. */
-function withVmRange(vmid: number | undefined, rules: VmRules, context: PlanContext, what: string): PlanContext {
+export function withVmRange(vmid: number | undefined, context: PlanContext, what: string, option = 'vmid') {
   const { defaults } = context;
-  const range = rules.range ?? defaults.ct.range;
+  const range = defaults.vm?.range ?? defaults.ct.range;
   if (range && vmid !== undefined && (vmid < range[0] || vmid > range[1])) {
-    const setting = rules.range ? 'house.vm.range' : 'house.ct.range';
+    const setting = defaults.vm?.range ? 'house.vm.range' : 'house.ct.range';
     const why = `New VMs get a number from ${range[0]} to ${range[1]}, not ${vmid} (${setting} in the config)`;
-    fail('bad-input', { what, why, next: 'leave vmid: out to get the next free one' });
+    fail('bad-input', { what, why, next: `leave ${option}: out to get the next free one` });
   }
   return { ...context, defaults: { ...defaults, ct: { ...defaults.ct, range } } };
 }

@@ -51,6 +51,8 @@ type LifecycleChange =
   | { readonly kind: 'destroy' };
 
 interface Creation {
+  /** The vmid of the guest that it is a clone of. */
+  readonly original?: number;
   readonly node: string;
   readonly type: GuestType;
   /** The parameters of the call, as Proxmox names them. Each wins over the setting of that name in a backup. */

@@ -74,7 +74,7 @@ function mergeActions(actions: readonly GuestAction[]): readonly GuestAction[] {
 
 /**
  * Describes a guest that the run creates. What the run does to it is part of creating it, so policies are asked only
- * about SSH and web access to it, and about what checks have found. A restored copy holds the data of its original, so
+ * about its creation, SSH and web access to it, and what checks have found. A copy holds the data of its original, so
  * it counts as having that pool and those tags.
  */
 export function describeNewGuest(
@@ -83,8 +83,8 @@ export function describeNewGuest(
   changes: readonly GuestChange[],
   actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
-  const accessChanges = changes.filter(({ kind }) => kind === 'access' || kind === 'web');
-  const accessActions = accessChanges.flatMap((change) => equivalentActionsOf(change, { type, status: 'stopped' }));
+  const judged = changes.filter(({ kind }) => kind === 'create' || kind === 'access' || kind === 'web');
+  const actions = judged.flatMap((change) => equivalentActionsOf(change, { type, status: 'stopped' }));
   return {
     cluster,
     vmid,
@@ -95,6 +95,6 @@ export function describeNewGuest(
     pool: given['pool'] ?? target.pool,
     protected: target.protected === true,
     isNew: true,
-    actions: mergeActions([...accessActions, ...actionsFromChecks]),
+    actions: mergeActions([...actions, ...actionsFromChecks]),
   };
 }

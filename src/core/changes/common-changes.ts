@@ -37,8 +37,8 @@ export const AS_SCRIPT_IS_DECLARED: PossibleEffects = {
   deletes: ['script-destructive'],
 };
 
-export function createChange(facts: FactsOf<'create'>): PlanChange {
-  return { ...facts, kind: 'create', does: ['adds-size'], may: WHEN_RESTORED, countsAs: [] };
+export function createChange(facts: FactsOf<'create'>, countsAs: readonly EquivalentAction[] = []): PlanChange {
+  return { ...facts, kind: 'create', does: ['adds-size'], may: WHEN_RESTORED, countsAs };
 }
 
 export function startChange(facts: FactsOf<'start'>): PlanChange {

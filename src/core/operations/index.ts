@@ -15,6 +15,7 @@ import { MOVE_DISK } from './disk/move.ts';
 import { REMOVE_DISK } from './disk/remove.ts';
 import { DOWNLOAD_IMAGE, DOWNLOAD_TEMPLATE, IMAGE_FITS } from './downloads.ts';
 import { CT_HAS_ADDRESS } from './guest/address.ts';
+import { CLONE_GUEST } from './guest/clone.ts';
 import { CONFIGURE_GUEST } from './guest/config.ts';
 import { CREATE_CT, CT_ADDRESSED } from './guest/create-ct.ts';
 import { AGENT_READY, CREATE_VM, VM_ANSWERS } from './guest/create-vm.ts';
@@ -67,6 +68,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'disk-moved': MOVE_DISK,
   'disk-removed': REMOVE_DISK,
   'disk-size': GROW_DISK,
+  'guest-cloned': CLONE_GUEST,
   'guest-config': CONFIGURE_GUEST,
   'guest-gone': DESTROY_GUEST,
   'guest-moved': MIGRATE_GUEST,

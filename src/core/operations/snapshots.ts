@@ -182,12 +182,26 @@ export function deleteSnapshotStep(guest: GuestRef, snapshot: string, at: number
   };
 }
 
+/** Makes a snapshot for these steps. It is deleted again however the run ends. */
+export function withTemporarySnapshot(guest: GuestRef, name: string, steps: readonly PlannedStep[]): PlannedStep[] {
+  const probe = snapshotGoneProbe(guest, name, RUN_MARKER);
+  return [
+    { ...createSnapshotStep(guest, name, 'Temporary'), temporary: true },
+    ...steps,
+    { ...deleteSnapshotStep(guest, name, 0), probe, repeat: 'refused', goesWith: 'snapshot' },
+  ];
+}
+
 export const DELETE_SNAPSHOT = {
   steps: { deleteSnapshotStep },
   undo: { none: 'the snapshot is deleted' },
   privileges: [guestPrivileges('VM.Snapshot')],
   byHand: snapshotByHand('delsnapshot', 'delete a snapshot of', 'This cannot be undone.'),
-  changes: ({ vmid, snapshot }) => [snapshotChange({ how: 'delete', vmid, snapshot })],
+  changes({ vmid, snapshot, identity }) {
+    // Nothing is lost with a snapshot that the same run has made.
+    if (identity === RUN_MARKER) return [{ kind: 'other', vmid, does: [], countsAs: [] }];
+    return [snapshotChange({ how: 'delete', vmid, snapshot })];
+  },
   guard: null,
   proof: 'absence',
   /** It does not matter who deleted it. The answer is `already` only when another snapshot has got its name since. */

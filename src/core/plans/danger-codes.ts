@@ -84,7 +84,7 @@ export const PLAN_DANGER_CODES = {
   'newer-raw-lines': ['serious', 'The `lxc.*` settings added since the backup are lost.'],
   'standard-id-map': ['serious', 'The copy gets the standard id map instead of its own.'],
   'root-way-back': ['serious', 'Only root may be able to bring back the guest’s current state.'],
-  network: ['serious', 'The restored copy is connected to the network.'],
+  network: ['serious', 'A copy, or another disconnected guest, is connected to the network.'],
   overwrites: ['serious', 'A restored file or folder replaces the current one.'],
   'protected-data': ['serious', 'The restored path holds passwords or keys.'],
   'shared-data': ['serious', 'The restored path is shared with another guest.'],
@@ -179,6 +179,7 @@ export const PLAN_DANGER_CODES = {
 
   // Settings of a guest
   'changes-network': ['serious', 'A network card gets another bridge or VLAN.'],
+  disconnected: ['serious', 'A network card is disconnected.'],
   'firewall-on': ['serious', 'The firewall of a network card may cut the guest off.'],
   'firewall-off': ['serious', 'A network card loses its firewall.'],
   'other-rate': ['caution', 'A network card gets another rate limit.'],

@@ -1,11 +1,18 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../backups/backups.ts';
 import type { Volume } from '../cluster/guests.ts';
 import { naturalOrder } from '../text/order.ts';
-import { parseGuestConfigFile, parseGuestSetup, parsePropertyString, parseTags } from './guest-config.ts';
+import {
+  type GuestConfig,
+  parseGuestConfigFile,
+  parseGuestSetup,
+  parsePropertyString,
+  parseTags,
+} from './guest-config.ts';
 
 /** This reads the configuration in a backup: `key: value` lines, notes behind `#`, and snapshots behind `[name]`. */
-export function parseArchivedConfig(file: string): ArchivedGuest {
-  const config = parseGuestConfigFile(file);
+export const parseArchivedConfig = (file: string): ArchivedGuest => parseCopiedConfig(parseGuestConfigFile(file));
+
+export function parseCopiedConfig(config: GuestConfig): ArchivedGuest {
   const setup = parseGuestSetup(config);
   const { hostname, name, tags, args = '', rng0 = '' } = config;
   const cards = Object.entries(config)

@@ -56,6 +56,7 @@ async function readLabelsAfter(
       const saved = await reader.backupGuest(change.node, change.backup);
       return { pool, tags: saved.tags ?? [], name: change.given[nameKey] ?? saved.name ?? unnamed };
     }
+    if (change.kind === 'create' && change.original !== undefined) return { pool, tags, name: guest.name };
     if (change.kind === 'configure' && !guest.isNew && nameKey in change.values)
       return { pool, tags, name: change.values[nameKey] };
   }
@@ -67,7 +68,7 @@ export function describeLabelChanges(aspects: readonly PolicyAspect[], judge: La
     if (resource.type !== 'Guest' || becomes?.resource.type !== 'Guest') return [];
     const policies = judge.policiesReading(resource, becomes.resource);
     if (policies.length === 0) return [];
-    const subject = becomes.isCopy ? 'The restored guest' : 'The guest';
+    const subject = becomes.isCopy ? 'The new guest' : 'The guest';
     const differences = describeDifferences(resource, becomes.resource).join(' and ');
     const noun = policies.length === 1 ? 'policy' : 'policies';
     return [`${subject} ${differences}. That affects the site ${noun} ${policies.join(', ')}.`];

@@ -249,7 +249,8 @@ export class PlanRun {
   /** Ends the run if the bot was away for too long, or if the step would touch a guest that it must not. */
   async #checkBeforeStep(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
     const cutOff = this.#cutOff;
-    if (cutOff && !endsTemporaryStep(this.#request.plan, planned)) return () => this.#endAfterAbsence(cutOff);
+    if (cutOff && !planned.secures && !endsTemporaryStep(this.#request.plan, planned))
+      return () => this.#endAfterAbsence(cutOff);
     if (planned.own) {
       const notOurs = await this.#undoing.whyNotOurs(planned);
       if (notOurs) return () => this.#startUndo(`${planned.says}: not done, ${notOurs.why}`);

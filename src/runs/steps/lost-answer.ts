@@ -101,7 +101,7 @@ export class LostAnswer {
     // Guests may take longer to shut down than the pauses last, and a server takes longer to boot.
     if (probe.kind === 'node-power') seconds = settle?.seconds ?? 0;
     let remainingMs = toMs(seconds) - this.#step.elapsedMs;
-    if (probe.kind === 'vm-created') remainingMs = BOOT_WAIT_MS;
+    if (probe.kind === 'vm-created' || probe.kind === 'guest-cloned') remainingMs = BOOT_WAIT_MS;
     for (let leftMs = remainingMs; leftMs > 0; leftMs -= LATE_PAUSE_MS) yield LATE_PAUSE_MS;
   }
 

@@ -16,6 +16,7 @@ import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk
 import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
 import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
+import { cloneStep } from '../../../src/core/operations/guest/clone.ts';
 import {
   copyCardsStep,
   protectionStep,
@@ -232,6 +233,10 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     verifyImageStep('ovh1', 'local', 'a.qcow2', { url: 'https://example.org/a', checksum: 'a'.repeat(length) }),
   ),
   createVmStep: [createVmStep(vm, 'tank', { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
+  cloneStep: [
+    cloneStep(ct, { ...ct, vmid: 150 }, { hostname: 'a', snapname: 'clone-150', pool: 'web' }, {}, []),
+    cloneStep(vm, { ...vm, vmid: 250 }, { name: 'a', storage: 'nas', format: 'qcow2' }, {}, []),
+  ],
   cloneVmStep: [cloneVmStep(vm, { node: 'ovh2', vmid: 9000 }, { storage: 'ceph', pool: 'web' }, {})],
   configureCloneStep: [configureCloneStep(vm, { ciuser: 'alice', ipconfig0: 'ip=dhcp' }, ['cipassword'])],
   growNewDiskStep: [growNewDiskStep(vm, 'scsi0', 20)],

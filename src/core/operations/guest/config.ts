@@ -78,7 +78,7 @@ export const renameByHand =
     return onItsNode(`rename ${vmid}`, facts, `${GUEST_TOOL[type]} set ${vmid} ${flag} ${wordOr('NAME', hostname)}`);
   };
 
-/** A container that was restored with `unique` has the addresses of its backup. Its notes show that this step is done. */
+/** A clone, or a container restored with `unique`, has the old addresses. Its notes show that this step is done. */
 export function copyCardsStep(copy: GuestRef, cards: ApiCall['params'], description: string): PlannedStep<ApiCall> {
   return {
     name: 'network',

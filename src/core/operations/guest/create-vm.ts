@@ -5,13 +5,11 @@ import { Failed } from '../../failure.ts';
 import type { ApiCall, NodeCall, PlannedStep } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
-import { taskSucceeded } from '../../pve/upid.ts';
 import { inProxmox } from '../by-hand.ts';
-import { stillRunning, withTaskEnd } from '../evidence.ts';
-import { fetchGuestConfig, findOurTask, probeAnswer } from '../lookups.ts';
+import { probeAnswer } from '../lookups.ts';
 import type { Condition, Operation, ProbedRun } from '../operation.ts';
 import { CREATE_GUEST_PRIVILEGES } from '../privileges.ts';
-import { judgeExistingCreation, judgeMissingCreation, probeCreation, removeCreatedGuest } from './creation.ts';
+import { creationCleanupLines, probeClone, probeCreation, removeCreatedGuest } from './creation.ts';
 
 /** The facts here are from the source of qemu-server 8.4 and 9.2. */
 
@@ -51,22 +49,8 @@ export function createVmStep(
     probe: { kind: 'vm-created', node, vmid, settings },
     repeat: 'refused',
     undo: removeCreatedGuest(vm),
-    byHand: cleanupLines(node, vmid, storage),
+    byHand: creationCleanupLines(vm, [storage]),
   };
-}
-
-/**
- * No token can clear a lock. A disk that was being written is in no configuration yet, so the last line lists it.
- * `qm rescan` would also enter the disks that an earlier guest with that number has left, and they would be destroyed.
- */
-function cleanupLines(node: string, vmid: number, storage: string): readonly string[] {
-  return [
-    `qm unlock ${vmid}`,
-    `qm stop ${vmid}`,
-    `qm set ${vmid} --protection 0`,
-    `qm destroy ${vmid} --purge 1`,
-    `pvesm list ${storage} --vmid ${vmid}`,
-  ].map((command) => `ssh root@${node} ${command}`);
 }
 
 /** Without `full` the VM would depend on its template for good. A killed clone stays locked beside its template. */
@@ -78,7 +62,7 @@ export function cloneVmStep(
 ): PlannedStep<ApiCall> {
   const { name, node, vmid } = vm;
   let cloneParams: ApiCall['params'] = { newid: vmid, name, full: 1, ...params };
-  let byHand = cleanupLines(template.node, vmid, String(params['storage']));
+  let byHand = creationCleanupLines({ ...vm, node: template.node }, [String(params['storage'])]);
   if (node !== template.node) {
     cloneParams = { ...cloneParams, target: node };
     byHand = [...byHand, `# If it has arrived on ${node}, type these for that node.`];
@@ -110,22 +94,10 @@ export const CREATE_VM = {
   changes: ({ vmid, node, settings }) => [createChange({ vmid, node, type: 'qemu', given: settings })],
   guard: null,
   proof: 'trace',
-  /** The task of a clone runs on the node of its template and has that number. The new VM is there until it is whole. */
   async probe(cluster, { node, vmid, template }, trace) {
     const spot = { node, type: 'qemu', vmid } as const;
     if (!template) return probeCreation(cluster, spot, 'qmcreate', trace);
-    const task = await findOurTask(cluster, { ...template, type: 'qemu' }, ['qmclone'], trace);
-    if (task?.running) return stillRunning(task);
-    const besideTemplate = await fetchGuestConfig(cluster, { ...spot, node: template.node });
-    if (besideTemplate?.['lock'] === 'clone') {
-      const evidence = withTaskEnd(`VM ${vmid} on ${template.node} is half made and locked (clone)`, task);
-      return { ...probeAnswer(task ? 'partial' : 'unknown', evidence, task?.upid), locked: true };
-    }
-    const config = node === template.node ? besideTemplate : await fetchGuestConfig(cluster, spot);
-    if (config) return judgeExistingCreation(spot, config, task, trace);
-    // A task that was only found by the template's number, and ended well, has made the VM of the run before.
-    const isOfAnotherRun = trace.upid === undefined && task !== undefined && taskSucceeded(task.exit);
-    return judgeMissingCreation(cluster, spot, isOfAnotherRun ? undefined : task, trace);
+    return probeClone(cluster, spot, template, trace);
   },
 } satisfies Operation<'vm-created'>;
 

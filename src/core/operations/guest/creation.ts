@@ -5,10 +5,10 @@ import { RUN_MARKER, type UndoCall } from '../../plans/plan.ts';
 import type { TimedTrace } from '../../plans/probe.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import type { GuestConfig } from '../../pve/guest-config.ts';
-import type { GuestRef } from '../../pve/guest-label.ts';
+import { type GuestRef, guestTool } from '../../pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
-import { describeSpot, describeTaskEnd, hasMarkOfRun, stillRunning } from '../evidence.ts';
-import { fetchGuestConfig, findOurTask, locateGuest, type OurTask, probeAnswer } from '../lookups.ts';
+import { describeSpot, describeTaskEnd, hasMarkOfRun, stillRunning, withTaskEnd } from '../evidence.ts';
+import { fetchGuestConfig, findOurTask, guestTaskType, locateGuest, type OurTask, probeAnswer } from '../lookups.ts';
 import type { ProbedCluster } from '../operation.ts';
 import { setConfigKey } from './config.ts';
 import { destroyStep } from './destroy.ts';
@@ -59,7 +59,7 @@ async function isLockOfAnother(
   return upids.some((other) => taskBeganBefore(upid, other));
 }
 
-export function judgeExistingCreation(
+function judgeExistingCreation(
   spot: GuestLocation,
   config: GuestConfig,
   task: OurTask | undefined,
@@ -86,7 +86,7 @@ export function judgeExistingCreation(
   return probeAnswer('partial', `${name} carries our mark, but ${describeTaskEnd(task)}`, task.upid);
 }
 
-export async function judgeMissingCreation(
+async function judgeMissingCreation(
   cluster: ProbedCluster,
   spot: GuestLocation,
   task: OurTask | undefined,
@@ -106,4 +106,36 @@ export async function judgeMissingCreation(
   if (taskSucceeded(task.exit) || taskWasKilled(task.exit))
     return probeAnswer('unknown', `${noSuchGuest}, yet ${describeTaskEnd(task)}: somebody has removed it`, task.upid);
   return probeAnswer('absent', `${noSuchGuest} and ${describeTaskEnd(task)}`, task.upid);
+}
+
+/**
+ * No token can clear a lock. A disk that was being written is in no configuration yet, so the last line lists it.
+ * `qm rescan` would also enter the disks that an earlier guest with that number has left, and they would be destroyed.
+ */
+export function creationCleanupLines({ node, type, vmid }: GuestLocation, storages: readonly string[]): string[] {
+  const steps = [`unlock ${vmid}`, `stop ${vmid}`, `set ${vmid} --protection 0`, `destroy ${vmid} --purge 1`];
+  const lists = storages.map((storage) => `pvesm list ${storage} --vmid ${vmid}`);
+  return [...steps.map((step) => `${guestTool(type)} ${step}`), ...lists].map((line) => `ssh root@${node} ${line}`);
+}
+
+/** The task of a clone runs on the node of its original and has that number. The copy is there until it is whole. */
+export async function probeClone(
+  cluster: ProbedCluster,
+  spot: GuestLocation,
+  original: Omit<GuestLocation, 'type'>,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const { node, type, vmid } = spot;
+  const task = await findOurTask(cluster, { ...original, type }, [guestTaskType(type, 'clone')], trace);
+  if (task?.running) return stillRunning(task);
+  const besideOriginal = await fetchGuestConfig(cluster, { ...spot, node: original.node });
+  if (besideOriginal?.['lock'] === 'clone') {
+    const evidence = withTaskEnd(`VM ${vmid} on ${original.node} is half made and locked (clone)`, task);
+    return { ...probeAnswer(task ? 'partial' : 'unknown', evidence, task?.upid), locked: true };
+  }
+  const config = node === original.node ? besideOriginal : await fetchGuestConfig(cluster, spot);
+  if (config) return judgeExistingCreation(spot, config, task, trace);
+  // A task that was only found by the original's number, and ended well, has made the guest of the run before.
+  const isOfAnotherRun = trace.upid === undefined && task !== undefined && taskSucceeded(task.exit);
+  return judgeMissingCreation(cluster, spot, isOfAnotherRun ? undefined : task, trace);
 }
