@@ -18,7 +18,7 @@ export const houseRulesSchema = z
     backup: houseRule('Guests are in a backup job.'),
     snapshots: houseRule('Guests have no forgotten snapshot: none is older than house.maxSnapshotAge.'),
     rootLogin: houseRule('Only the other nodes can log in to a node as root. The bot needs SSH access to see it.'),
-    sudo: houseRule('People who may use sudo on a node log in with a key, not with a password.'),
+    sudo: houseRule('People who may use sudo on a node must log in with a key, not with a password.'),
   })
   .describe(
     'Which house rules are checked and posted. Of those not named, swap and address count if house.ct gives their value, and the others on request if no rule is chosen.',
