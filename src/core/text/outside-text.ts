@@ -5,7 +5,7 @@ import { isFullKeyLine, lengthBeforeEndMark, OPEN_KEY, secretBlockOpenedBy } fro
 
 /** Proxmox puts a guest, a time and a level before what a program has printed, and a journal a time, host and program. */
 const LOG_PREFIX =
-  /^(?:\d+: \d{4}-\d\d-\d\d [\d:]{8} |\w{3} \d\d [\d:]{8} [\w.-]+ [\w.@-]+\[\d+\]: )?(?:(?:INFO|WARN|ERROR|TASK ERROR): )*/;
+  /^(?:\d+: \d{4}-\d\d-\d\d [\d:]{8} |\w{3} \d\d [\d:]{8} [\w.-]+ [\w.@-]+(?:\[\d+\])?: )?(?:(?:INFO|WARN|ERROR|TASK ERROR): )*/;
 const LINES_AT_ONCE = 100;
 /** No answer is nested this deeply, and a hostile one must not exhaust the stack. */
 const MAX_DEPTH = 64;
