@@ -1,7 +1,6 @@
 import type { Vocabulary } from '../../src/core/commands/vocabulary.ts';
 import { TOPICS } from '../help/topics/words.ts';
 import { COMMAND_CUES } from './commands.ts';
-import { durationUntil } from './duration-until.ts';
 import { LIMITS } from './limits.ts';
 import { DISTRIBUTIONS, FILLERS, OPTION_WORDS, SYNONYMS, USUAL_NAMES } from './words.ts';
 
@@ -14,5 +13,4 @@ export const vocabulary: Vocabulary = {
   options: OPTION_WORDS,
   limits: LIMITS,
   topics: TOPICS.flatMap(({ words }) => words),
-  durationUntil,
 };

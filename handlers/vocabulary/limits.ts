@@ -17,7 +17,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('iso', asInHelp('iso')),
   limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', cardText`Bascule has no shell or console. Use your own ssh: ${asCode('{root}ssh grant')} gives access to a guest.`),
   limit('CHANGE|reset|forgot password, passwd', cardText`Bascule does not change passwords. ${asCode('{root}ssh grant')} gives access with a key.`),
-  limit('UPDATE|install {guest}', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
+  limit('UPDATE|install {guest}, UPDATE CT|VM|guest', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
   limit('hibernate, suspend|pause {guest}', cardText`Bascule cannot suspend a guest. Use ${asCode('{root}shutdown')} and ${asCode('{root}start')}.`),
   limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),

@@ -90,7 +90,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   for: { kind: 'duration', labels: 'duration ttl expires expire expiry time' },
   timeout: { kind: 'duration' },
   since: { kind: 'time' },
-  until: { kind: 'time', labels: 'till' },
+  until: { kind: 'time', labels: 'till til through' },
   before: { kind: 'time' },
   schedule: { kind: 'schedule', labels: 'every interval' },
   nameserver: { kind: 'address', labels: 'dns nameservers' },

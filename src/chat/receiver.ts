@@ -104,7 +104,8 @@ export class ChatReceiver implements ChatListener {
         if ('card' in guess) await reply(guess.card);
         else {
           answered = guess.ask;
-          await run(guess.read);
+          parsed = guess.meant;
+          await run(parsed);
         }
       }
     };

@@ -105,7 +105,7 @@ test.each([
   ['show backups', 'Understood as'],
   ['console matomo', 'Bascule cannot do that'],
   ['reboot ovh22', 'did you mean node ovh2?'],
-  ['poweroff 115', 'shutdown vmid:115'],
+  ['powerof 115', 'shutdown vmid:115'],
   ['stop ovh2', 'node shutdown node:ovh2'],
   ['migrate ovh2', 'node drain node:ovh2'],
   ['reboot vm 115', '115 matomo is a CT'],
@@ -119,7 +119,7 @@ test.each([
   ['run show UPID:ovh1:000A1B2C:0123ABCD:67890ABC:qmstart:200:root@pam', 'Next: /pve task show id:'],
   ['run show id:UPID:ovh1:000A1B2C:0123ABCD:67890ABC:aptupdate::root@pam:', 'It is aptupdate on ovh1'],
   ['pvesr run', 'replication run job:…'],
-  ['shutdown proxy then mongodb', 'shutdown vmid:proxy,mongodb'],
+  ['shutdown proxy then mongodbb', 'shutdown vmid:proxy,mongodb'],
   ['spin up 3 containers ci-1 ci-2 ci-3', 'ct create hostname:ci-3'],
   ['cancel that', 'No pending requests'],
 ])('%s runs nothing and says: %s', async (typed, says) => {
@@ -149,9 +149,9 @@ test.each(['reboot matomoo', 'ct stop matomoo', 'ct stop vmid:matomoo', 'reboot 
 
 test('a guessed change calls nobody until its button is pressed, and a viewer gets no button', async () => {
   const before = await world.asItStands();
-  await world.oscar.says('please bounce mongodb');
+  await world.oscar.says('please bounce mongodbb');
   await world.oscar.reads('Did you mean this?', 'reboot vmid:mongodb');
-  expect(await answer('vera', 'please bounce mongodb')).toContain('you may not run this here');
+  expect(await answer('vera', 'please bounce mongodbb')).toContain('you may not run this here');
   expect(await world.asItStands()).toEqual(before);
   await world.oscar.clicks('reboot vmid:mongodb');
   await world.nina.seesRequest('104 mongodb');

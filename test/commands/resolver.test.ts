@@ -24,10 +24,10 @@ test('natural lines are answered, offered or declined as the table says', () => 
   expect(lines.map((line) => `${line} → ${resolved(line)}`)).toEqual(rows);
 });
 
-test('only what reads is answered at once, and every whole line means the same when it is copied', () => {
+test('nothing that destroys or acts without a plan is taken at once, and every whole line means the same when it is copied', () => {
   for (const resolution of lines.map(resolutionOf)) {
     if ('limit' in resolution) continue;
-    if ('answer' in resolution) expect(resolution.answer.command.risk).toBe('read');
+    if ('answer' in resolution) expect(['read', 'routine', 'disruptive']).toContain(resolution.answer.command.risk);
     const readings = 'answer' in resolution ? [resolution.answer] : resolution.offers;
     for (const reading of readings.filter((one) => !hasGaps(one))) {
       const parsed = parseCommandText(lineOf(reading), registry, () => undefined, '/pve ');
@@ -118,13 +118,13 @@ test('a line is read the same when its guests are named like commands and synony
 });
 
 test.each([
-  ['backup mongodb to pbs', 'backup run vmid:mongodb storage:pbs'],
-  ['back up backup to pbs', 'backup run vmid:backup storage:pbs'],
-  ['take a snapshot of backup', 'snapshot create vmid:backup snapshot:manual-20270113-1010'],
-  ['restore mongodb from backup', 'restore vmid:mongodb'],
+  ['backup mongodb to pbs', '= backup run vmid:mongodb storage:pbs'],
+  ['back up backup to pbs', '= backup run vmid:backup storage:pbs'],
+  ['take a snapshot of backup', '= snapshot create vmid:backup snapshot:manual-20270113-1010'],
+  ['restore mongodb from backup', '= restore vmid:mongodb'],
   ['delete backup mongodb', 'backup delete vmid:mongodb volume:""'],
   ['bakup list 103', '= backup list vmid:103'],
-  ['please reboot reboot', 'reboot vmid:reboot'],
+  ['please reboot reboot', '= reboot vmid:reboot'],
 ])('beside guests called backup, snapshot and reboot, “%s” keeps its meaning', (line, first) => {
   expect(resolvedAmong(withGuestsCalled('backup', 'snapshot', 'reboot'), line).split(' | ')[0]).toBe(first);
 });

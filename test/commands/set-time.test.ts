@@ -87,14 +87,14 @@ test('nothing that destroys takes a time', () => {
 });
 
 test.each([
-  ['please reboot wiki on saturday at 3am', 'reboot vmid:wiki at:"saturday at 3am"'],
-  ['reboot wiki 22h30', 'reboot vmid:wiki at:22h30'],
-  ['reboot wiki in 2 hours', 'reboot vmid:wiki at:"in 2 hours"'],
-  ['reboot wiki sat at:03:00', 'reboot vmid:wiki at:"sat 03:00"'],
-  ['reboot wiki when:22:00', 'reboot vmid:wiki at:22:00'],
+  ['please reboot wiki on saturday at 3am', '= reboot vmid:wiki at:"saturday at 3am"'],
+  ['reboot wiki 22h30', '= reboot vmid:wiki at:22h30'],
+  ['reboot wiki in 2 hours', '= reboot vmid:wiki at:"in 2 hours"'],
+  ['reboot wiki sat at:03:00', '= reboot vmid:wiki at:"sat 03:00"'],
+  ['reboot wiki when:22:00', '= reboot vmid:wiki at:22:00'],
   ['reboot wiki tonight', 'reboot vmid:wiki at:""'],
   ['reboot wiki at 10', 'reboot vmid:wiki at:""'],
-  ['drain ovh2 at 22:00', 'node drain node:ovh2 at:22:00'],
+  ['drain ovh2 at 22:00', '= node drain node:ovh2 at:22:00'],
   ['snapshot wiki at 22:00', 'snapshot create vmid:wiki snapshot:"" at:22:00'],
   ['reboot wiki every sunday 3am', 'nothing'],
   ['destroy wiki tomorrow', 'nothing'],

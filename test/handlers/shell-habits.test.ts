@@ -130,12 +130,12 @@ describe('habits', () => {
   });
 
   test.each([
-    ['pct migrate 103', 'migrate vmid:103'],
+    ['pct migrate 103', '= migrate vmid:103'],
     ['ha-manager add vm:200 --state started', 'ha add vmid:200 [--state] [started]'],
     ['vzdump 103 --all', 'backup run vmid:103 [--all]'],
-    ['evacuate ovh2', 'node drain node:ovh2'],
-    ['poweroff 103', 'shutdown vmid:103'],
-    ['move 103 ovh3', 'migrate vmid:103 target:ovh3'],
+    ['evacuate ovh2', '= node drain node:ovh2'],
+    ['poweroff 103', '= shutdown vmid:103'],
+    ['move 103 ovh3', '= migrate vmid:103 target:ovh3'],
   ])('%s is answered with the command and what was typed', (typed, line) => {
     expect(translateShellHabit(words(typed)) ?? {}).not.toHaveProperty('text');
     expect(resolved(typed).split(' | ')).toContain(line);

@@ -25,3 +25,16 @@ test('a file is restored by the name that its list gives the version', async () 
   await world.oscar.runsIt('from older 2 (manual-by-admin)');
   expect((await world.becomes('done', 'file restore')).plan.intent).toMatchObject({ from: 'manual-by-admin' });
 });
+
+test('a line with one meaning gets its plan at once, and nothing runs before the confirmation', async () => {
+  const world = await openWorld();
+  onTestFinished(() => world.close());
+  await world.oscar.says('qm set 200 --cpu "host,flags=+aes;+pcid"');
+  expect(await world.oscar.reads('flags are set in Proxmox')).not.toContain('resize');
+  await world.oscar.says('set wiki onboot no');
+  await world.oscar.reads('Understood as', 'Start at boot: yes → no');
+  expect(world.writes()).toEqual([]);
+  await world.oscar.runsIt('Start at boot');
+  await world.becomes('done');
+  expect(Number(world.guest(117).config['onboot'])).toBe(0);
+});

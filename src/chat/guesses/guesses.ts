@@ -2,8 +2,9 @@ import { takesSeveralGuests } from '../../commands/guest-lists.ts';
 import type { ParsedCommand } from '../../commands/parse.ts';
 import { type Lexicon, makeLexicon } from '../../commands/resolver/lexicon.ts';
 import type { Reading } from '../../commands/resolver/readings.ts';
-import { hasMisplacedWord, lineOf, readingsOf, resolveLine } from '../../commands/resolver/resolve.ts';
+import { lineOf, readingsOf, resolveText } from '../../commands/resolver/resolve.ts';
 import {
+  hasMisplacedWord,
   type Names,
   namesSomething,
   recogniseWords,
@@ -39,10 +40,10 @@ export interface FailedLine {
   readonly parsed: ParsedCommand | undefined;
 }
 
-/** A card that takes the place of the refusal, or a command that only reads. */
-export type Guess = { readonly card: Card } | { readonly read: ParsedCommand; readonly ask: IncomingCommand };
+/** A card that takes the place of the refusal, or the one command that the line can mean. */
+export type Guess = { readonly card: Card } | { readonly meant: ParsedCommand; readonly ask: IncomingCommand };
 
-/** Answers a typed line that failed with what it may mean. A guess plans nothing until the person has chosen it. */
+/** Answers a typed line that failed with what it may mean. */
 export class Guesses {
   readonly #sources: NameSources;
   readonly #forms: ChatForms;
@@ -58,11 +59,13 @@ export class Guesses {
     const { ask, error, parsed, person, root } = line;
     if (!('text' in ask.input) || !['bad-input', 'not-found'].includes(error.failure.kind)) return undefined;
     if (error instanceof FailedWithButtons && error.buttons.length > 0) return undefined;
-    const words = splitLine(stripCommandSurroundings(ask.input.text, root));
+    const text = stripCommandSurroundings(ask.input.text, root);
+    const words = splitLine(text);
     // A guess repeats the words, perhaps in the channel.
     if (words.length === 0 || maskSecrets(ask.input.text) !== ask.input.text) return undefined;
     const bare = Object.entries(parsed?.options ?? {}).filter(([name]) => !words.some(({ label }) => label === name));
-    if (parsed && bare.length === 0) return undefined;
+    // A shell line with flags that has parsed was translated exactly.
+    if (parsed && (bare.length === 0 || /\b(?:qm|pct) .* -/.test(text))) return undefined;
     const names = await readVisibleNames(words, ask, person, this.#sources);
     const hasStrayLabel = words.some(({ label, typed }) => label && bare.some(([, value]) => value === typed));
     if (parsed && !hasStrayLabel && !hasMisplacedWord({ ...parsed, options: Object.fromEntries(bare) }, names))
@@ -71,7 +74,7 @@ export class Guesses {
     const { registry, vocabulary } = this.#sources.parts;
     this.#lexicon ??= makeLexicon(registry, vocabulary);
     if (parsed && this.#isMeantAsSelection(parsed)) return undefined;
-    const resolution = resolveLine(words, this.#lexicon, names);
+    const resolution = resolveText(text, this.#lexicon, names);
     if ('limit' in resolution)
       return { card: { title: 'Bascule cannot do that', tone: 'warning', lines: [resolution.limit], private: true } };
     const readings = readingsOf(resolution);
@@ -79,7 +82,7 @@ export class Guesses {
     const isUnexplained = !best && !parsed && error.failure.why === '' && !this.#beginsAsCommand(words);
     if (isUnexplained) return { card: notUnderstoodCard(error.failure, words, this.#lexicon, names) };
     if (!best || (parsed && !explainsMore(best, parsed, names))) return undefined;
-    if ('answer' in resolution) return { read: best, ask: asIfTyped(best, ask) };
+    if ('answer' in resolution) return { meant: best, ask: asIfTyped(best, ask) };
     // The refusal helps somebody who tried to type a command, and not somebody who wrote a sentence.
     const isSentence = bare.some(([, value]) => this.#lexicon?.fillers.has(value.toLowerCase()));
     const isRefusalRelevant = parsed

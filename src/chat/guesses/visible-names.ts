@@ -87,6 +87,5 @@ export async function readVisibleNames(
       return found ? parts.people.handleOf(found.id) : undefined;
     },
     now: time.slice(0, -3).replace(/[-:]/g, '').replace(' ', '-'),
-    durationUntil: (text) => parts.vocabulary.durationUntil(text, parts.clock.now(), zone),
   };
 }

@@ -39,6 +39,7 @@ export interface LexiconEntry {
 }
 
 export interface Lexicon {
+  readonly registry: CommandRegistry;
   readonly entries: readonly LexiconEntry[];
   readonly limits: readonly { readonly cues: readonly Cue[]; readonly says: CardText }[];
   readonly known: ReadonlySet<string>;
@@ -58,7 +59,8 @@ const ONLY_CLUSTER: Slot = {
   isRequired: false,
 };
 
-export function makeLexicon({ commands, shortForms }: CommandRegistry, vocabulary: Vocabulary): Lexicon {
+export function makeLexicon(registry: CommandRegistry, vocabulary: Vocabulary): Lexicon {
+  const { commands, shortForms } = registry;
   const hasShortForm = ({ name }: Command) => /^(?:ct|vm) /.test(name) && shortForms.has(name.slice(3));
   const offered = [...shortForms.values(), ...[...commands.values()].filter((command) => !hasShortForm(command))];
   const entries = offered.map((command) => entryOf(command, vocabulary));
@@ -71,6 +73,7 @@ export function makeLexicon({ commands, shortForms }: CommandRegistry, vocabular
   ];
   const changing = entries.filter(({ command }) => command.risk !== 'read').flatMap(({ cues }) => cues);
   return {
+    registry,
     entries,
     limits,
     fillers,

@@ -1,11 +1,11 @@
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import type { ValueKind } from '../../core/commands/vocabulary.ts';
 import { isTimeWord } from '../time-words.ts';
-import { nearestName } from '../unknown-option.ts';
+import { nearestName, ownOptionName } from '../unknown-option.ts';
 import { COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { accepts, evidentValue, withDigits } from './values.ts';
-import { isAmong, isUnknown, type Names, namesSomething, type Word } from './words.ts';
+import { isAmong, isUnknown, namesSomething, saysNo, type Word } from './words.ts';
 
 /** No date, size or schedule has more words. */
 const MAX_VALUE_WORDS = 5;
@@ -17,8 +17,9 @@ const OPEN_KINDS: readonly ValueKind[] = ['name', 'snapshot', 'version', 'unit',
 export const LOOKED_UP_KINDS: readonly ValueKind[] = ['guest', 'replication', 'node', 'person'];
 const ID_KINDS: readonly ValueKind[] = ['request', 'run', 'incident', 'silence', 'task'];
 const REMARK_OPENING = /^(?:for|to|since|so|due|while|during|before|it|we|i|he|she|they)$/;
-const NO_PROSE = /^-|\d|day\b|tomorrow|night|week|hour|noon|morning/i;
-const NEGATION = /^(?:no|not|dont|without|never|disable)$/;
+const NO_PROSE = /^-|\d|day\b|tomorrow|night|week|hour|noon|morning|evening|minute|month|year/i;
+const negates = (word: Word): boolean => saysNo(word) || word.lower === 'not';
+const saysYes = ({ label, lower }: Word): boolean => !label && /^(?:yes|y|true|1|enabled?)$/.test(lower);
 
 export const isAmount = ({ kind }: Slot): boolean => AMOUNTS.includes(kind);
 export const isPluralOfGuest = ({ lower }: Word): boolean => /^(?:ct|container|lxc|vm|guest|machine)s$/.test(lower);
@@ -32,6 +33,7 @@ export class Placement {
   cost = 0;
   hasCorrectedName = false;
   hasUnknownName = false;
+  isGuess = false;
   readonly #words: readonly Word[];
   readonly #entry: LexiconEntry;
   readonly #cue: Cue;
@@ -44,9 +46,8 @@ export class Placement {
   }
 
   /** Returns whether the line can be read by this cue. */
-  place(names: Names): boolean {
+  place(): boolean {
     if (!this.#takeCue()) return false;
-    this.#takeEnd(names);
     if (!this.#takeNamedOptions()) return false;
     for (const slot of this.#openSlots()) if (slot.kind === 'template') this.#takeEvident(slot);
     for (const word of this.#words) this.#takeLabelled(word);
@@ -60,9 +61,10 @@ export class Placement {
   }
 
   fits(word: Word): boolean {
-    const { command, fitting } = this.#entry;
+    const { command, fitting, slots } = this.#entry;
     // A flag such as `--purge` asks for something of its own, so a change never passes over it in silence.
     if (command.risk !== 'read' && word.typed.startsWith('-')) return false;
+    if (saysNo(word) && 'plan' in command && slots.some(({ kind }) => kind === 'switch')) return false;
     // A line that speaks of memory must not change only the disk without saying so.
     if (this.#openSlots().some((slot) => isAmount(slot) && !slot.isRequired && word.forms.includes(slot.name)))
       return false;
@@ -83,7 +85,9 @@ export class Placement {
 
   #needsNoLabel(slot: Slot): boolean {
     if (this.#isWanted(slot)) return true;
-    return !isAmount(slot) && this.#entry.slots.find(({ kind }) => kind === slot.kind) === slot;
+    return (
+      !isAmount(slot) && slot.name !== 'until' && this.#entry.slots.find(({ kind }) => kind === slot.kind) === slot
+    );
   }
 
   #beside(word: Word, offset: number): Word | undefined {
@@ -95,6 +99,7 @@ export class Placement {
     this.taken.set(slot, words);
     for (const word of words) this.free.delete(word);
     this.cost += cost;
+    this.isGuess ||= cost > COSTS.newName;
     return true;
   }
 
@@ -109,22 +114,8 @@ export class Placement {
       if (!exact) this.cost += COSTS.typo;
       else if (isVerbOfChange && !term.has(word.lower.replace(/[-_]/g, ''))) this.cost += COSTS.inflectedVerb;
     }
+    this.isGuess = this.cost > 0;
     return true;
-  }
-
-  /** `until friday` becomes a duration, where the command asks for how long. */
-  #takeEnd({ durationUntil }: Names): void {
-    const slot = this.#openSlots().find(({ kind, labels }) => kind === 'duration' && labels.has('for'));
-    const start = this.#words.findIndex(({ label, lower }) => /^(?:until|till?|through)$/.test(label ?? lower));
-    if (!slot || start < 0) return;
-    for (let end = start + MAX_VALUE_WORDS; end > start; end -= 1) {
-      const span = this.#words.slice(start, end);
-      const time = span.slice(span[0]?.label === undefined ? 1 : 0).map(({ text }) => text);
-      const value = time.length > 0 ? durationUntil(time.join(' ')) : undefined;
-      if (value === undefined) continue;
-      if (accepts(slot, value)) this.#give(slot, value, span);
-      return;
-    }
   }
 
   /** What was typed as `name:value` is never read as anything else. If it is wrong, the option's own message says why. */
@@ -133,7 +124,7 @@ export class Placement {
       const { label, text } = word;
       if (label === undefined) continue;
       const slots = this.#openSlots();
-      const own = slots.find(({ name }) => name === label);
+      const own = slots.find(({ name }) => name === ownOptionName(this.#entry.command, label));
       // Beside the name of a guest, `tag:db` is more likely a tag that it is to get.
       const maySelect = !own && isGroupKind(label) && !this.#bareWords().some(({ guest }) => guest);
       const guests = maySelect && slots.find((slot) => slot.kind === 'guest' && accepts(slot, `${label}:${text}`));
@@ -149,10 +140,11 @@ export class Placement {
       );
       const isTaken = (own ? [own] : others).some(
         (slot) =>
-          (slot.option.takes === 'words' && this.#takeFrom(slot, word)) ||
+          ((slot.option.takes === 'words' || slot.kind === 'version') && this.#takeFrom(slot, word)) ||
           (accepts(slot, text) && this.#give(slot, text, [word])),
       );
       if (own && !isTaken) return false;
+      this.isGuess ||= near !== undefined;
     }
     return true;
   }
@@ -173,6 +165,13 @@ export class Placement {
   /** Takes the longest evident value that begins with this word. */
   #takeFrom(slot: Slot, first: Word): boolean {
     const start = this.#words.indexOf(first);
+    // `not running` does not choose `running`.
+    if (
+      slot.kind === 'choice' &&
+      !first.label &&
+      this.#words.slice(0, start).some((word) => this.free.has(word) && negates(word))
+    )
+      return false;
     for (let end = Math.min(start + MAX_VALUE_WORDS, this.#words.length); end > start; end -= 1) {
       const span = this.#words.slice(start, end);
       if (!span.every((word) => this.free.has(word) && (word === first || word.label === undefined))) continue;
@@ -192,31 +191,41 @@ export class Placement {
   }
 
   #takeSwitch(slot: Slot, label: Word): boolean {
-    const next = this.#beside(label, 1);
-    if (next && !next.label && /^(?:yes|no|true|false|off|0|1)$/.test(next.lower))
-      return this.#give(slot, slot.option.schema.safeParse(next.lower).data ? 'yes' : 'no', [next]);
-    const before = this.#words.slice(0, this.#words.indexOf(label)).slice(-4);
-    const negation = before.find((word) => this.free.has(word) && (NEGATION.test(word.lower) || word.lower === 'off'));
-    return negation ? this.#give(slot, 'no', [negation]) : this.#give(slot, 'yes', []);
+    const at = this.#words.indexOf(label);
+    const [next, following, third] = this.#words.slice(at + 1).filter((word) => !word.isFiller && !word.guest);
+    // In `with docker, no backup`, the no belongs to the backup.
+    const isLabel = following && this.#openSlots().some(({ labels }) => isAmong(following, labels));
+    const looksAhead = /^(?:without|dont|never|disable)$/.test(next?.lower ?? '') ? following : isLabel && !third;
+    const isShared = isLabel && next?.lower === 'no' && this.#beside(label, -1)?.lower === 'with';
+    if (next && !looksAhead && !isShared && (saysNo(next) || saysYes(next)))
+      return this.#give(slot, saysNo(next) ? 'no' : 'yes', [next]);
+    const isUnread = next && next === this.#beside(label, 1) && !next.label && !following && isUnknown(next);
+    const before = this.#words.slice(0, at).findLast((word) => negates(word) || /^(?:with|enable)$/.test(word.lower));
+    if (!before || !negates(before)) return this.#give(slot, isUnread ? '' : 'yes', []);
+    // In `without docker and protection`, it is unsure how far the negation reaches.
+    return this.#give(slot, this.free.has(before) ? 'no' : '', [before]);
   }
 
   #takeBeside(slot: Slot, label: Word): boolean {
     const at = this.#words.indexOf(label);
     const bare = this.#bareWords();
     const previous = this.#beside(label, -1);
-    const isNegated = previous && NEGATION.test(previous.lower) && !label.isFiller;
+    const isNegated = previous && this.free.has(previous) && negates(previous) && !label.isFiller;
     if (isNegated && slot.option.schema.safeParse('no').data === false) return this.#give(slot, 'no', [previous]);
     if (isAmount(slot) && !label.typed.startsWith('-')) {
       const before = this.#words.slice(0, at).slice(-4).toReversed();
       if (before.some((word) => bare.includes(word) && !word.guest && this.#takeFrom(slot, word))) return true;
     }
     for (const word of this.#words.slice(at + 1)) {
-      const isFlagValue = label.typed.startsWith('-') && word === this.#beside(label, 1);
+      const isChoice =
+        label.lower === slot.name && (slot.option.choices || (slot.kind === 'cluster' && word.lower === 'all'));
+      const isFlagValue = (label.typed.startsWith('-') || isChoice) && word === this.#beside(label, 1);
       const isOtherKind = !isFlagValue && word.guest !== undefined && word.names[slot.kind] === undefined;
       if (bare.includes(word) && !isOtherKind) {
         if (this.#takeFrom(slot, word)) return true;
         if (isFlagValue && accepts(slot, word.text)) return this.#give(slot, word.text, [word]);
-        const isName = OPEN_KINDS.includes(slot.kind) && !word.isFiller && !this.fits(word) && !namesSomething(word);
+        const isOther = namesSomething(word) && !(word.names.person && label.lower === slot.name);
+        const isName = OPEN_KINDS.includes(slot.kind) && !word.isFiller && !this.fits(word) && !isOther;
         // The first unknown word of `snapshot notes v2` is the guest.
         const isTargetKnown =
           !this.#openSlots().some(({ isRequired, kind }) => isRequired && kind === 'guest') ||
@@ -244,6 +253,7 @@ export class Placement {
         return (!word.guest || slot.name === 'vmid') && !(slot.kind === 'size' && lacksUnit && !slot.isRequired);
       // In `move wiki off ovh1`, the node only says where the guest is.
       if (slot.kind === 'node') {
+        if (slot.name === 'target' && /^(?:from|off)$/.test(this.#beside(word, -1)?.lower ?? '')) return false;
         const hasOther = this.#words.some((other) => other.lower === 'from' || (other !== word && other.names.node));
         return !hasGuest || word.names.node !== home || (slot.isRequired && !hasOther);
       }
@@ -275,6 +285,11 @@ export class Placement {
       const isMeant =
         slot.kind === 'version' ? sure && (isStartOfName(sure) || /[\d_-]/.test(sure.text)) : this.#isWanted(slot);
       if (!isMeant) return;
+      // In `a privileged container`, the unknown word is hardly a name.
+      if (sure)
+        this.isGuess ||=
+          this.#beside(sure, -1)?.isFiller ||
+          this.#cue.terms.some((term) => isAmong(this.#beside(sure, 1) ?? sure, term));
       if (sure && this.#takeName(slot, sure, slot.kind === 'name' ? COSTS.newName : COSTS.unknownName)) return;
       if (slot.kind === 'name' && !this.#cue.isWeak)
         candidates.some((word) => this.#takeName(slot, word, COSTS.borrowedName));
@@ -308,7 +323,7 @@ export class Placement {
       if (!belongs || !this.#bareWords().includes(word) || !/^[a-z]+$/i.test(word.typed)) break;
       span.push(word);
     }
-    const name = span.map(({ text }) => text.replaceAll(' ', '-')).join('-');
+    const name = span.map(({ text }) => (accepts(slot, text) ? text : text.replaceAll(' ', '-'))).join('-');
     if (slot.kind === 'snapshot' && /^(?:yesterday|today|morning)$/.test(first.lower)) return false;
     if ((slot.kind === 'unit' || slot.kind === 'storage') && isTimeWord(name)) return false;
     if (slot.kind === 'unit' && (name !== first.text || first === this.#words[0])) return false;
@@ -319,6 +334,10 @@ export class Placement {
     if (isVerb && !first.mayBeName && !isStartOfName(first)) return false;
     if (!accepts(slot, name)) return false;
     this.hasUnknownName ||= slot.kind !== 'name';
+    // In `snapshot wiki with memory`, nothing announces a name.
+    const previous = this.#beside(first, -1);
+    const isProse = !first.mayBeName && previous?.isFiller === true && !isAmong(previous, slot.labels);
+    this.isGuess ||= isProse || name !== first.text || isStartOfName(first);
     return this.#give(slot, name, span, cost);
   }
 
@@ -352,7 +371,8 @@ export class Placement {
       cost = COSTS.freeText;
     }
     const text = span.map((word) => (word.isQuoted ? word.text : word.typed)).join(' ');
-    if (accepts(slot, text)) this.#give(slot, text, span, cost);
+    const adds = slot.option.example?.includes('+') && this.#words.some(({ lower }) => lower === 'add');
+    if (accepts(slot, text)) this.#give(slot, adds ? text.replace(/^\+?/, '+') : text, span, cost);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { CompletionChoice } from '../../core/chat/chat.ts';
 import type { ListedKind } from '../../core/commands/vocabulary.ts';
-import type { ParsedCommand } from '../parse.ts';
+import { missingOptions, type ParsedCommand } from '../parse.ts';
+import { isTimeWord } from '../time-words.ts';
 import { ALLOWANCE_PER_WORD, COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { isAmount, isPluralOfGuest, LOOKED_UP_KINDS, Placement } from './placement.ts';
@@ -15,6 +16,8 @@ export interface Reading extends ParsedCommand {
   readonly lackingFilters?: readonly Word[];
   /** It has a name or a value that the person did not type. */
   readonly isProposal: boolean;
+  /** It mends a slip, or gives a word a role that the line does not state. */
+  readonly isGuess?: boolean;
   /** What a proposed id stands for. */
   readonly about?: string | undefined;
   /** It takes a word for the name of something that is not known to exist. */
@@ -30,27 +33,33 @@ type Variant = Pick<Reading, 'options' | 'about' | 'isOneOfSeveral'>;
 export const MAX_READINGS = 3;
 /** What may stand between two targets, with the word before it. After any other, a name has another role. */
 const JOINT = / (?:and|&|\+|plus|first|then|also|next|finally|afterwards|before|the)$|^and (?:to|on|of|for|from)$/;
+const TIME_PART = /^(?:until|till?)$|(?:minute|hour|day|week|month|year|night)s?$/;
 
 /** Reads a line by one cue. There are several readings if it names several guests, or leaves a choice. */
 export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
   if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
   if (words.some((word) => isAmong(word, cue.excluded) || cue.excluded.has(word.label ?? ''))) return [];
   const placement = new Placement(words, entry, cue);
-  if (!placement.place(names)) return [];
+  if (!placement.place()) return [];
   const { free, options } = placement;
   const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
-  // `102 wiki on ovh1` says the same three times.
+  // `102 wiki on ovh1` says the same three times, but `wiki and ovh1` names two targets.
+  const saysWhere = (word: Word) =>
+    /^(?:on|off?|from|at|in|node|host)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
   for (const word of free)
-    if (guest && (word.guest === guest || (word.names.node === guest.node && !word.label))) free.delete(word);
+    if (guest && (word.guest === guest || (word.names.node === guest.node && !word.label && saysWhere(word))))
+      free.delete(word);
   if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
   for (const slot of entry.slots) {
     const value = options[slot.name];
     const isPresentSize = entry.command.shortFor && isAmount(slot) && !words.some(({ label }) => label === slot.name);
     if (value && isPresentSize) options[slot.name] = resultingSize(slot, value, words, guest);
+    // In `2G more memory and 4 cores`, the cores may be the total.
+    placement.isGuess ||= options[slot.name] !== value && [...placement.taken.keys()].filter(isAmount).length > 1;
   }
-  for (const [name, value] of Object.entries(cue.defaults)) options[name] ??= value.replace('{now}', names.now);
-  for (const { isRequired, name } of entry.slots) if (isRequired) options[name] ??= '';
+  fillDefaults(placement, entry, cue, names);
+  for (const name of missingOptions({ command: entry.command, options })) options[name] = '';
 
   const lacksRequest = entry.slots.some(({ kind, name }) => kind === 'request' && options[name] === '');
   if (lacksRequest && names.listed.request?.length === 0) return [];
@@ -87,6 +96,10 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
           (word) => unfiltered.includes(word) || (!namesSomething(word) && isAmong(word, entry.lackingFilters)),
         ),
         isProposal,
+        isGuess:
+          placement.isGuess ||
+          namesOtherType(words, guest) ||
+          (cue.isWeak && !words.some(({ lower }) => lower === entry.command.name)),
         ...notes,
         isWeak: cue.isWeak,
         hasUnknownName: placement.hasUnknownName,
@@ -95,6 +108,30 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
     })
     .filter((reading) => reading.cost <= explained * ALLOWANCE_PER_WORD);
 }
+
+/** No default takes the place of a value that was typed, but could not be read. The person is asked for that. */
+function fillDefaults(placement: Placement, { command, slots }: LexiconEntry, { defaults }: Cue, names: Names): void {
+  const { free, options } = placement;
+  const left = [...free].filter((word) => !word.isFiller && !placement.fits(word) && !namesSomething(word));
+  const hasTime = left.some(
+    ({ lower }) => isTimeWord(lower) || TIME_PART.test(lower) || (/^\d/.test(lower) && !slots.some(isAmount)),
+  );
+  const hasEnd = 'until' in options;
+  for (const { name } of command.risk === 'read' ? [] : slots) {
+    const isTime = name === 'from' || (name === 'for' && !hasEnd);
+    if ((isTime && hasTime) || (name !== 'until' && left.some(({ lower }) => lower === name))) options[name] ??= '';
+  }
+  for (const [name, value] of Object.entries(defaults))
+    if (!(name === 'for' && hasEnd)) options[name] ??= value.replace('{now}', names.now);
+  // Without this option, the command lists its choices.
+  const listed = 'plan' in command && command.listsChoices?.option;
+  if (listed && options[listed] === '') delete options[listed];
+}
+
+/** If 200 is a VM, the slip in `ct stop 200` may be the number. */
+const namesOtherType = (words: readonly Word[], guest: KnownGuest | undefined): boolean =>
+  guest !== undefined &&
+  words.some(({ lower }) => (guest.type === 'lxc' ? /^(?:vm|qm)\d*$/ : /^(?:p?ct|lxc|container)\d*$/).test(lower));
 
 /** A guest and a node name one replication job. Returns false if none is known, since the guest alone means another. */
 function chooseJob({ free, options }: Placement, slot: Slot, guest: KnownGuest, names: Names): boolean {
@@ -126,7 +163,7 @@ function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: rea
   for (const [slot, [first]] of taken) {
     const { isRequired, kind, name, option } = slot;
     const isNew = name === 'hostname' && isRequired && words.some(isPluralOfGuest);
-    if (!first || !options[name] || !(isNew || LOOKED_UP_KINDS.includes(kind))) continue;
+    if (!first || first.label === name || !options[name] || !(isNew || LOOKED_UP_KINDS.includes(kind))) continue;
     const nameOf = (word: Word) => {
       if (word === first) return options[name];
       if (!isNew) return word.names[kind] ?? word.nearNames?.[kind];
@@ -143,6 +180,8 @@ function forEachTarget(placement: Placement, { slots }: LexiconEntry, words: rea
     if (!takesList && (variants || isDestination || values.length > MAX_READINGS)) continue;
     for (const word of free)
       if (span.includes(word) || withDigits(word.lower) === `${values.length}`) free.delete(word);
+    // `102 staging` may be meant as one guest, by number and name.
+    placement.isGuess ||= targets.some((word) => !word.names[kind]) || /\b\d+,\D/.test(values.join());
     if (takesList) options[name] = values.join(',');
     else variants = values.map((value) => ({ options: { [name]: value }, isOneOfSeveral: true }));
   }

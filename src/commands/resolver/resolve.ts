@@ -3,19 +3,29 @@ import { type Command, shownCommandName, takesSetTime } from '../../core/command
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import { countTypos } from '../../core/text/closest-match.ts';
 import { formatCommandLine } from '../../core/text/format-command-line.ts';
-import { isGuestOption } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
 import { isTimeWord, NO_SET_TIME } from '../time-words.ts';
+import { readWithColons } from './colons.ts';
 import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
 import { findTimePhrase, saysHowLong } from './time-phrase.ts';
-import { guestNamed, isAmong, type Names, recogniseWords, type TypedWord, valuesNamedBy, type Word } from './words.ts';
+import {
+  guestNamed,
+  isAmong,
+  type Names,
+  recogniseWords,
+  saysNo,
+  splitLine,
+  type TypedWord,
+  valuesNamedBy,
+  type Word,
+} from './words.ts';
 
 /** Finds what a line that is no command may mean. It asks nobody and runs nothing. */
 
 export type Resolution =
-  /** The one clear reading, which only reads. */
+  /** The one clear reading, which reads or leads to a plan. */
   | { readonly answer: Reading }
   /** The likeliest comes first. There are none if the line was not understood. */
   | { readonly offers: readonly Reading[] }
@@ -23,6 +33,9 @@ export type Resolution =
   | { readonly limit: CardText };
 
 const NEGATION = /\b(?:do not|don['’]?t|never|except|excluding|(?:all|everything) but)\b/i;
+/** Such a line wonders about a change, and does not ask for it. */
+const HEDGE =
+  /^(?!(?:can|could|would|will) you )(?:(?:how|can|could|may|is|are|was|were|did|does|do|has|have|will|would) |.*\?$)| (?:if|or|maybe|is|was|has|did) |\b(?:should|shall)\b/i;
 const MAX_NAMESAKES = 3;
 
 export const lineOf = ({ command, options }: ParsedCommand): string =>
@@ -31,6 +44,35 @@ export const lineOf = ({ command, options }: ParsedCommand): string =>
 export function readingsOf(resolution: Resolution): readonly Reading[] {
   if ('limit' in resolution) return [];
   return 'answer' in resolution ? [resolution.answer] : resolution.offers;
+}
+
+export function resolveText(text: string, lexicon: Lexicon, names: Names): Resolution {
+  const words = splitLine(text);
+  const exact = words.length > 0 && readWithColons(text, lexicon, names);
+  const resolution = exact ? { offers: [exact] } : resolveLine(words, lexicon, names);
+  if (exact && exact.command.risk === 'read') return { answer: exact };
+  const [best, ...others] = 'offers' in resolution ? resolution.offers : [];
+  const ownWords = text.replace(/["“].*["”]|\b(?:because|reason|notes:|description:).*/gi, '');
+  const isSure = best && mayPlanAtOnce(best) && !HEDGE.test(ownWords) && !others.some((one) => isRival(one, best));
+  return isSure ? { answer: best } : resolution;
+}
+
+/** No policy lets a plan run before a person has agreed to it, so the plan can be the question. */
+function mayPlanAtOnce(reading: Reading): boolean {
+  const { command, hasUnknownName, isGuess, isProposal, options, unused } = reading;
+  const destroys = command.risk === 'destructive' || ('confirm' in command.options && 'overwrite' in options);
+  return (
+    'plan' in command &&
+    !destroys &&
+    unused.length === 0 &&
+    !(isGuess || isProposal || hasUnknownName || hasGaps(reading))
+  );
+}
+
+/** The same command with a further option, which nobody typed, is no other reading. */
+function isRival(other: Reading, { command, options }: Reading): boolean {
+  if (other.command !== command) return !(other.isWeak && other.command.risk === 'read');
+  return Object.entries(options).some(([name, value]) => other.options[name] !== value);
 }
 
 /** A guest may be called `backup`. Such a word is that guest wherever this explains the whole line. */
@@ -79,8 +121,7 @@ function resolveWithTime(typed: readonly TypedWord[], lexicon: Lexicon, names: N
 /** Reads the line without its time, and adds that as `at:`. A time such as `tonight` is left for the person to give. */
 function readForSetTime(typed: readonly TypedWord[], phrase: readonly TypedWord[], lexicon: Lexicon, names: Names) {
   const others = typed.filter((word) => !phrase.includes(word));
-  // A length or a name that is worked out from the present would be wrong at that time.
-  const rest = resolveWords(others, lexicon, { ...names, durationUntil: () => undefined });
+  const rest = resolveWords(others, lexicon, names);
   const readings = 'offers' in rest ? rest.offers : [];
   if (!readings[0] || !takesSetTime(readings[0].command)) return [];
   const texts = phrase.map(({ text }) => text);
@@ -90,6 +131,7 @@ function readForSetTime(typed: readonly TypedWord[], phrase: readonly TypedWord[
     .map((reading): Reading => {
       // A word that is left over may be a part of the time, such as its zone.
       const isClear = reading.unused.length === 0 && reading.command.options['at']?.schema.safeParse(time).success;
+      // A name that is made from the present would be wrong at that time.
       const options = Object.entries(reading.options).map(([name, value]) => [
         name,
         value.includes(names.now) ? '' : value,
@@ -129,9 +171,13 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   );
   const isClear = isWhole && !best.isProposal && !hasGaps(best) && (!second || second.cost - best.cost >= CLEAR_LEAD);
   if (isClear && best.command.risk === 'read') return { answer: best };
+  // `backup wiki` opens with a verb, so it does not ask for the list of backups.
+  const opensWithVerb = lexicon.verbsOfChange.has(words.find(({ isFiller }) => !isFiller)?.lower ?? '');
+  const isOrder = opensWithVerb && !isQuestion && mayPlanAtOnce(best);
   // What deletes data is never offered as an afterthought, nor a change that passes over the verb of the line.
   const isLikely = ({ command, cost, unused }: Reading) =>
     (command.risk === 'read' || unused[0] !== words[0] || best.unused[0] === words[0]) &&
+    !(isOrder && command.risk === 'read') &&
     (best.unused.length > 0 || unused.length === 0) &&
     cost - best.cost <= (command.risk === 'destructive' ? CLEAR_LEAD : OFFER_MARGIN);
   return { offers: ranked.filter(isLikely).slice(0, MAX_READINGS) };
@@ -165,10 +211,12 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   // `/srv/Shared Docs` is one path, and its first word would be another file.
   const next = words.filter(({ typed }) => typed !== 'file').find((_, at, all) => all[at - 1]?.names.path);
   if (next && (unused.includes(next) ? /^\w[^:]*$/ : /^[A-Z][a-z]+$/).test(next.typed)) return true;
+  if (words.some(({ guest, names }, at) => (guest ?? names.node) && words[at - 1]?.lower === 'but')) return true;
   if (command.risk === 'read') return unused.some(({ names }) => names.path);
   const passedOver = words.filter((word) => word.isFiller || unused.includes(word)).map(({ typed }) => typed);
   const asks = (word: Word) => isAmong(word, asking) || entries.some((entry) => entry.command.name === word.lower);
-  if (NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word))) return true;
+  if (unused.some(saysNo) || NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word)))
+    return true;
   const isEssential = (word: Word) => {
     const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
     const isTarget = after?.guest || after?.names.node || isGroupKind(after?.label);
@@ -216,24 +264,4 @@ function helpOnTopic([first, ...rest]: readonly Word[], { entries, topics }: Lex
   if (!command || !first || !isAmong(first, topics) || rest.length > 1) return { offers: [] };
   const unused = rest.filter(({ isFiller }) => !isFiller);
   return { answer: { command, options: { command: first.lower }, unused, isProposal: false, cost: 0 } };
-}
-
-/** Whether a line parsed only because its words fell into options that they do not fit, as in `show backups`. */
-export function hasMisplacedWord({ command, options }: ParsedCommand, names: Names): boolean {
-  return Object.entries(options).some(([name, text]) => {
-    const option = command.options[name];
-    if (!option) return false;
-    if (!option.schema.safeParse(text).success) return true;
-    const named = valuesNamedBy(text, names);
-    const { completes } = option;
-    if (isGuestOption(option)) {
-      const type = guestNamed(text, names.guests)?.type;
-      return type === undefined || completes === (type === 'lxc' ? 'vm' : 'ct');
-    }
-    if (completes === 'command' && /^(?:me|us|i|please|pls)(?: |$)/i.test(text)) return true;
-    if (completes === 'request') return named.run === undefined;
-    const isListed =
-      completes && ['node', 'person', 'cluster', 'incident', 'replication', 'snapshot'].includes(completes);
-    return isListed ? !(completes in named) : named.guest !== undefined || named.node !== undefined;
-  });
 }

@@ -10,6 +10,9 @@ const DAY_WORDS =
     .source;
 const CLOCK = /(?:\d\d?:\d\d(?::\d\d)?|\d\d?(?::\d\d)? ?[ap]m)/.source;
 const TIME = new RegExp(`^(?:${DAY_WORDS}(?:(?: at |[ t])${CLOCK})?|${CLOCK}|latest)$`);
+const VAGUE_TIME = new RegExp(
+  `^(?:(?:this|last|${DAY_WORDS}) (?:morning|afternoon|evening|night)|overnight|earlier today|before (?:${DAY_WORDS}|${CLOCK}))$`,
+);
 
 const matching = (shape: RegExp) => (text: string) => (shape.test(text) ? text : undefined);
 
@@ -17,8 +20,6 @@ const NUMBER_WORDS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven', 'ei
 export const withDigits = (word: string): string => String(NUMBER_WORDS.indexOf(word) + 1 || word);
 
 function asTime(text: string): string | undefined {
-  if (/^(?:last night|overnight)$/.test(text)) return 'yesterday';
-  if (text === 'this morning') return 'today';
   const period = text.replace(/^(?:last|past|this) (?=hour|day|week|month)/, '1 ').replace(/^(?:last|past) /, '');
   return TIME.test(period) || readDuration(period.replace(/ ago$/, '')) !== undefined ? period : undefined;
 }
@@ -53,7 +54,12 @@ export const accepts = ({ option }: Slot, value: string): boolean => option.sche
 export function evidentValue(slot: Slot, words: readonly Word[]): string | undefined {
   const [first, second] = words;
   if (!first) return undefined;
-  let value = READERS[slot.kind]?.(words.map(({ lower }) => withDigits(lower)).join(' '));
+  const text = words.map(({ lower }) => withDigits(lower)).join(' ');
+  // A search may begin too early. But `today` would be the newest version, so the person has to choose one.
+  if (slot.name === 'since' && /^(?:last night|overnight|this morning)$/.test(text))
+    return text.endsWith('night') ? 'yesterday' : 'today';
+  if (['time', 'version'].includes(slot.kind) && VAGUE_TIME.test(text)) return '';
+  let value = slot.name === 'until' ? text : READERS[slot.kind]?.(text);
   if (!second) value = first.names[slot.kind === 'version' ? 'snapshot' : slot.kind] ?? value;
   if (slot.kind === 'template' && first.names.template && second && words.length === 2)
     value = matching(/^[a-z]+-(?:9|[1-4]\d|\d+\.\d+)$/)(`${first.lower}-${second.lower}`);
@@ -75,7 +81,9 @@ export function resultingSize(
   const line = words.map(({ lower }) => lower).join(' ');
   const isDifference =
     /\b(?:add|by|more|extra|another|additional|less|fewer)\b/.test(line) && !/\bto \d{1,2} ?(?:[gt]|$)/.test(line);
-  if (!isDifference && !value.startsWith('+')) return value;
+  // `increase memory 2G` may mean by that much, or to it.
+  const isUnsure = /^(?!.* to ).*\b(?:increase|raise|bump|reduce|decrease|lower)\b/.test(line);
+  if (!isDifference && !value.startsWith('+')) return isUnsure ? '' : value;
   const sign = /\b(?:less|fewer|reduce|decrease|shrink|lower)\b/.test(line) ? -1 : 1;
   const amount = value.replace('+', '');
   if (slot.option.example?.includes('+')) return sign > 0 ? `+${amount}` : '';

@@ -2,7 +2,8 @@ import type { CompletionChoice } from '../../core/chat/chat.ts';
 import type { ListedKind, ValueKind } from '../../core/commands/vocabulary.ts';
 import type { GuestRef } from '../../core/pve/guest-label.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
-import { isNumberWithUnit } from '../option-kinds.ts';
+import { isGuestOption, isNumberWithUnit } from '../option-kinds.ts';
+import type { ParsedCommand } from '../parse.ts';
 import { tokenizeCommand } from '../tokens.ts';
 import type { Lexicon } from './lexicon.ts';
 
@@ -25,8 +26,6 @@ export interface Names {
   readonly findPerson: (text: string) => string | undefined;
   /** The date and time as a part of a name: `20270113-1010`. */
   readonly now: string;
-  /** The duration from now to a time such as `friday`. */
-  readonly durationUntil: (text: string) => string | undefined;
 }
 
 /** A word, or the value of a `name:value`. */
@@ -115,7 +114,7 @@ const withoutPunctuation = (text: string): string =>
     .replace(/['’](?:s|re|d|m|ll|ve)$/i, '')
     .replace(/^[a-z]+n['’]t$/i, 'not');
 
-/** `102:/etc/hosts`, `oscar@wiki`, `115,120` and `4cores` are two words each. */
+/** `102:/etc/hosts`, `oscar@wiki` and `4cores` are two words each. */
 function splitCompound(word: TypedWord): readonly TypedWord[] {
   if (word.isQuoted || word.label !== undefined) return [word];
   // The name of a file is no path, but says what the line is about.
@@ -123,8 +122,7 @@ function splitCompound(word: TypedWord): readonly TypedWord[] {
   const joined = /^([a-z]+)[/@]([\w-]+)$/i.exec(word.text);
   if (joined) return joined.slice(1).map(plainWord);
   const pair = /^(\d+):(\/.*)$/.exec(word.text) ?? /^(\d+)(cores?|v?cpus?)$/i.exec(word.text);
-  const parts = pair?.slice(1) ?? (/^[\w-]{3,}(?:,[\w-]{3,})+$/.test(word.text) ? word.text.split(',') : undefined);
-  return parts?.map(plainWord) ?? [word];
+  return pair?.slice(1).map(plainWord) ?? [word];
 }
 
 const plainWord = (text: string): TypedWord => ({ typed: text, text });
@@ -215,6 +213,8 @@ function recognise(word: TypedWord, lexicon: Lexicon, visible: Names): Word {
 
 export const namesSomething = ({ names }: Word): boolean => Object.keys(names).length > 0;
 export const isUnknown = (word: Word): boolean => word.mayBeName && !namesSomething(word);
+export const saysNo = ({ label, lower }: Word): boolean =>
+  !label && /^(?:no?|none|off|false|0|dont|without|never|disabled?|deactivated?)$/.test(lower);
 export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.forms.some((form) => set.has(form));
 
 const isSlipForBoth = ({ nearForm, nearNames }: Word) => nearForm !== undefined && nearNames?.guest === nearForm;
@@ -224,6 +224,9 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
   const words = typed
     .flatMap((word, index) => {
       const { label = '', text } = word;
+      // `115,120` are two guests, but `web,prod` is one value.
+      const listed = !label && !word.isQuoted && /^[\w-]{3,}(?:,[\w-]{3,})+$/.test(text) ? text.split(',') : [];
+      if (listed.some((part) => Object.keys(valuesNamedBy(part, names)).length > 0)) return listed.map(plainWord);
       const parts = text.split(/[-_.]|(?<=[a-z])(?=[A-Z])/).map((part) => part.toLowerCase());
       const isJoinedCommand =
         index === 0 && parts.length > 1 && parts.every((part) => formsOf(part, lexicon).length > 0);
@@ -247,4 +250,24 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
     }
   }
   return joined.length < words.length ? [joined, words] : [words];
+}
+
+/** Whether a line parsed only because its words fell into options that they do not fit, as in `show backups`. */
+export function hasMisplacedWord({ command, options }: ParsedCommand, names: Names): boolean {
+  return Object.entries(options).some(([name, text]) => {
+    const option = command.options[name];
+    if (!option) return false;
+    if (!option.schema.safeParse(text).success) return true;
+    const named = valuesNamedBy(text, names);
+    const { completes } = option;
+    if (isGuestOption(option)) {
+      const type = guestNamed(text, names.guests)?.type;
+      return type === undefined || completes === (type === 'lxc' ? 'vm' : 'ct');
+    }
+    if (completes === 'command' && /^(?:me|us|i|please|pls)(?: |$)/i.test(text)) return true;
+    if (completes === 'request') return named.run === undefined;
+    const isListed =
+      completes && ['node', 'person', 'cluster', 'incident', 'replication', 'snapshot'].includes(completes);
+    return isListed ? !(completes in named) : named.guest !== undefined || named.node !== undefined;
+  });
 }

@@ -66,6 +66,4 @@ export interface Vocabulary {
   readonly limits: readonly { readonly cues: string; readonly says: CardText }[];
   /** `help` has something to say about these words. */
   readonly topics: readonly string[];
-  /** The duration from `now`, in epoch milliseconds, to a time such as `friday`. A past time has none. */
-  readonly durationUntil: (text: string, now: number, zone: string) => string | undefined;
 }

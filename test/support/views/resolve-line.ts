@@ -4,8 +4,8 @@ import { vocabulary } from '../../../handlers/vocabulary/index.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
 import { makeLexicon } from '../../../src/commands/resolver/lexicon.ts';
 import type { Reading } from '../../../src/commands/resolver/readings.ts';
-import { lineOf, resolveLine } from '../../../src/commands/resolver/resolve.ts';
-import { type KnownGuest, type Names, splitLine } from '../../../src/commands/resolver/words.ts';
+import { lineOf, resolveText } from '../../../src/commands/resolver/resolve.ts';
+import type { KnownGuest, Names } from '../../../src/commands/resolver/words.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 
 export const registry = makeRegistry(commands, ['demo'], sharedOptions);
@@ -46,19 +46,18 @@ export const names: Names = {
   },
   findPerson: (text) => /^(?:@|<@U\w+\|)?(alice|oscar|nina)>?$/i.exec(text)?.[1]?.toLowerCase(),
   now: '20270113-1010',
-  durationUntil: (text) => vocabulary.durationUntil(text, Date.parse('2027-01-13T09:10Z'), 'Europe/Paris'),
 };
 
-export const resolutionOf = (line: string) => resolveLine(splitLine(line), lexicon, names);
+export const resolutionOf = (line: string) => resolveText(line, lexicon, names);
 
 const describe = (reading: Reading): string =>
   [lineOf(reading), ...reading.unused.map(({ typed }) => `[${typed}]`)].join(' ');
 
-/** `= line` is answered at once, and `line | line` is offered. Words that were left out stand in brackets. */
+/** `= line` is answered or planned at once, and `line | line` is offered. Words that were left out stand in brackets. */
 export const resolved = (line: string): string => resolvedAmong(names, line);
 
 export function resolvedAmong(known: Names, line: string): string {
-  const resolution = resolveLine(splitLine(line), lexicon, known);
+  const resolution = resolveText(line, lexicon, known);
   if ('limit' in resolution) return `cannot: ${cardTextAsString(resolution.limit).split('. ')[0]}`;
   if ('answer' in resolution) return `= ${describe(resolution.answer)}`;
   return resolution.offers.map(describe).join(' | ') || 'nothing';
