@@ -99,8 +99,9 @@ describe('bad input', () => {
     world = await openWorld();
     await world.oscar.says('ct start 115');
     await world.oscar.reads(RUN_IT);
-    const role = world.simulator.world.state.roles.get('BasculeOperate')!;
-    role.privs = role.privs.filter((name) => name !== 'VM.PowerMgmt');
+    // The last check would notice a right that was taken away before it.
+    const refusal = { status: 403, reason: 'Permission check failed (/vms/115, VM.PowerMgmt)' };
+    world.simulator.failNext({ method: 'POST', path: /status.start$/ }, refusal);
     await world.oscar.runsIt();
     await world.oscar.reads('FAILED: start CT 115 matomo on ovh3', 'VM.PowerMgmt', 'There is nothing to clean up');
     expect(world.guest(115)!.running).toBe(false);
