@@ -54,7 +54,11 @@ test.each([
   const world = fourNodes();
   world.permissions['/']!.push('VM.Clone');
   world.settings = { 200: { cpu: { now: 'cputype=custom-office,flags=+aes' } } };
-  const draft = { ...(await planOf('snapshot create', { vmid: '103', snapshot: 'new' }, world)), steps: [step] };
+  const draft = {
+    ...(await planOf('snapshot create', { vmid: '103', snapshot: 'new' }, world)),
+    steps: [step],
+    locks: [],
+  };
   const command = { ...(commandNamed('vm create') as ChangeCommand), plan: async () => draft };
   const adviceOn = (minor: number) =>
     makeCheckedPlan(command, {}, planContext({ ...world, version: { major: 9, minor, text: '' } }), [
