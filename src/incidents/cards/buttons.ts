@@ -67,7 +67,7 @@ export function incidentOffers(
 /** The log of a node that has failed can be read only once it is back. */
 function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOffer[] {
   const back = news.findLast((item) => item.kind === 'node-back');
-  if (kind !== 'node-lost' || !back?.node || back.facts?.removed) return [];
+  if (kind !== 'node-lost' || !back?.node || back.at === undefined || back.facts?.removed) return [];
   return [logBeforeBootOffer(`Log of ${back.node} before the outage`, back.node, toSeconds(openedAt), back.at)];
 }
 
