@@ -1,8 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { GuestSetup, GuestType, PassthroughDevice } from '../../src/core/cluster/guests.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { tokenHasPrivilege } from '../operations/token-rights.ts';
+import { whyTokenCannotRestore } from '../guest/restore/root-commands.ts';
 import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
 /**
@@ -37,44 +36,4 @@ async function rootOnlyDangers(restore: PlannedRestore, context: CheckContext): 
       vmid,
     },
   ];
-}
-
-export async function whyTokenCannotRestore(
-  type: GuestType,
-  { devices = [], unprivileged }: GuestSetup,
-  context: CheckContext,
-  hardwareRandom = false,
-): Promise<string | undefined> {
-  if (type === 'lxc') {
-    if (unprivileged || (await tokenHasPrivilege(context, 'Sys.Modify', '/'))) return undefined;
-    return 'The guest is a privileged container, and only an admin of Proxmox may restore one';
-  }
-  const allDevices = [...devices];
-  if (hardwareRandom) allDevices.push({ key: 'rng0', mapping: 'hwrng' });
-  for (const device of allDevices) {
-    const why = await whyDeviceNeedsRoot(device, context);
-    if (why) return why;
-  }
-  return undefined;
-}
-
-/** The right to use a mapped device lies below these paths. Proxmox asks nothing about other devices, such as serial ports. */
-const MAPPING_PATHS: Readonly<Record<string, string>> = {
-  hostpci: '/mapping/pci',
-  usb: '/mapping/usb',
-  virtiofs: '/mapping/dir',
-  rng: '/mapping',
-};
-
-async function whyDeviceNeedsRoot(
-  { key, mapping }: PassthroughDevice,
-  context: CheckContext,
-): Promise<string | undefined> {
-  const folder = MAPPING_PATHS[key.replace(/\d+$/, '')];
-  if (folder === undefined) return undefined;
-  if (mapping === undefined)
-    return `The guest has a device of its node (${key}), and only root may restore or clone that`;
-  const path = `${folder}/${mapping}`;
-  if (await tokenHasPrivilege(context, 'Mapping.Use', path)) return undefined;
-  return `The guest has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;
 }

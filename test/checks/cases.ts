@@ -1,4 +1,3 @@
-import { guestClone } from '../../handlers/clone.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { translateShellHabit } from '../../handlers/shell-habits.ts';
@@ -17,7 +16,7 @@ import {
   NOW,
 } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
-import { changed, type Normal, normal, withTank, withUnusedDisk } from '../support/views/normal-cases.ts';
+import { changed, type Normal, normal, readyToClone, withTank, withUnusedDisk } from '../support/views/normal-cases.ts';
 import { SET_PRIVILEGES } from './danger.ts';
 
 /** A command in a world where nothing speaks against it. */
@@ -33,11 +32,6 @@ export interface Case {
 const nothing = () => {};
 const mayAll = (world: FakeWorld) => {
   world.permissions = { '/': [...world.permissions['/']!, 'Sys.Modify', 'Sys.Console', 'Datastore.Audit'] };
-};
-const mayClone = (world: FakeWorld) => {
-  world.permissions = {
-    '/': [...world.permissions['/']!, ...guestClone.privileges!.flatMap(({ privileges }) => privileges)],
-  };
 };
 const maySet = (world: FakeWorld) => {
   world.permissions = { '/': [...world.permissions['/']!, ...SET_PRIVILEGES] };
@@ -113,8 +107,7 @@ const more: Readonly<Record<string, Normal>> = {
   'backup test': [{ vmid: '103' }, backedUp(103)],
   'ceph noout': [{ for: '2h' }, ceph(false)],
   'ceph unset': [{}, ceph(true)],
-  clone: [{ vmid: '103', hostname: 'trial' }, mayClone],
-  'clone, of a VM': [{ vmid: '200', hostname: 'trial' }, mayClone],
+  'clone, of a VM': [{ vmid: '200', hostname: 'trial' }, readyToClone(200, 'virtio=BC:24:11:00:02:00,bridge=vmbr0')],
   'ct recover': lost(117, 'ovh2', 'subvol-117-disk-0', {
     hostname: 'wiki',
     rootfs: 'local-zfs:subvol-117-disk-0,size=8G',

@@ -69,7 +69,8 @@ test('what cannot be cloned is refused before approval', async () => {
   await refuses('pct clone 117 150 --target ovh2', 'on the same node');
   world.guest(110)!.lock = 'backup';
   await refuses('clone 110 trial', 'locked');
-  roles.get('BasculeOperate')!.delete('VM.Clone');
+  const role = roles.get('BasculeOperate')!;
+  role.privs = role.privs.filter((name) => name !== 'VM.Clone');
   await refuses('clone 117 trial', 'lacks VM.Clone');
   expect(await world.store.requests({ limit: 1 })).toEqual([]);
 });

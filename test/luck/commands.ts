@@ -57,7 +57,7 @@ function fitExample(example: string, guest: SimulatedGuest, { nodes, world }: Si
     .replace(/(?<= |vmid:|job:)[12]\d\d\b/, String(guest.vmid))
     .replaceAll(/ovh(\d)/g, (_, n) => nodes[(Number(n) + shift) % nodes.length]!)
     .replace(/before-upgrade|autodaily\d+/, snapshot)
-    .replace(/robotoff|builder|diet/, fresh)
+    .replace(/robotoff|builder|diet|wiki-test/, fresh)
     .replace(/backups:backup\/\S+/, (volume) => backupOf(guest.vmid, world) ?? volume);
 }
 

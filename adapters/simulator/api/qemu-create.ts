@@ -188,6 +188,10 @@ function startClone(call: RouteCall): string {
   return upid;
 }
 
+function copyFiles({ disks }: RouteCall, original: SimulatedGuest, copy: SimulatedGuest): void {
+  if (disks.ofGuest(original).some(({ isChanged }) => isChanged)) disks.root(copy).fill(disks.root(original).live());
+}
+
 /** A clone inherits everything but its MAC addresses. Its configuration is empty until the disks are copied. */
 async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGuest, run: TaskRun): Promise<void> {
   const { description, name, storage } = call.params;
@@ -206,7 +210,7 @@ async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGu
   config.name = name ?? `Copy-of-VM-${original.config.name ?? original.vmid}`;
   if (description !== undefined) config.description = storedConfigValue('description', description);
   vm.config = config;
-  call.disks.clone(original, vm);
+  copyFiles(call, original, vm);
   await run.pass(0.1, 'complete');
 }
 
@@ -243,7 +247,7 @@ function startContainerClone(call: RouteCall): string {
       for (const disk of disks)
         config[disk.key] = disk.line.replace(/^[^,]+/, allocateContainerVolume(call, vmid, disk).volid);
       await run.pass(1, 'copying');
-      call.disks.clone(original, copy);
+      copyFiles(call, original, copy);
     }).finally(() => delete original.lock),
   );
   recordEffect(call, 'create', vmid, { upid });

@@ -336,11 +336,6 @@ export class SimulatedDisks {
     this.#backedUpFolders.set(backup, folder);
   }
 
-  clone(original: SimulatedGuest, copy: SimulatedGuest): void {
-    const root = this.ofGuest(original).find(({ volume }) => volume.volid === rootVolid(original));
-    if (root?.isChanged) this.root(copy).fill(root.live());
-  }
-
   restore(backup: SimulatedVolume, guest: SimulatedGuest): void {
     const kept = this.#backedUpFolders.get(backup);
     if (kept !== undefined) this.root(guest).fill(kept);

@@ -9,9 +9,9 @@ import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import { whyTokenCannotRestore } from '../../checks/root-only.ts';
 import { requireRights } from '../../operations/token-rights.ts';
 import { bytesKnownToBeIn, judgeDiskCopies, readListedSizes, sizeOfCopy } from '../placement/disk-copies.ts';
+import { whyTokenCannotRestore } from '../restore/root-commands.ts';
 import { chooseDiskStorage, leavesTooLittleRoom } from '../restore/storage.ts';
 
 /** What a clone needs of its original and of the storages (pve-container and qemu-server of 8.4 and 9.2, source). */

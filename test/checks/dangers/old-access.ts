@@ -9,9 +9,10 @@ export const danger: Danger = {
     // The copy of a test is disconnected, and destroyed again.
     if (!('vmid' in change) || plan.command === 'backup test') return false;
     const mac = guest?.mac ?? 'BC:24:11:00:00:01';
-    changeGuest(world, change.vmid, { mac });
+    const source = ('original' in change && change.original) || change.vmid;
+    changeGuest(world, source, { mac });
     changeBackup(scene, { mac });
-    const vmid = 'backup' in change ? vmidOfBackup(change.backup ?? '') : change.vmid;
+    const vmid = 'backup' in change ? vmidOfBackup(change.backup ?? '') : source;
     const entry = grantEntry(granted({ vmid, identity: mac, until: undefined }));
     const history = async () => [
       { ...entry, at: 0 },

@@ -98,6 +98,7 @@ export const normal: Readonly<Record<string, Normal>> = {
   'service restart': [{ vmid: '103', unit: 'nginx.service' }, () => {}, { nodes: nodesThatRestart }],
   'ct stop': [{ vmid: '117' }, () => {}],
   'ct reboot': [{ vmid: '103', timeout: '2m' }, () => {}],
+  clone: [{ vmid: '103', hostname: 'trial' }, readyToClone(103, 'name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.103/24')],
   'ct migrate': [{ vmid: '103' }, () => {}],
   'vm migrate': [{ vmid: '200', target: 'OVH1' }, () => {}],
   'node drain': [{ node: 'ovh1', for: '4h' }, () => {}],
@@ -169,3 +170,10 @@ export const normal: Readonly<Record<string, Normal>> = {
     (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]),
   ],
 };
+
+export function readyToClone(vmid: number, card: string) {
+  return (world: FakeWorld) => {
+    world.permissions = { '/': [...world.permissions['/']!, 'VM.Clone', 'VM.Config.Network', 'VM.Config.Options'] };
+    world.settings = { [vmid]: { net0: { now: card } } };
+  };
+}
