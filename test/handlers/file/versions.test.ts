@@ -270,7 +270,7 @@ describe('file versions', () => {
 
   test('has a button for each row that is not opened, also behind two older contents', async () => {
     const known = filesOn(files);
-    const unopened = [{ from: 'slow', class: 'manual', taken: 1 }] as const;
+    const unopened = [{ from: 'slow', class: 'manual', taken: 1, hidden: false }];
     const nodes: typeof known = {
       ...known,
       versions: async (...asked) => ({ ...(await known.versions(...asked)), unopened }),
