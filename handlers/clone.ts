@@ -21,18 +21,18 @@ export const guestClone = defineCommand({
   plan: planClone,
   preview(plan) {
     const { guest, runs, type } = plan.intent;
-    const lines = ['The copy is not started and has no network.'];
+    const lines = ['The copy is not started, not even at boot, and has no network.'];
     if (runs) lines.push(`${guest} keeps running, so the copy lacks what is not yet written to disk.`);
     if (runs && type === 'lxc') lines.push('A snapshot is made for the clone, and deleted afterwards.');
-    const kept = 'The copy has the same tags and pool. It does not start at boot, and has no HA or replication';
+    const kept = 'The copy has the same tags and pool. It has no protection, HA or replication';
     return previewCard(plan, lines, { details: [kept, copyAddressLine(type, plan.intent)] });
   },
-  result({ intent, risks }, run) {
-    const { guest, name, node, type, vmid } = intent;
+  result(plan, run) {
+    const { guest, name, node, type, vmid } = plan.intent;
     return resultCard(`Cloned ${guest}: ${vmid} ${name} is stopped on ${node}`, run, [
-      ...risks.filter(({ code }) => code === 'tied-to-node').map(({ says }) => says),
-      `${copyAddressLine(type, intent)}.`,
-      connectCopyLine(vmid),
+      ...plan.risks.filter(({ code }) => code === 'tied-to-node').map(({ says }) => says),
+      `${copyAddressLine(type, plan.intent)}.`,
+      connectCopyLine(plan),
       cardText`Next: ${commandText(type === 'lxc' ? 'ct start' : 'vm start', { vmid })}`,
     ]);
   },

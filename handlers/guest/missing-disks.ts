@@ -146,9 +146,10 @@ async function missingOnOwnNode(detail: GuestDetail, { everything }: Context) {
     ({ active, disabled, shared, content }) => (active || disabled) && !shared && mayHoldDisks(content, detail.type),
   );
   const localIds = new Set(localStorages.map(({ id }) => id));
+  // Proxmox makes a cloud-init drive anew, at a start as in a clone.
   const localDisks = detail.volumes.filter(
     ({ key, storage, volid }) =>
-      storage !== undefined && localIds.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
+      storage !== undefined && localIds.has(storage) && !/^unused|:iso\/|-cloudinit\b/.test(`${key} ${volid}`),
   );
   if (localDisks.length === 0) return { local: [], missing: [] };
   const listed = await everything.disksOf(detail, storagesOf(localDisks));

@@ -36,8 +36,10 @@ test('the copy of a VM loses its fixed address, names its owner, and is known as
   world = await openWorld();
   const owner = 'SSH keys of oscar (GitHub oscar-hub)';
   Object.assign(world.guest(200)!.config, { ipconfig0: 'ip=10.1.0.200/24', description: `hunter2\n${owner}` });
+  world.guest(200)!.config['net1'] = 'virtio=BC:24:11:00:02:01,bridge=vmbr0';
   await approve('qm clone 200 210 --full --name trial');
   expect(JSON.stringify(await world.becomes('done'))).not.toContain('hunter2');
+  await world.oscar.reads('Cloned', 'sets the copy to DHCP', 'repeat it with card:net1');
   const { config } = world.guest(210)!;
   expect(config).toMatchObject({ name: 'trial', ipconfig0: 'ip=dhcp', net0: expect.stringContaining('link_down=1') });
   expect(config['description']).toContain(owner);
@@ -113,10 +115,11 @@ test('a bot that was away for hours still disconnects the copy and deletes the s
   expect(world.guest(117)?.snapshots.map(({ name }) => name)).not.toContain('clone-100');
 });
 
-test('a template is cloned without a snapshot, and its copy is an ordinary guest', async () => {
+test('a template is cloned without a snapshot, also to a number that gives no address', async () => {
   world = await openWorld();
   world.guest(115)!.template = true;
-  await approve('clone 115');
+  await approve('pct clone 115 302');
   expect((await world.becomes('done')).plan.steps.map(({ name }) => name)).toEqual(['clone', 'network']);
-  expect(world.guest(100)).toMatchObject({ template: false, config: { hostname: 'matomo-100' } });
+  expect(world.guest(302)).toMatchObject({ template: false, config: { hostname: 'matomo-302' } });
+  expect(world.guest(302)?.config['net0']).not.toContain('ip=');
 });

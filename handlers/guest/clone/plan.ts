@@ -1,5 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import { cloneStep } from '../../../src/core/operations/guest/clone.ts';
 import { copyCardsStep, NAME_KEY } from '../../../src/core/operations/guest/config.ts';
 import { withTemporarySnapshot } from '../../../src/core/operations/snapshots.ts';
@@ -90,7 +91,7 @@ export async function planClone(
     discard ? { ...clone, undo: [discard, ...(clone.undo ?? [])] } : clone,
     ...securing.map((step) => ({ ...step, goesWith: 'clone', secures: true }) as const),
   ];
-  const ip = parseGuestSetup(cards).networks[0]?.ip ?? null;
+  const ip = parseGuestSetup({ ...config, ...isolated }).networks[0]?.ip ?? null;
   return {
     refusal: what,
     target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
@@ -114,9 +115,11 @@ async function chooseNumbers(
   what: string,
 ): Promise<CopyNumbers> {
   const used = await readUsedVmids(context, [node]);
-  if (type === 'lxc') return chooseCopyVmid(type, Promise.resolve(used), context, what, newid);
-  const ofVms = withVmRange(newid, context, what, 'newid');
-  return { vmid: await chooseFreeVmid(newid, { patterns: [], taken: NO_TAKEN_ADDRESSES }, ofVms, what, used, 'newid') };
+  // Where the site's rule gives no address, the copy does without. A number that is taken is refused again below.
+  const addressed = type === 'lxc' && (await unlessFailed(() => chooseCopyVmid(type, used, context, what, newid)));
+  if (addressed) return addressed;
+  const site = type === 'lxc' ? context : withVmRange(newid, context, what, 'newid');
+  return { vmid: await chooseFreeVmid(newid, { patterns: [], taken: NO_TAKEN_ADDRESSES }, site, what, used, 'newid') };
 }
 
 /** Cloud-init would give the copy the fixed addresses of its original. */

@@ -23,7 +23,8 @@ const shutDownFirst = (guest: GuestDetail) => cardText`shut it down first, or ${
 export async function assertCanBeCloned(guest: GuestDetail, source: ArchivedGuest, context: PlanContext, what: string) {
   const refuse = (why: string, next: CardText) => fail('conflict', { what, why, next });
   const ofNode = guest.volumes.find(({ volid }) => volid.startsWith('/') || volid === 'cdrom');
-  if (ofNode) refuse(`${ofNode.key} is a folder or device of the node, which cannot be cloned`, restoreInstead(guest));
+  const instead = guest.type === 'lxc' ? restoreInstead(guest) : 'empty or detach that drive in Proxmox first';
+  if (ofNode) refuse(`${ofNode.key} is a folder or device of the node, which cannot be cloned`, instead);
   if (guest.rawLines?.some(({ key }) => key.startsWith('lxc.net.')))
     refuse('The copy would keep the lxc.net lines, which the bot cannot disconnect', restoreInstead(guest));
   if (guest.status !== 'stopped' && guest.volumes.some(({ key }) => key === 'tpmstate0'))

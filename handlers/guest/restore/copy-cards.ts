@@ -1,3 +1,4 @@
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import type { PlanPreview } from '../../../src/core/commands/command.ts';
 import type { GuestType, Plan } from '../../../src/core/plans/plan.ts';
@@ -66,12 +67,17 @@ function tiedLines(plan: CopyPlan): readonly CardText[] {
   return [cardText`Before you start the copy, run this on ${node}: ${asCode(line)}. Otherwise it ${otherwise}.`];
 }
 
-export const connectCopyLine = (vmid: number): CardText =>
-  cardText`The copy has no network. To connect it: ${commandText('set', { vmid, network: 'yes' })}`;
+export function connectCopyLine(plan: Plan<{ readonly vmid: number }>): CardText {
+  const given = changesOfPlan(plan).find((change) => change.kind === 'create')?.given ?? {};
+  const others = Object.keys(given).filter((key) => /^net[1-9]/.test(key));
+  const more = others.length > 0 ? `. That is for net0: repeat it with card:${others.join(' and card:')}` : '';
+  return cardText`The copy has no network. To connect it: ${commandText('set', { vmid: plan.intent.vmid, network: 'yes' })}${more}`;
+}
 
 export function copyAddressLine(type: GuestType, { address, gone, network }: Partial<CopyIntent>): string {
   const before = network ? 'before you start it' : 'before you connect it';
   if (type === 'qemu' && gone) return `The VM still has its old address: check that nothing else uses that ${before}`;
+  if (type === 'qemu' && address) return 'Cloud-init sets the copy to DHCP. An address that was set inside it stays';
   if (type === 'qemu') return `The copy may still have the address of the original: change that ${before}`;
   if (address) return `The copy’s address is ${address}, with a new MAC`;
   return 'The copy has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
@@ -99,7 +105,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   }
   lines.push(...tiedLines(plan));
   if (network) lines.push('The copy is connected to the network.');
-  else lines.push(connectCopyLine(vmid));
+  else lines.push(connectCopyLine(plan));
   lines.push(cardText`Next: ${next}`);
 
   const details = [`Backup ${backup}`, copyAddressLine(restoredGuestType(plan), plan.intent)];

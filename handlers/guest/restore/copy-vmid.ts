@@ -22,7 +22,7 @@ export interface CopyNumbers {
 /** Chooses the vmid and the address of a copy. A range that is full, or not known to be free, does not stop a restore. */
 export async function chooseCopyVmid(
   type: GuestType,
-  avoid: Promise<ReadonlySet<number>>,
+  avoid: ReadonlySet<number> | Promise<ReadonlySet<number>>,
   context: PlanContext<{ readonly vmid: number; readonly address?: string | null }>,
   what: string,
   newid?: number,

@@ -32,6 +32,7 @@ const partly: Record<string, string> = {
   'POST /nodes/{node}/qemu/{vmid}/config': 'as above',
   'POST /nodes/{node}/qemu': 'VMs get the settings that a restore and vm create give',
   'POST /nodes/{node}/qemu/{vmid}/clone': 'only full clones of the current state are imitated',
+  'POST /nodes/{node}/lxc/{vmid}/clone': 'only full clones on the same node are imitated',
   'POST /nodes/{node}/storage/{storage}/download-url': 'images are not packed, and certificates always checked',
   'POST /nodes/{node}/qemu/{vmid}/status/start': 'the rest is for migrations',
   'POST /nodes/{node}/vzdump': 'one guest at a time is backed up on request; the rest is for jobs',
