@@ -1,6 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { AdapterEvent } from '../../src/core/log.ts';
+import type { FetchedGithubKeys, Github } from '../../src/core/people/github.ts';
 import { type GithubAccount, GithubApi, isGithubNotFound } from './api.ts';
 import { type CachedLogin, type LoginCache, readCachedLogin } from './cache.ts';
 import {
@@ -13,7 +14,7 @@ import {
   failNoUsableKey,
 } from './failures.ts';
 import { GithubHttp, isGithubUnavailable } from './http.ts';
-import { applyKeyRules, type ParsedKeyList, parseKeyList, type RefusedSshKey, type SshKey } from './keys.ts';
+import { applyKeyRules, type ParsedKeyList, parseKeyList, type SshKey } from './keys.ts';
 import { verifySshSignature } from './signature.ts';
 import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
 import { GithubWebPages } from './web-pages.ts';
@@ -37,35 +38,23 @@ export interface GithubOptions {
 }
 
 /** A login's keys, with where and when they were confirmed. */
-export interface GithubUserSshKeys {
+export interface GithubUserSshKeys extends FetchedGithubKeys {
   /** The login as GitHub spells it, or as it was typed when only the web page answered and nothing was stored. */
   readonly login: string;
-  /** The id of the account, which stays when the account is renamed. */
-  readonly id: number;
   readonly keys: readonly SshKey[];
-  readonly refused: readonly RefusedSshKey[];
-  /** When GitHub last confirmed it, in epoch milliseconds. */
-  readonly at: number;
   /** Whether GitHub has just confirmed both the keys and whose they are. */
   readonly fresh: boolean;
-  /** Why these are old and how old, when they are not fresh. */
-  readonly stale?: string;
   /** Where the keys were read: the API, the page LOGIN.keys, or what is stored. */
   readonly via: 'api' | 'page' | 'store';
 }
 
-export interface GithubClient {
+export interface GithubClient extends Github {
   /**
    * The keys of a login. Throws Failed: bad-input (no login at all; an organization), not-found (no such login, or
    * no usable key), conflict (the login is somebody else's by now), unavailable (GitHub is out of reach and nothing
    * is stored). With `mayBeEmpty`, a login without a usable key is no failure, as the check for key drift needs.
    */
   keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<GithubUserSshKeys>;
-  /**
-   * Returns the fingerprint of the key that signed `message`, or undefined for an invalid signature. It never throws.
-   */
-  signer(message: string, signature: string): string | undefined;
-  close(): Promise<void>;
 }
 
 export function openGithub(options: GithubOptions): GithubClient {

@@ -1,10 +1,11 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
-import type { ClusterReader, Storage } from '../../src/core/cluster/cluster.ts';
+import type { ClusterReader } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { mayBeDisk, mayHoldDisks } from '../../src/core/pve/content-types.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
+import type { NodeStorage } from '../storage/usage/row.ts';
 import { takesBackups } from './backups.ts';
 
 /**
@@ -29,11 +30,6 @@ export interface VmidTraces {
   readonly byVmid: ReadonlyMap<number, readonly VmidTrace[]>;
   /** While this names anything, a vmid without traces is not known to be unused. */
   readonly unread: readonly string[];
-}
-
-interface NodeStorage {
-  readonly node: string;
-  readonly storage: Storage;
 }
 
 /** In a cluster with more nodes, only the storages of the nodes that a new guest uses are looked at. */

@@ -1,5 +1,5 @@
 import type { SimulatedFileSystem } from '../disks/vm-file-systems.ts';
-import type { BridgeSpec, MappingSpec, NetworkSpec, SimulatedPveVersion, VnetSpec } from './types.ts';
+import type { BridgeSpec, MappingSpec, NetworkSpec, ReplicationSpec, SimulatedPveVersion, VnetSpec } from './types.ts';
 
 /**
  * These types are the simulated cluster at run time. They are plain data, because a node that loses quorum keeps a
@@ -78,16 +78,10 @@ export interface SimulatedGuest {
   unreadableFolders?: readonly string[];
 }
 
-export interface SimulatedReplicationJob {
-  id: string;
+export interface SimulatedReplicationJob extends ReplicationSpec {
   guest: number;
   jobnum: number;
   source?: string;
-  target: string;
-  schedule?: string;
-  rate?: number;
-  comment?: string;
-  disable?: boolean;
   removeJob?: 'local' | 'full';
 }
 

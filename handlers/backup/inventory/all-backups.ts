@@ -2,11 +2,12 @@ import { mayStorageBeAway } from '../../../src/core/alerts/accepted.ts';
 import type { Exception } from '../../../src/core/alerts/exception-record.ts';
 import type { KnownBackups } from '../../../src/core/backups/backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
-import type { Backup, BackupJob, ClusterReader, Storage } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, BackupJob, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
 import { type Attempt, answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, takesBackups } from '../../guest/backups.ts';
+import type { NodeStorage } from '../../storage/usage/row.ts';
 import { BACKUP_SOURCE_TEXTS, readKnownBackups } from './known-backups.ts';
 import { tokenCannotSeeBackups } from './token-rights.ts';
 
@@ -20,7 +21,7 @@ export interface BackupInventory {
   /** They are undefined where the bot may not see them. */
   readonly jobs: readonly BackupJob[] | undefined;
   /** The storages that take backups, by the name that cards give them. */
-  readonly places: ReadonlyMap<string, StorageOnNode>;
+  readonly places: ReadonlyMap<string, NodeStorage>;
   /** Storages that could not be read, with the reason. */
   readonly unread: readonly string[];
   /** The ids of storages that do not answer, as expected. They are not among `unread`. */
@@ -33,11 +34,6 @@ export interface BackupInventory {
   readonly sources: readonly string[];
   /** No source shows backups to the bot, whether there are any or not. */
   readonly tokenCannotSee: boolean;
-}
-
-interface StorageOnNode {
-  readonly node: string;
-  readonly storage: Storage;
 }
 
 export async function readBackupInventory(
@@ -89,16 +85,13 @@ export function backupSourceFacts({ sources }: BackupInventory): readonly Fact[]
 }
 
 /** A shared storage is asked once, through a node where it is active. */
-async function findBackupStorages(
-  reader: ClusterReader,
-  unread: string[],
-): Promise<ReadonlyMap<string, StorageOnNode>> {
+async function findBackupStorages(reader: ClusterReader, unread: string[]): Promise<ReadonlyMap<string, NodeStorage>> {
   const onlineNodes = (await reader.nodes()).filter((node) => node.online);
   const answers = await allInSlices(onlineNodes, async ({ name }) => ({
     node: name,
     answer: await attempt(() => reader.storages(name)),
   }));
-  const places = new Map<string, StorageOnNode>();
+  const places = new Map<string, NodeStorage>();
   for (const { node, answer } of answers) {
     if ('failed' in answer) {
       unread.push(`storages of ${node}: ${answer.failed}`);
