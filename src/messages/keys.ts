@@ -1,6 +1,8 @@
+import type { Config } from '../config/schema.ts';
 import { cardIdOf, type Incident } from '../core/alerts/incident.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import { placeKey } from './places.ts';
+import type { RequestRecord } from '../core/plans/request.ts';
+import { approvalPlaces, escalationPlaces, placeKey } from './places.ts';
 
 /** The keys of messages in the outbox. They are stored, so a changed key would post a second message. */
 
@@ -36,3 +38,10 @@ export const isReminderKey = (key: string): boolean => key.includes('/reminder/'
 
 export const noticeMessageKey = (...parts: readonly (string | number)[]): string => ['notice', ...parts].join('/');
 export const isNoticeMessageKey = (key: string): boolean => key.startsWith(noticeMessageKey(''));
+
+/** The keys of a request's card and of every copy that it may have in other channels. */
+export const allRequestCardKeys = (config: Config, request: RequestRecord): readonly string[] => [
+  requestCardKey(request.id),
+  ...approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place)),
+  ...escalationPlaces(config, request).map((place) => escalatedCardKey(request.id, place)),
+];

@@ -3,8 +3,8 @@ import type { CardLink } from '../core/chat/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
 import type { Store } from '../core/store/store.ts';
-import { alertCardKey, escalatedCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
-import { approvalPlaces, escalationPlaces, isDirectMessage, noticePlaces, placeKey, placeOfSetting } from './places.ts';
+import { alertCardKey, allRequestCardKeys } from './keys.ts';
+import { isDirectMessage, noticePlaces, placeKey, placeOfSetting } from './places.ts';
 
 /** A card can link to an alert or a request. This file finds the address of the message that shows it. */
 
@@ -44,12 +44,7 @@ async function messageKeysOf(to: CardLink['to'], { config, store }: LinkParts): 
     return channels.map((place) => alertCardKey(incident ?? { id: to.alert }, place));
   }
   const request = await store.request(to.request);
-  if (!request) return [];
-  return [
-    requestCardKey(request.id),
-    ...approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place)),
-    ...escalationPlaces(config, request).map((place) => escalatedCardKey(request.id, place)),
-  ];
+  return request ? allRequestCardKeys(config, request) : [];
 }
 
 function canOpen(posted: PostedMessage, reader: Reader): boolean {

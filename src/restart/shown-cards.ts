@@ -8,8 +8,8 @@ import { isApprovedForSetTime } from '../core/plans/due.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { readDecisionFooter } from '../messages/decision-footer.ts';
-import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
-import { approvalPlaces, escalationPlaces, placeKey, sharedPlaces } from '../messages/places.ts';
+import { allRequestCardKeys } from '../messages/keys.ts';
+import { placeKey, sharedPlaces } from '../messages/places.ts';
 
 /** The store is written before the chat, so a card that is ahead of the store proves that the store is an older copy. */
 
@@ -61,11 +61,7 @@ export async function readPostedCards(
   parts: CardReadingParts,
 ): Promise<CardEvidence | undefined> {
   const { chats, config, store } = parts;
-  const keys = [
-    requestCardKey(request.id),
-    ...approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place)),
-    ...escalationPlaces(config, request).map((place) => escalatedCardKey(request.id, place)),
-  ];
+  const keys = allRequestCardKeys(config, request);
   const found = await Promise.all(
     keys.map(async (key) => {
       const message = await store.message(key);
