@@ -1,7 +1,7 @@
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { TaskResult } from '../../src/core/cluster/cluster.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail, unlessFailed } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { TaskLogAnswer, TaskStatus, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
@@ -134,11 +134,7 @@ class LogReader {
 
   /** The listener gets the new lines. What cannot be read now is read at the end, which also says so. */
   async passOnNewLines(): Promise<void> {
-    try {
-      await this.#catchUp();
-    } catch (error) {
-      if (!(error instanceof Failed)) throw error;
-    }
+    await unlessFailed(() => this.#catchUp());
   }
 
   async #catchUp(): Promise<void> {

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttps, type Server as HttpsServer } from 'node:https';
+import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { ApiError } from './api/call.ts';
 import { type ApiRouter, errorAnswer, type RouterAnswer } from './api/router.ts';
 import type { TlsKeyPair } from './certificate.ts';
@@ -208,8 +209,8 @@ async function readParams(request: IncomingMessage, url: URL): Promise<Record<st
   body = Buffer.from(body, 'latin1').toString('utf8');
   if (body === '') return { ...params };
   if (request.headers['content-type']?.startsWith('application/json')) {
-    const object = parseObject(body);
-    if (!object) return new ApiError(400, 'malformed JSON string', { bare: true });
+    const object = parseJson(body);
+    if (!isRecord(object)) return new ApiError(400, 'malformed JSON string', { bare: true });
     for (const [name, value] of Object.entries(object)) {
       if (value !== null && value !== undefined) add(name, formValue(value));
     }
@@ -217,16 +218,6 @@ async function readParams(request: IncomingMessage, url: URL): Promise<Record<st
     for (const [name, value] of new URLSearchParams(body)) add(name, value);
   }
   return { ...params };
-}
-
-function parseObject(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
-    return value as Record<string, unknown>;
-  } catch {
-    return undefined;
-  }
 }
 
 function formValue(value: unknown): string {

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
+import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { sshKeyFingerprint } from '../../src/core/people/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-program/answer.ts';
@@ -204,11 +205,6 @@ function parseKey(key: string): ssh2.ParsedKey {
 }
 
 function parseRequest(input: Buffer): SeenSshCall['request'] {
-  try {
-    const value: unknown = JSON.parse(splitRequestAndArchive(input).text.toString('utf8'));
-    if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
-    return value;
-  } catch {
-    return undefined; // The node program reports what is wrong with the request.
-  }
+  const value = parseJson(splitRequestAndArchive(input).text.toString('utf8'));
+  return isRecord(value) ? value : undefined; // The node program reports what is wrong with the request.
 }

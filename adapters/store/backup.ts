@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type Kysely, sql } from 'kysely';
-import { asText } from '../../src/core/basics/json.ts';
+import { asText, parseJson } from '../../src/core/basics/json.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { StoredEnrolment } from '../../src/core/people/second-factors.ts';
 import { openDatabase } from './database.ts';
@@ -196,12 +196,8 @@ async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, loc
 }
 
 function parseLine(line: unknown): Row {
-  try {
-    const value: unknown = JSON.parse(String(line));
-    if (typeof value === 'object' && value !== null) return value as Row;
-  } catch {
-    // The refusal below covers this too.
-  }
+  const value = parseJson(String(line));
+  if (typeof value === 'object' && value !== null) return value as Row;
   return refuse('the file is damaged, or not a backup', 'take another one');
 }
 

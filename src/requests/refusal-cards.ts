@@ -4,6 +4,7 @@ import { because, type Failure, failure, nextOf, whyOf } from '../core/failure.t
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { cardTextAsString, mapCardTextWords, untyped } from '../core/text/card-text.ts';
+import { capitalize } from '../core/text/format.ts';
 
 /** These cards say why something did not happen. Only the person who asked sees them. */
 
@@ -29,8 +30,7 @@ const PLAIN_BEGINNING =
 
 /** Capitalises a reason unless it may begin with a name: `ovh2 is offline` keeps its small letter. */
 export function capitalizeUnlessName(text: string): string {
-  if (!PLAIN_BEGINNING.test(text)) return text;
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return PLAIN_BEGINNING.test(text) ? capitalize(text) : text;
 }
 
 export const linesOfNote = (note: string): string[] => note.split('\n').map(capitalizeUnlessName);

@@ -26,9 +26,8 @@ const sumVotes = (nodes: NodeState[]) => nodes.reduce((total, node) => total + n
 
 /** The QDevice votes for one side only: the larger one, on a tie the one with the lowest node id (ffsplit). */
 function qdeviceSide(nodes: NodeState[]): number | undefined {
-  const sides = new Map<number, NodeState[]>();
-  for (const node of nodes.filter((each) => each.powered))
-    sides.set(node.side, [...(sides.get(node.side) ?? []), node]);
+  const powered = nodes.filter((node) => node.powered);
+  const sides = Map.groupBy(powered, (node) => node.side);
   const lowestNodeId = (side: NodeState[]) => Math.min(...side.map((node) => node.nodeid));
   return [...sides].sort(([, a], [, b]) => b.length - a.length || lowestNodeId(a) - lowestNodeId(b))[0]?.[0];
 }

@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/basics/byte-units.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { setDiskSize } from '../api/resize.ts';
 import { alreadyOrAbsent, fault, refuse } from './answer.ts';
@@ -6,8 +7,6 @@ import { beginClusterChange, mustNotBeLocked, requireLocalConfig } from './guest
 import { diskSettings, guestDatasets, parsedVolume } from './volumes.ts';
 
 /** ct.quota shrinks a container's disk on ZFS. */
-
-const MIB = 1024 ** 2;
 
 function volumeOf({ vmid, disk, mac }: VerbArgs<'ct.quota'>, call: ProgramCall) {
   const config = requireLocalConfig(call, vmid, mac);
