@@ -80,7 +80,7 @@ export function copyAddressLine(type: GuestType, { address, gone, network }: Par
   if (type === 'qemu' && address) return 'Cloud-init sets the copy to DHCP. An address that was set inside it stays';
   if (type === 'qemu') return `The copy may still have the address of the original: change that ${before}`;
   if (address) return `The copy’s address is ${address}, with a new MAC`;
-  return 'The copy has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
+  return 'The copy has a new MAC and no address from Proxmox, so add address: when you connect it. One that is set inside it is still the old one';
 }
 
 export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
