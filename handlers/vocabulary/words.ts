@@ -69,6 +69,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   person: { labels: 'user', synonyms: 'PERSON who' },
   hostname: { labels: 'name as' },
   'rename hostname': { labels: 'name to as' },
+  'clone hostname': { labels: 'name to as' },
   snapshot: { labels: 'name snap snapname as to', synonyms: 'SNAPSHOT from' },
   template: { labels: 'os distro image ostemplate' },
   image: { labels: 'os distro template' },

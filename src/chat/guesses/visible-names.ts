@@ -37,9 +37,9 @@ export async function readVisibleNames(
   const own = words.find(({ label }) => label === 'cluster')?.text ?? clusterOfChannel(place, parts);
   const clusters = visible.toSorted((a, b) => Number(b === own) - Number(a === own));
   const contents = await readClusterContents(viewsOf(clusters, asker, parts), asker, parts);
-  const guests = contents.flatMap(({ cluster, guests: all, nodes }) => {
+  const guests = contents.flatMap(({ cluster, guests: all, nodes, templates = [] }) => {
     const neighbours = nodes.filter(({ online }) => online).map(({ name }) => name);
-    return all.map(({ cores, memoryTotal, name, node, type, vmid }) => {
+    return [...all, ...templates].map(({ cores, memoryTotal, name, node, type, vmid }) => {
       const sizes = { cores, memory: memoryTotal ? memoryTotal / MIB : undefined };
       return { cluster, name, neighbours, node, sizes, type, vmid };
     });

@@ -35,7 +35,7 @@ export type Resolution =
 const NEGATION = /\b(?:do not|don['’]?t|never|except|excluding|(?:all|everything) but)\b/i;
 /** Such a line wonders about a change, and does not ask for it. */
 const HEDGE =
-  /^(?!(?:can|could|would|will) you )(?:(?:how|can|could|may|is|are|was|were|did|does|do|has|have|will|would) |.*\?$)| (?:if|or|maybe|is|was|has|did) |\b(?:should|shall)\b/i;
+  /^(?!(?:can|could|would|will) you )(?:(?:how|can|could|may|is|are|was|were|did|does|do|has|have|will|would) |.*\?$)| (?:if|or|is|was|has|did) |\b(?:should|shall|maybe)\b/i;
 const MAX_NAMESAKES = 3;
 
 export const lineOf = ({ command, options }: ParsedCommand): string =>

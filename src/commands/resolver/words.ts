@@ -178,8 +178,9 @@ function withoutTypo(lower: string, candidates: readonly string[]): string | und
   const digitsOf = (text: string) => text.replace(/\D/g, '');
   const isAlike = (other: string) =>
     other[0] === lower[0] && Math.abs(other.length - lower.length) < 2 && digitsOf(other) === digitsOf(lower);
-  // `strat` is rather `start` than `stat`.
-  const differs = (other: string) => Number([...other].sort().join() !== [...lower].sort().join());
+  // `strat` is rather `start` than `stat`, and `powerof` is not `poweron`.
+  const differs = (other: string) =>
+    Number(!other.startsWith(lower) && [...other].sort().join() !== [...lower].sort().join());
   const alike = candidates.filter(isAlike).sort((a, b) => differs(a) - differs(b));
   return findClosestMatch(lower, alike);
 }
