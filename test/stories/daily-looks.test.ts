@@ -36,5 +36,5 @@ test('a line with one meaning gets its plan at once, and nothing runs before the
   expect(world.writes()).toEqual([]);
   await world.oscar.runsIt('Start at boot');
   await world.becomes('done');
-  expect(Number(world.guest(117).config['onboot'])).toBe(0);
+  expect(Number(world.guest(117)?.config['onboot'])).toBe(0);
 });
