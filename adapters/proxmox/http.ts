@@ -1,5 +1,6 @@
 import type { Dispatcher } from 'undici';
 import { parseJson } from '../../src/core/basics/json.ts';
+import { rereadAsUtf8 } from '../../src/core/pve/reread-as-utf8.ts';
 
 /** This file puts the parameters of a call on the wire, and takes its answer off it. */
 
@@ -52,9 +53,3 @@ export const statusLineOf = (response: Dispatcher.ResponseData) => ({
   status: response.statusCode,
   reason: rereadAsUtf8(response.statusText),
 });
-
-/** Node reads the status line as latin1; Proxmox writes UTF-8. */
-function rereadAsUtf8(reason: string): string {
-  const text = Buffer.from(reason, 'latin1').toString('utf8');
-  return text.includes('\ufffd') ? reason : text;
-}

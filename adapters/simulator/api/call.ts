@@ -5,6 +5,7 @@ import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { ApiCaller, SimulatedApiVersion } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
+import { utf8Bytes } from '../node-program/answer.ts';
 import type { ParamRules } from './param-rules.ts';
 
 /** What every route works with: the call, Proxmox's errors, and the checks of rights, quorum and guest. */
@@ -67,7 +68,7 @@ export function pageOfLog({ params }: RouteCall, lines: readonly string[]): Page
   const start = Number(params.start ?? 0);
   const limit = Number(params.limit ?? 50);
   const end = limit === 0 ? lines.length : start + limit;
-  const rows = lines.slice(start, end).map((line, index) => ({ n: start + index + 1, t: line }));
+  const rows = lines.slice(start, end).map((line, index) => ({ n: start + index + 1, t: utf8Bytes(line) }));
   return new PagedRows(rows, lines.length);
 }
 

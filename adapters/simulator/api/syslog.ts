@@ -1,5 +1,6 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import { nodeLogTime } from '../cluster/time-zone.ts';
+import { utf8Bytes } from '../node-program/answer.ts';
 import { hostStateOf } from '../systems/hosts.ts';
 import { type ApiRoute, PagedRows, privilegeCheck, type RouteCall } from './call.ts';
 import { integerParam, nodeParam, optionalParam, textParam } from './param-rules.ts';
@@ -15,7 +16,7 @@ function readJournal({ world, node, tasks, params }: RouteCall): PagedRows {
     .sort((a, b) => a.at - b.at);
   const lines = entries.map(({ time, unit, text }) => {
     const month = new Date(`${time}Z`).toUTCString().slice(8, 11);
-    return `${month} ${time.slice(8)} ${node.name} ${unit}[1]: ${text}`;
+    return `${month} ${time.slice(8)} ${node.name} ${unit}[1]: ${utf8Bytes(text)}`;
   });
   const boot = entries.findIndex(({ at }) => at >= node.bootedAt);
   if (boot > 0) lines.splice(boot, 0, `-- Boot ${'b'.repeat(32)} --`);

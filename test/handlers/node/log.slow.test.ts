@@ -28,9 +28,9 @@ test('only the admin who asks sees the end of a long log, masked, and new lines 
   const { alice, oscar } = await open();
   const key = ['MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj', '-----END PRIVATE KEY-----'];
   log(90, 'cron', ...Array<string>(10_100).fill('noise'), 'the cause', ...Array<string>(20).fill('retry '.repeat(16)));
-  log(60, 'cron', 'password=hunter2hunter2', ...key, 'gave up');
+  log(60, 'cron', 'password=hunter2hunter2', ...key, 'gave up on ‘Büro’');
   await alice.says('node log ovh4');
-  expect(await alice.reads('Log of ovh4', 'gave up')).not.toMatch(/the cause|hunter2|MIIEvQ/);
+  expect(await alice.reads('Log of ovh4', 'gave up on ‘Büro’')).not.toMatch(/the cause|hunter2|MIIEvQ/);
   log(-30, 'cron', ...Array<string>(200).fill('later'));
   for (const clock of [world.tasks, world.clock]) clock.passes(60_000);
   await alice.clicks('Earlier lines');

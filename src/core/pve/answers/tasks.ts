@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { rereadAsUtf8 } from '../reread-as-utf8.ts';
 import { maybe, name, num, orElse, text } from './fields.ts';
 
 /** `/cluster/tasks` and `/nodes/N/tasks` have the same rows. Times are epoch seconds by the node's clock. */
@@ -20,4 +21,4 @@ export type TaskRow = z.output<typeof TaskRow>;
 export const TaskStatus = z.object({ status: z.enum(['running', 'stopped']), exitstatus: maybe(text) });
 
 /** The log of a task or of a replication job gives the number of each line as `n`, and its text as `t`. */
-export const TaskLogRow = z.object({ n: maybe(num), t: maybe(text) });
+export const TaskLogRow = z.object({ n: maybe(num), t: maybe(text.transform(rereadAsUtf8)) });
