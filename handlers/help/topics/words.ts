@@ -52,7 +52,7 @@ export const TOPICS: readonly Topic[] = [
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'set, ct show, vm show', 'The bot does not change firewall rules. In Proxmox: Datacenter, the node or the guest → Firewall.'),
-  topic('cloud cloud-init image qcow2 template', 'vm create, ct create'),
+  topic('cloud cloud-init image qcow2 template', 'vm create, ct create, clone', 'The bot has no list of templates. In Proxmox: the storage → CT Templates, and the resource tree for templates of guests.'),
   topic('iso', 'vm create, ct create', 'The bot installs from no ISO. In Proxmox: the storage → ISO Images, then Create VM.'),
 ];
 
