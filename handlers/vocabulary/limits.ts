@@ -31,7 +31,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('start|REBOOT|SHUTDOWN all|everything', cardText`Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. ${asCode('{root}list')} shows the guests.`),
   limit('stop|destroy|delete all|everything', cardText`Bascule does this for one guest or node at a time. ${asCode('{root}list')} shows the guests.`),
   limit('change|edit|modify|limit|throttle REPLICA', cardText`Bascule changes the schedule or rate of a job with ${asCode('{root}replication add GUEST NODE schedule:*/30 rate:50')}. For other settings, in Proxmox: the guest → Replication.`),
-  limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', 'Bascule does not restart the services of a node. In Proxmox: the node → System.'),
+  limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', cardText`Bascule does not restart the services of a node. In Proxmox: the node → System. ${asCode('{root}node log NODE UNIT')} shows the log of one.`),
   limit('renew|order certificate|cert {node}', 'Bascule does not renew the certificate of a node. In Proxmox: the node → System → Certificates.'),
   limit('token|subscription', 'Bascule does not manage API tokens or subscriptions from the chat. Do that in Proxmox.'),
   limit('rebalance|balance', cardText`Bascule does not balance the load. ${asCode('{root}node list')} shows it, and ${asCode('{root}migrate')} moves a guest.`),

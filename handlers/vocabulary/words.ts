@@ -122,7 +122,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   tag: { labels: 'tags' },
   notes: { labels: 'note description comment' },
   github: { labels: 'gh' },
-  unit: { labels: 'service' },
+  unit: { kind: 'unit', labels: 'service' },
   lines: { labels: 'line n last tail' },
   'alert unsilence id': { kind: 'silence' },
   'audit show id': { kind: 'run' },

@@ -9,6 +9,7 @@ test('the daily looks are answered at once, and list keeps out of the way of oth
     return world.vera.reads(...words);
   };
   await answer('ls', 'CT 103', 'VM 200');
+  await answer('templates', 'Understood as', 'CT Templates');
   await answer('list nodes', 'Understood as', 'node list');
   await answer('list snapshots of 103', 'Understood as', 'snapshot list');
   await answer('list replication', 'Understood as', 'replication list');

@@ -152,8 +152,9 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   const own = lexicon.entries.filter(({ command }) => namesOf(command).includes(opening));
   const ranked = rankReadings(spellings, own.length > 0 ? { ...lexicon, entries: own } : lexicon, names);
   const [best, second] = ranked;
-  if (own.length === 0 && (!best || best.isWeak || best.unused.length > 0 || hasGaps(best))) {
-    const limit = lexicon.limits.find(({ cues }) => cues.some((cue) => meetsLimit(words, cue)));
+  if (!best || best.isWeak || best.unused.length > 0 || hasGaps(best)) {
+    const applies = (cue: Cue) => meetsLimit(words, cue) && (own.length === 0 || limitsTarget(words, cue));
+    const limit = lexicon.limits.find(({ cues }) => cues.some(applies));
     if (limit) return { limit: limit.says };
   }
   if (permission) return { offers: permission };
@@ -257,6 +258,12 @@ function meetsLimit(words: readonly Word[], { excluded, needs, terms }: Cue): bo
   const hasTerm = (term: ReadonlySet<string>) => words.some((word) => isAmong(word, term));
   if (hasTerm(excluded)) return false;
   return terms.every(hasTerm) && needs.every((kind) => words.some(({ names }) => kind in names));
+}
+
+/** Whether the limit is about the command that opens the line, given a target that is no guest: `service restart ovh1`. */
+function limitsTarget(words: readonly Word[], cue: Cue): boolean {
+  const namesCommand = cue.terms.length === 2 && meetsLimit(words.slice(0, 2), { ...cue, needs: [] });
+  return namesCommand && cue.needs.length > 0 && !words.some(({ guest }) => guest);
 }
 
 function helpOnTopic([first, ...rest]: readonly Word[], { entries, topics }: Lexicon): Resolution {

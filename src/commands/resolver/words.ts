@@ -139,6 +139,7 @@ const SHAPES: readonly (readonly [ValueKind, RegExp])[] = [
   ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?:\/\d+)?$/],
   ['domain', /^(?:https?:\/\/)?(?:[\w*-]+\.)+(?!conf|txt|ya?ml|json|php|service|log)[a-z]{2,}\/?$/i],
   ['volume', /^(?:rootfs|(?:mp|scsi|virtio|sata|ide|unused)\d+)$/i],
+  ['unit', /^(?:pve(?:proxy|daemon|statd|scheduler|-cluster|-firewall|-ha-[cl]rm)|corosync)(?:\.service)?$/],
   ['replication', /^\d{3,}-\d$/],
 ];
 
