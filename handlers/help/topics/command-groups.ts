@@ -3,7 +3,7 @@ export const TASKS: readonly (readonly [task: string, commands: RegExp])[] = [
   ['See how things are', /^((ct |vm )?(list|show)|cluster|quorum|storage|system|task)\b/],
   ['Handle alerts', /^alert /],
   ['Start, stop and move', /^(start|shutdown|stop|reboot|migrate|service|script)\b/],
-  ['Create and change guests', /^(ct|vm|resize|rename|set|disk|(un)?protect|unlock|destroy|rules|proxy)\b/],
+  ['Create and change guests', /^(ct|vm|clone|resize|rename|set|disk|(un)?protect|unlock|destroy|rules|proxy)\b/],
   ['Get data back', /^(restore|file|snapshot rollback)\b/],
   ['Back up', /^(backup|snapshot) /],
   ['Survive a failed node', /^(replication|ha|recover|recovery)\b/],
