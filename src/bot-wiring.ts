@@ -26,7 +26,7 @@ import { createFallbackFinder, findOutcomeFallback, waitsForChannel } from './me
 import type { FindCommand } from './messages/stored-commands.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import { incompleteBackupsIn, SERVER_DAMAGE_IN, withKnownDamage } from './monitoring/known-backups/lost-chunks.ts';
-import { Poller } from './monitoring/poller.ts';
+import { Poller } from './monitoring/polling/poller.ts';
 import { withBackupOwners } from './monitoring/shared-backups/index.ts';
 import { BootChecks } from './requests/boot-checks.ts';
 import { LastCheck } from './requests/last-check.ts';

@@ -17,7 +17,7 @@ import { postMonitoringGap } from './incidents/monitoring-gap-notice.ts';
 import type { Pagers } from './incidents/pagers.ts';
 import type { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';
-import type { Poller } from './monitoring/poller.ts';
+import type { Poller } from './monitoring/polling/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
 import type { LastCheck } from './requests/last-check.ts';
 import type { Requests } from './requests/requests.ts';

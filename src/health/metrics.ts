@@ -6,7 +6,7 @@ import type { Clock } from '../core/clock.ts';
 import type { RequestState } from '../core/plans/request.ts';
 import type { Store, StoreCounts } from '../core/store/store.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
-import type { PollCounts } from '../monitoring/poller-types.ts';
+import type { PollCounts } from '../monitoring/polling/poller-types.ts';
 import type { WebhookCounts } from '../monitoring/webhooks.ts';
 import { formatPrometheus, type MetricFamily, type MetricSample } from './exposition-format.ts';
 

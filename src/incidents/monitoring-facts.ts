@@ -5,7 +5,7 @@ import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/dete
 import { guestAgentsIn } from '../monitoring/detectors/index.ts';
 import { damagedBackupsIn, incompleteBackupsIn, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn, nodePresenceIn } from '../monitoring/last-seen.ts';
-import type { Poller } from '../monitoring/poller.ts';
+import type { Poller } from '../monitoring/polling/poller.ts';
 import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
 import type { IncidentParts } from './parts.ts';
 

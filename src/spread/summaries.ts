@@ -7,7 +7,7 @@ import type { BotMembership } from '../core/store/spread.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/monitoring-facts.ts';
 import type { GuestRoutingFacts } from '../incidents/routes.ts';
-import type { Poller } from '../monitoring/poller.ts';
+import type { Poller } from '../monitoring/polling/poller.ts';
 
 /**
  * A summary is the little that the leader needs of an owner's memory: the guests, which seldom change, and a pulse, which

@@ -5,7 +5,7 @@ import {
   PollSchedule,
   pollQuestionsFor,
   UNKNOWN_CLUSTER,
-} from '../../src/monitoring/poll-schedule.ts';
+} from '../../src/monitoring/polling/poll-schedule.ts';
 
 /**
  * The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. So it cannot know,

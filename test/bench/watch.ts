@@ -9,7 +9,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Observation } from '../../src/core/alerts/news.ts';
 import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { Poller } from '../../src/monitoring/poller.ts';
+import { Poller } from '../../src/monitoring/polling/poller.ts';
 import { calmCluster, NOT_THERE } from '../support/fakes/healthy-cluster.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { SqlStore } from '../../adapters/store/index.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
-import { Poller } from '../../src/monitoring/poller.ts';
+import { Poller } from '../../src/monitoring/polling/poller.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import { type FleetWorld, type FleetWorldOptions, type Heard, openFleetWorld } from '../support/fakes/fleet-world.ts';
 

@@ -6,7 +6,7 @@ import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { judgeNews } from '../../src/incidents/notifying/escalation.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from '../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
-import { readHostBackups } from '../../src/monitoring/host-backups.ts';
+import { readHostBackups } from '../../src/monitoring/polling/host-backups.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import type { News, StoredMonitoring } from '../../src/core/alerts/news.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { askInOrder } from '../../src/monitoring/ask-in-order.ts';
-import { ClusterPoller } from '../../src/monitoring/cluster-poller.ts';
+import { askInOrder } from '../../src/monitoring/polling/ask-in-order.ts';
+import { ClusterPoller } from '../../src/monitoring/polling/cluster-poller.ts';
 import { calmCluster, NOT_THERE } from '../support/fakes/healthy-cluster.ts';
 
 /** A calm cluster but for the answers in `instead`, and a store that takes its time. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Observation } from '../../src/core/alerts/news.ts';
-import { MissingNodes } from '../../src/monitoring/missing-nodes.ts';
+import { MissingNodes } from '../../src/monitoring/polling/missing-nodes.ts';
 
 /** A node that the others miss is asked itself. */
 

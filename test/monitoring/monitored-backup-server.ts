@@ -3,11 +3,11 @@ import { connectPbs } from '../../adapters/proxmox/pbs.ts';
 import { pbsRightsFindings } from '../../src/cli/doctor/monitoring-rights.ts';
 import { HOUR } from '../../src/core/basics/time-units.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { pollBackupServer } from '../../src/monitoring/backup-server-poll.ts';
 import { pbsDetector } from '../../src/monitoring/detectors/backup-server/index.ts';
 import { backupServerOutcomes } from '../../src/monitoring/detectors/backup-server/outcomes.ts';
 import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
 import { worldOf } from '../../src/monitoring/detectors/index.ts';
+import { pollBackupServer } from '../../src/monitoring/polling/backup-server-poll.ts';
 import { startBackupServer } from '../support/fakes/backup-server.ts';
 import { LivingAlone } from './detector-driver.ts';
 

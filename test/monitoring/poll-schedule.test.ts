@@ -9,8 +9,8 @@ import {
   PollSchedule,
   pollQuestionsFor,
   UNKNOWN_CLUSTER,
-} from '../../src/monitoring/poll-schedule.ts';
-import { Poller } from '../../src/monitoring/poller.ts';
+} from '../../src/monitoring/polling/poll-schedule.ts';
+import { Poller } from '../../src/monitoring/polling/poller.ts';
 
 /** When what is asked, without any cluster. */
 const seen = (endpoint: string, data: unknown, status = 200): Observation => ({

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import type { News } from '../../src/core/alerts/news.ts';
 import { LostLead } from '../../src/core/store/store.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
-import { Poller } from '../../src/monitoring/poller.ts';
+import { Poller } from '../../src/monitoring/polling/poller.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The watch over a simulated cluster: both clocks are turned by hand, and rounds are looks of ten seconds. */

@@ -8,7 +8,7 @@ import { systemClock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { NodeQuestions } from '../../src/core/systems/systems.ts';
-import { ClusterPoller } from '../../src/monitoring/cluster-poller.ts';
+import { ClusterPoller } from '../../src/monitoring/polling/cluster-poller.ts';
 import { openWorld, sshOf, type World } from '../support/fakes/bot-world.ts';
 import { gistOf } from './detector-driver.ts';
 

@@ -7,7 +7,7 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../src/monitoring/detectors/index.ts';
-import { SystemPoller } from '../../src/monitoring/system-poller.ts';
+import { SystemPoller } from '../../src/monitoring/polling/system-poller.ts';
 
 const SILENT = { status: 500, error: 'QEMU guest agent is not running' };
 const ANSWERS = { status: 200, data: { result: [] } };

@@ -5,7 +5,7 @@ import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { PbsConnection } from '../../../src/core/backups/pbs.ts';
 import type { SystemSettings } from '../../../src/core/systems/systems.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
-import { readHostBackups } from '../../../src/monitoring/host-backups.ts';
+import { readHostBackups } from '../../../src/monitoring/polling/host-backups.ts';
 import { backupsSystem } from '../../../src/monitoring/systems/backups/index.ts';
 import type { SystemContext } from '../../../src/monitoring/systems/system.ts';
 import { openWorld } from '../../support/fakes/bot-world.ts';

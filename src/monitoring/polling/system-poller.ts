@@ -1,14 +1,14 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import { Failed } from '../core/failure.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { Failed } from '../../core/failure.ts';
+import { outcomeOfQuestion } from '../detectors/unanswered/questions.ts';
+import { NODE_ANSWER_STATUS, nodeFailureAsAnswer, parseNodeQuestion } from '../systems/readings.ts';
+import type { SystemQuery } from '../systems/system.ts';
 import { askInOrder } from './ask-in-order.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import { outcomeOfQuestion } from './detectors/unanswered/questions.ts';
 import { askOutsideSystem } from './outside-systems.ts';
 import type { PollerParts } from './poller-types.ts';
-import { NODE_ANSWER_STATUS, nodeFailureAsAnswer, parseNodeQuestion } from './systems/readings.ts';
-import type { SystemQuery } from './systems/system.ts';
 
 /** Polls come a little early, so a question counts as due after this share of its interval. */
 const NEARLY_DUE = 0.95;

@@ -1,4 +1,4 @@
-import { toMs } from '../core/basics/time-units.ts';
+import { toMs } from '../../core/basics/time-units.ts';
 
 /** A poll waits this long for one answer. Then it goes on, and the answer is processed when it comes. */
 export const POLL_PATIENCE_MS = toMs(2);

@@ -1,10 +1,10 @@
-import type { BasicParts } from '../config/basic-parts.ts';
-import type { News } from '../core/alerts/news.ts';
-import type { PbsConnection } from '../core/backups/pbs.ts';
-import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import type { NodeReader } from '../core/node-program/nodes.ts';
-import type { KubernetesConnection } from '../core/systems/kubernetes.ts';
-import type { ProbeAddress } from '../core/systems/web-probes.ts';
+import type { BasicParts } from '../../config/basic-parts.ts';
+import type { News } from '../../core/alerts/news.ts';
+import type { PbsConnection } from '../../core/backups/pbs.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import type { KubernetesConnection } from '../../core/systems/kubernetes.ts';
+import type { ProbeAddress } from '../../core/systems/web-probes.ts';
 import type { CorosyncLinkReader } from './link-poller.ts';
 
 export interface PollerParts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'> {

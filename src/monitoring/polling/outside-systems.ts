@@ -1,11 +1,11 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { toSeconds } from '../core/basics/time-units.ts';
-import { kubernetesTopic } from '../core/systems/kubernetes.ts';
-import { STORE_BACKUP_SETTING } from '../core/systems/systems.ts';
-import { nameInWebEndpoint } from '../core/systems/web-probes.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { toSeconds } from '../../core/basics/time-units.ts';
+import { kubernetesTopic } from '../../core/systems/kubernetes.ts';
+import { STORE_BACKUP_SETTING } from '../../core/systems/systems.ts';
+import { nameInWebEndpoint } from '../../core/systems/web-probes.ts';
+import { HOST_BACKUPS_ENDPOINT, STORE_BACKUP_ENDPOINT } from '../systems/backups/memory.ts';
 import { readHostBackups } from './host-backups.ts';
 import type { PollerParts } from './poller-types.ts';
-import { HOST_BACKUPS_ENDPOINT, STORE_BACKUP_ENDPOINT } from './systems/backups/memory.ts';
 
 /**
  * Asks a system that is neither Proxmox VE nor a node: Kubernetes, the backup servers, a web site or the bot's store. The

@@ -1,9 +1,9 @@
-import type { MonitoringLimits, News, Observation } from '../core/alerts/news.ts';
-import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import { LostLead } from '../core/store/store.ts';
-import { runGivingWay, type Stepwise } from '../core/waiting/give-way.ts';
-import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
-import { forgetSilenceBeforeStart, memoryOf } from './detectors/detector-list.ts';
+import type { MonitoringLimits, News, Observation } from '../../core/alerts/news.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { LostLead } from '../../core/store/store.ts';
+import { runGivingWay, type Stepwise } from '../../core/waiting/give-way.ts';
+import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
+import { forgetSilenceBeforeStart, memoryOf } from '../detectors/detector-list.ts';
 import {
   type DetectionResult,
   type DetectorMemory,
@@ -11,12 +11,12 @@ import {
   detectTimedNewsInSteps,
   readDetectorMemory,
   systemQuestionsToAsk,
-} from './detectors/index.ts';
-import { unansweredDetector } from './detectors/unanswered/index.ts';
-import { monitoringLimitsOf } from './from-config.ts';
+} from '../detectors/index.ts';
+import { unansweredDetector } from '../detectors/unanswered/index.ts';
+import { monitoringLimitsOf } from '../from-config.ts';
+import { NODE_ANSWER_STATUS, nodeQuestionEndpoint } from '../systems/readings.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { noteStrayAlerts, settleStrayAlerts } from './stray-alerts.ts';
-import { NODE_ANSWER_STATUS, nodeQuestionEndpoint } from './systems/readings.ts';
 
 /** While all is calm, the memory is saved this often. With news it is saved at once. */
 const SAVE_EVERY_MS = toMs(MINUTE);

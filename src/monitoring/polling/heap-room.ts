@@ -1,4 +1,4 @@
-import { letHeapDouble } from '../core/v8-flags.cjs';
+import { letHeapDouble } from '../../core/v8-flags.cjs';
 
 /** From so many guests on, one poll of a cluster leaves megabytes of garbage. */
 const MANY_GUESTS = 1000;

@@ -1,8 +1,8 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { HOUR, toMs } from '../core/basics/time-units.ts';
-import type { Clock } from '../core/clock.ts';
-import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import { readClusterStatus } from './detectors/ha/answers.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { readClusterStatus } from '../detectors/ha/answers.ts';
 import { CLUSTER_STATUS_PATH } from './poll-schedule.ts';
 
 /** While the same nodes are missing, they are asked again after this time. */

@@ -1,10 +1,10 @@
-import type { BasicParts } from '../config/basic-parts.ts';
-import type { Observation } from '../core/alerts/news.ts';
-import { toMs, toSeconds } from '../core/basics/time-units.ts';
-import { Failed } from '../core/failure.ts';
-import type { NodeReader } from '../core/node-program/nodes.ts';
-import { QUORUM_FACTS_ENDPOINT } from './conditions/corosync-links.ts';
-import { nodeFailureAsAnswer, nodeQuestionEndpoint } from './systems/readings.ts';
+import type { BasicParts } from '../../config/basic-parts.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { Failed } from '../../core/failure.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
+import { nodeFailureAsAnswer, nodeQuestionEndpoint } from '../systems/readings.ts';
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 

@@ -1,7 +1,7 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { HOUR, MINUTE } from '../core/basics/time-units.ts';
-import type { ClusterConnection } from '../core/cluster/cluster.ts';
-import { brokenNextIdRule } from '../core/pve/next-id.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { brokenNextIdRule } from '../../core/pve/next-id.ts';
 import {
   findMonitoringGaps,
   idOfToken,
@@ -9,9 +9,9 @@ import {
   PERMISSIONS_ENDPOINT,
   type RightsTable,
   readRightsTable,
-} from '../core/site/monitoring-rights.ts';
-import type { WorldMemory } from './detectors/world.ts';
-import { ARCHIVE_LIST_PATH } from './systems/backups/memory.ts';
+} from '../../core/site/monitoring-rights.ts';
+import type { WorldMemory } from '../detectors/world.ts';
+import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
 
 /** Reads the rights of the cluster's token as soon as a list lacks something, so that detectors know them first. */
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { MonitoringRules } from '../config/schema.ts';
-import type { Observation } from '../core/alerts/news.ts';
-import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
+import type { MonitoringRules } from '../../config/schema.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import {
   HA_MANAGER_PATH,
   HA_STATUS_ENDPOINT,
@@ -10,11 +10,11 @@ import {
   isQuorateByAnswer,
   readClusterStatus,
   readHaCurrent,
-} from './detectors/ha/answers.ts';
-import { storageRows } from './detectors/resources.ts';
-import { tasksWithUpid } from './detectors/task-rows.ts';
-import { outcomeOfQuestion } from './detectors/unanswered/questions.ts';
-import { ARCHIVE_LIST_PATH } from './systems/backups/memory.ts';
+} from '../detectors/ha/answers.ts';
+import { storageRows } from '../detectors/resources.ts';
+import { tasksWithUpid } from '../detectors/task-rows.ts';
+import { outcomeOfQuestion } from '../detectors/unanswered/questions.ts';
+import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
 
 /**
  * Decides what to ask of one cluster, and when. Everything is due in the first poll. From then on each endpoint is due a

@@ -1,17 +1,17 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { allUnknown, type Outcome } from '../core/alerts/outcome.ts';
-import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
-import { LostLead } from '../core/store/store.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { allUnknown, type Outcome } from '../../core/alerts/outcome.ts';
+import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { LostLead } from '../../core/store/store.ts';
+import { memoryOf } from '../detectors/detector-list.ts';
+import { haDetector, nodesOnlineSince } from '../detectors/ha/index.ts';
+import type { DetectorMemory } from '../detectors/index.ts';
+import { exceptionsIn } from '../exceptions.ts';
+import { monitoringLimitsOf } from '../from-config.ts';
+import { outcomesIn } from '../outcomes.ts';
+import { systemReports } from '../systems/index.ts';
 import { ClusterPoller } from './cluster-poller.ts';
-import { memoryOf } from './detectors/detector-list.ts';
-import { haDetector, nodesOnlineSince } from './detectors/ha/index.ts';
-import type { DetectorMemory } from './detectors/index.ts';
-import { exceptionsIn } from './exceptions.ts';
-import { monitoringLimitsOf } from './from-config.ts';
 import { POLL_PATIENCE_MS } from './late-answers.ts';
-import { outcomesIn } from './outcomes.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
-import { systemReports } from './systems/index.ts';
 
 /** A cluster is polled at least this often, even while nothing is due, since silence is news too. */
 const MAX_INTERVAL_MS = toMs(10);

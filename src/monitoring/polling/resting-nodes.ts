@@ -1,12 +1,12 @@
-import type { Observation } from '../core/alerts/news.ts';
-import { MINUTE } from '../core/basics/time-units.ts';
-import type { ReplicationJobRow } from '../core/pve/answers/replication.ts';
+import type { Observation } from '../../core/alerts/news.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
+import type { ReplicationJobRow } from '../../core/pve/answers/replication.ts';
 import {
   configuredReplicationJobs,
   NODE_REPLICATION_PATH,
   type PolledReplicationJob,
   readPolledReplicationJobs,
-} from './detectors/replication/job.ts';
+} from '../detectors/replication/job.ts';
 import type { KnownCluster, PollQuestion } from './poll-schedule.ts';
 
 /** With fewer nodes the questions cost little, and a run that somebody starts by hand is seen within the minute. */

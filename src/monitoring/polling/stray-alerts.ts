@@ -1,18 +1,18 @@
-import { worded } from '../core/alerts/advice.ts';
-import { closingNews, isFromMonitoring } from '../core/alerts/closing.ts';
-import { EXPECTED_LABEL } from '../core/alerts/expected-offer.ts';
-import type { Incident } from '../core/alerts/incident.ts';
-import type { MonitoringLimits, News } from '../core/alerts/news.ts';
-import { hasTrait, isKind, KINDS } from '../core/alerts/news-kinds.ts';
-import { isAboutWholeQuestion, type Outcome } from '../core/alerts/outcome.ts';
-import { HOUR, MINUTE } from '../core/basics/time-units.ts';
-import { missingRightsDetector } from './conditions/missing-rights.ts';
-import { memoryOf } from './detectors/detector-list.ts';
-import { type DetectorMemory, worldOf } from './detectors/index.ts';
-import { unansweredDetector } from './detectors/unanswered/index.ts';
-import { isClusterAnswering } from './detectors/unanswered/memory.ts';
-import { outcomesIn } from './outcomes.ts';
-import { storageAvailabilityDetector } from './systems/storage-availability.ts';
+import { worded } from '../../core/alerts/advice.ts';
+import { closingNews, isFromMonitoring } from '../../core/alerts/closing.ts';
+import { EXPECTED_LABEL } from '../../core/alerts/expected-offer.ts';
+import type { Incident } from '../../core/alerts/incident.ts';
+import type { MonitoringLimits, News } from '../../core/alerts/news.ts';
+import { hasTrait, isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { isAboutWholeQuestion, type Outcome } from '../../core/alerts/outcome.ts';
+import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
+import { missingRightsDetector } from '../conditions/missing-rights.ts';
+import { memoryOf } from '../detectors/detector-list.ts';
+import { type DetectorMemory, worldOf } from '../detectors/index.ts';
+import { unansweredDetector } from '../detectors/unanswered/index.ts';
+import { isClusterAnswering } from '../detectors/unanswered/memory.ts';
+import { outcomesIn } from '../outcomes.ts';
+import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 
 /**
  * An alert is stray if the store and its detector disagree. Either it is open and the detector has forgotten it, so it
