@@ -3,7 +3,7 @@ version: 2
 # A release waits a week, since a hijacked one is mostly withdrawn by then. Security updates do not wait.
 updates:
   - package-ecosystem: npm
-    directories: [/, /test/tools]
+    directories: [/, /test/support/tools]
     schedule:
       interval: weekly
     cooldown:

@@ -146,7 +146,7 @@ test('the lengths of time are defined once', () => {
 test('a new command in a text is written with asCode or commandText', () => {
   // The list names each chat command that stands in a plain string, under the reason why it may.
   const byReason: Record<string, Record<string, number>> = JSON.parse(
-    readFileSync(join(root, 'test/cases/plain-commands.json'), 'utf8'),
+    readFileSync(join(root, 'test/fixtures/cases/plain-commands.json'), 'utf8'),
   );
   const plain = /(?<!asCode\(\s*['`]\$?)\{(?:\w+\.)?root\}[a-z2$]/g;
   const countIn = (file: string) =>

@@ -1,12 +1,12 @@
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { EarlyFailures } from './setup/early-failures.ts';
-import { IS_FULL_RUN } from './setup/extent.ts';
-import { LongestFirst } from './setup/longest-first.ts';
-import { patience, retry, Shaky } from './setup/shaky.ts';
-import { SlowestFiles } from './setup/slowest-files.ts';
-import { TOOLS_FOLDER } from './tools/install.ts';
+import { EarlyFailures } from './support/setup/early-failures.ts';
+import { IS_FULL_RUN } from './support/setup/extent.ts';
+import { LongestFirst } from './support/setup/longest-first.ts';
+import { patience, retry, Shaky } from './support/setup/shaky.ts';
+import { SlowestFiles } from './support/setup/slowest-files.ts';
+import { TOOLS_FOLDER } from './support/tools/install.ts';
 
 const MINUTE = 60_000;
 const root = new URL('..', import.meta.url).pathname;
@@ -21,7 +21,10 @@ if (process.env['BASCULE_SEED'] === 'random') {
 const REAL_DAEMONS = 'test/system/systems/{ceph,external-ceph,vpn,kubernetes}.test.ts';
 
 /** The everyday tests run these on SQLite alone, and with fewer entries. */
-const ALSO_ON_POSTGRES = ['test/adapters/store/{store,requests,messages}.test.ts', 'test/audit/chain.test.ts'];
+const ALSO_ON_POSTGRES = [
+  'test/adapters/store/{store,requests,messages}.test.ts',
+  'test/src/core/store/audit-chain.test.ts',
+];
 
 /**
  * A worker opens hundreds of worlds, and little of its code gets hot. By default, V8 would mark the whole heap and compile
@@ -39,7 +42,7 @@ const LONG_LIVED_WORKER = [
 const onLoopback = {
   root,
   setupFiles: ['once-per-process', 'fixed-moment', 'seed', 'no-garbled-text', 'field-checks', 'opened-details'].map(
-    (name) => `test/setup/${name}.ts`,
+    (name) => `test/support/setup/${name}.ts`,
   ),
   retry,
   expect: patience,
@@ -67,19 +70,19 @@ export const PROJECTS = [
     ...onLoopback,
     name: 'everyday',
     include: ['test/**/*.test.ts'],
-    exclude: ['test/{system,attacks,fuzz,node}/**', 'test/**/*.slow.test.ts'],
+    exclude: ['test/{system,attacks,fuzz/input}/**', 'test/**/*.slow.test.ts'],
   },
   { ...onLoopback, name: 'attacks', include: ['test/attacks/**/*.attack.test.ts'] },
   {
     ...slow,
     name: 'slow',
-    include: ['test/**/*.slow.test.ts', 'test/fuzz/**/*.test.ts', ...ALSO_ON_POSTGRES],
+    include: ['test/**/*.slow.test.ts', 'test/fuzz/input/**/*.test.ts', ...ALSO_ON_POSTGRES],
   },
   {
     ...slow,
     name: 'system',
     include: ['test/system/**/*.test.ts'],
-    exclude: IS_FULL_RUN ? [] : [REAL_DAEMONS],
+    exclude: ['test/system/emulated-node/**', ...(IS_FULL_RUN ? [] : [REAL_DAEMONS])],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
     execArgv: [],
@@ -88,9 +91,9 @@ export const PROJECTS = [
   {
     root,
     name: 'node',
-    include: ['test/node/**/*.test.ts'],
-    globalSetup: ['test/node/global-setup.ts'],
-    setupFiles: ['test/setup/no-garbled-text.ts', 'test/setup/opened-details.ts'],
+    include: ['test/system/emulated-node/**/*.test.ts'],
+    globalSetup: ['test/system/emulated-node/global-setup.ts'],
+    setupFiles: ['test/support/setup/no-garbled-text.ts', 'test/support/setup/opened-details.ts'],
     // Where the CPU is emulated, two calls at once trip the program's own time limits.
     fileParallelism: false,
     env: { BASCULE_TEST_WAIT: process.env['BASCULE_TEST_WAIT'] ?? String(4 * MINUTE) },
@@ -103,14 +106,14 @@ export const PROJECTS = [
 export default defineConfig({
   test: {
     root,
-    globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
+    globalSetup: ['test/support/setup/memory-disk.ts', 'test/support/setup/compile-cache.ts'],
     reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new Shaky()],
     sequence: { sequencer: LongestFirst },
     coverage: {
       provider: 'custom',
       customProviderModule: `${TOOLS_FOLDER}/node_modules/@vitest/coverage-v8/dist/index.js`,
       include: ['{src,handlers,policies,adapters}/**/*.ts'],
-      exclude: ['adapters/web/page/**'],
+      exclude: ['adapters/web/page/**', 'test/**'],
       reporter: ['text-summary', 'html', 'json'],
     },
     projects: PROJECTS.map((project, groupOrder) => ({

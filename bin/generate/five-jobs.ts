@@ -1,4 +1,4 @@
-// Says what each kind of site can do. The manual prints this table, and test/stories/five-jobs.slow.test.ts runs it.
+// Says what each kind of site can do. The manual prints this table, and test/integration/chat/five-jobs.slow.test.ts runs it.
 import { markdownTable } from './markdown-table.ts';
 
 export interface SiteKind {

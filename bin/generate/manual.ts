@@ -1,5 +1,5 @@
 // Writes the parts of the manual that repeat what the code says. A part stands between `<!-- name -->` and
-// `<!-- /name -->`. test/docs/pages.test.ts fails when one differs.
+// `<!-- /name -->`. test/integration/manual/pages.test.ts fails when one differs.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

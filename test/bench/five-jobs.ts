@@ -4,7 +4,7 @@ import { demoConfig } from '../../src/cli/demo.ts';
 import type { Config } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { APPROVAL_NEEDED, QUORUM_OK } from '../../src/core/text/common-words.ts';
-import { openNode } from '../bascule-node/world.ts';
+import { openNode } from '../adapters/ssh/agent/world.ts';
 import { addFileSources, FILE, FILE_SOURCES, PHOTOS } from '../support/fakes/file-sources.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE, OPS } from './bots.ts';

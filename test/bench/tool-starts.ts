@@ -4,7 +4,7 @@ import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import { splitRequestAndArchive } from '../../adapters/simulator/node-program/index.ts';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
 import { QUORUM_OK, RUN_IT } from '../../src/core/text/common-words.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from '../bascule-node/world.ts';
+import { type NodeWorld, OPEN_CONFIG, openNode } from '../adapters/ssh/agent/world.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { labels } from '../support/fakes/somebody.ts';
 import { startBoxedAgent, WITH_SSHD } from '../system/node/boxed-agent.ts';

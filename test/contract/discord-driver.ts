@@ -1,9 +1,9 @@
 import { createDiscord } from '../../adapters/discord/index.ts';
 import { footerMarkOf, nonceOf } from '../../adapters/discord/message-ids.ts';
+import { registered } from '../adapters/discord/server-with-bot.ts';
 import { tinyPng } from '../support/fakes/sample-cards.ts';
 import { type DiscordMessage, type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
-import { registered } from './discord-server-with-bot.ts';
 import { menu } from './scripted-receiver.ts';
 
 export interface DiscordDriver extends ChatDriver {

@@ -37,7 +37,7 @@ describe('plans', () => {
     const changing = commands
       .filter((command) => 'plan' in command)
       .map(({ name }) => `${name.replace(' ', '-')}.json`);
-    expect(readdirSync(join(import.meta.dirname, '../golden/plans')).sort()).toEqual(changing.sort());
+    expect(readdirSync(join(import.meta.dirname, '../fixtures/golden/plans')).sort()).toEqual(changing.sort());
   });
 
   test('planning never waits on anything but the view, and a plan is plain JSON', async () => {

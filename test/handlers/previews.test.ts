@@ -18,8 +18,9 @@ async function normalPlan(name: string, more: Readonly<Record<string, string>> =
 
 /** The tests of each command keep this plan up to date. */
 function goldenPlanOf(name: string): Plan {
-  return JSON.parse(readFileSync(new URL(`../golden/plans/${name.replace(' ', '-')}.json`, import.meta.url), 'utf8'))
-    .plan;
+  return JSON.parse(
+    readFileSync(new URL(`../fixtures/golden/plans/${name.replace(' ', '-')}.json`, import.meta.url), 'utf8'),
+  ).plan;
 }
 
 const commandOf = ({ command }: Plan) => commandNamed(command) as ChangeCommand;

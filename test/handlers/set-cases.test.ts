@@ -2,11 +2,11 @@ import { expect } from 'vitest';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import type { Defaults } from '../../src/core/site/house-rules.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
-import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from '../checks/tables/given.ts';
 import { defaults } from '../support/views/call-command.ts';
 import { planCases, typed } from '../support/views/command-cases.ts';
 import { card } from '../support/views/fake-cluster-reader.ts';
 import { fakeGrant, withGrants } from '../support/views/fake-grants.ts';
+import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from './checks/tables/given.ts';
 
 const RIGHTS = 'VM.Audit VM.Allocate VM.Config.Options VM.Config.Network SDN.Use Pool.Audit Pool.Allocate'.split(' ');
 const without =

@@ -10,9 +10,9 @@ import { membersOfPlan } from '../../src/core/plans/members.ts';
 import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { judgeDecision, judgePlan } from '../../src/requests/plan-verdict.ts';
-import { Dice } from '../luck/dice.ts';
-import { SEED, sweepSize } from '../setup/extent.ts';
+import { Dice } from '../fuzz/requests/dice.ts';
 import { site } from '../support/fakes/policy-questions.ts';
+import { SEED, sweepSize } from '../support/setup/extent.ts';
 import { NOW } from '../support/views/fake-cluster-reader.ts';
 import { JOINT_CASES, severalGuests } from '../support/views/joint-requests.ts';
 
@@ -49,7 +49,7 @@ function drawVotes(dice: Dice): readonly Vote[] {
 
 test.each([
   ['the examples of the manual', 'team', examples.join('\n')],
-  ['the policies of a released site', 'strict', read('../released/site.cedar')],
+  ['the policies of a released site', 'strict', read('../compatibility/site.cedar')],
   ['rules that a list could evade', 'solo', AGAINST_LISTS],
 ])(
   'under %s, several guests get the strictest verdict that one of them gets alone',

@@ -11,9 +11,9 @@ import { logInOverSsh } from '../../adapters/ssh/login.ts';
 import { endGrantsScript } from '../../adapters/ssh/removal-scripts.ts';
 import { WRITTEN_BY_INIT } from '../../src/cli/systemd/installed.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { eachTestHasContainer, node as guests, key, MARKER, result } from '../bascule-node/container.ts';
-import { standInForSystemd } from '../cli/systemd-stand-ins.ts';
-import { makeSqlite } from '../released/opened.ts';
+import { eachTestHasContainer, node as guests, key, MARKER, result } from '../adapters/ssh/agent/container.ts';
+import { makeSqlite } from '../compatibility/opened.ts';
+import { standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { openTerminal } from '../support/fakes/terminal.ts';
 import { type AdminNode, startAdminNode } from './admin-node.ts';
@@ -186,7 +186,7 @@ describe.skipIf(unfit())('the admin’s own login', () => {
       const config = `net0: name=eth0,hwaddr=${identity}\nunprivileged: 1\n`;
       guests.guest(103, config);
       ovh2.asRoot('mkdir -p /etc/pve/nodes/ovh2/lxc; cat > /etc/pve/nodes/ovh2/lxc/103.conf', config);
-      const harness = join(import.meta.dirname, '../bascule-node/harness.pl');
+      const harness = join(import.meta.dirname, '../adapters/ssh/agent/harness.pl');
       const { settings } = guests;
       ovh2.install(
         'bascule-node',
@@ -223,7 +223,7 @@ describe.skipIf(unfit())('the admin’s own login', () => {
     const unit = at('etc/systemd/system/bascule.service');
     writeFileSync(unit, `${WRITTEN_BY_INIT}\nExecStart=bascule start --config ${at('bascule.yaml')}\n`);
     mkdirSync(at('var/lib/bascule'));
-    makeSqlite(at('var/bascule.sqlite'), join(import.meta.dirname, '../released/store-8/store.sql'));
+    makeSqlite(at('var/bascule.sqlite'), join(import.meta.dirname, '../compatibility/store-8/store.sql'));
     const stolen = { key: readFileSync(at('bascule_ed25519'), 'utf8') };
     const timing = { clock: systemClock, timeoutMs: 30_000, keepaliveMs: 30_000 };
     const logIn = async (node: AdminNode, user: string) =>

@@ -3,13 +3,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../bascule-node/world.ts';
+import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../adapters/ssh/agent/world.ts';
 import { measureToolStarts } from '../bench/tool-starts.ts';
-import { useRealTime } from '../setup/time.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { addVm, startBoxedAgent } from './node/boxed-agent.ts';
 import { unfit } from './node/real-node.ts';
 
-/** The real program on the socket of a guest agent. test/bascule-node/vms.slow.test.ts has the way through qm. */
+/** The real program on the socket of a guest agent. test/adapters/ssh/agent/guests/vms.slow.test.ts has the way through qm. */
 
 useRealTime();
 

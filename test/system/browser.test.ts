@@ -2,9 +2,9 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
 import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
-import { createScriptedDemo, type ScriptedDemo } from '../docs/web-chat-script.ts';
-import { useRealTime } from '../setup/time.ts';
+import { createScriptedDemo, type ScriptedDemo } from '../integration/manual/web-chat-script.ts';
 import { cards, hostile, hostileTexts, OUR_URL } from '../support/fakes/sample-cards.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
 
 // The page tells times by the clock of the browser.

@@ -1,7 +1,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { root } from '../docs/pages.ts';
+import { root } from '../integration/manual/pages.ts';
 
 /** Copies what git knows or would add, so that an install sees neither `node_modules` nor what was built. */
 export function copyRepository(to: string, wanted: (file: string) => boolean = () => true): void {

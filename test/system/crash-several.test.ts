@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
-import { listMount, mountWish, type Wish } from '../luck/wishes.ts';
-import { Witness } from '../luck/witness.ts';
-import { IS_FULL_RUN, killPoints } from '../setup/extent.ts';
-import { beginAt } from '../setup/time.ts';
+import { listMount, mountWish, type Wish } from '../fuzz/requests/wishes.ts';
+import { Witness } from '../fuzz/requests/witness.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
+import { IS_FULL_RUN, killPoints } from '../support/setup/extent.ts';
+import { beginAt } from '../support/setup/time.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 import { Killing } from './kill-at-each-write.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packagesOf } from '../../adapters/simulator/systems/packages.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import { beginAt } from '../setup/time.ts';
+import { beginAt } from '../support/setup/time.ts';
 import { lookInto, openStage, until } from './crash-world.ts';
 
 /**

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { Dice } from '../luck/dice.ts';
-import { killPoints, SEED, sweepSize } from '../setup/extent.ts';
+import { Dice } from '../fuzz/requests/dice.ts';
+import { killPoints, SEED, sweepSize } from '../support/setup/extent.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 
 /**

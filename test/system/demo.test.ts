@@ -12,9 +12,9 @@ import {
   QUORUM_OK,
   RUN_IT,
 } from '../../src/core/text/common-words.ts';
-import { root } from '../docs/pages.ts';
-import { everyNth } from '../setup/extent.ts';
-import { useRealTime } from '../setup/time.ts';
+import { root } from '../integration/manual/pages.ts';
+import { everyNth } from '../support/setup/extent.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
 import { until } from './crash-world.ts';
 

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
 import { splitRequestAndArchive } from '../../adapters/simulator/node-program/index.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from '../bascule-node/world.ts';
-import { useRealTime } from '../setup/time.ts';
+import { type NodeWorld, OPEN_CONFIG, openNode } from '../adapters/ssh/agent/world.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { answerTo, carriesOut } from '../support/fakes/file-requests.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
 import { openStage, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 

@@ -20,9 +20,9 @@ import { parse, stringify } from 'yaml';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
-import { root } from '../docs/pages.ts';
-import { useRealTime } from '../setup/time.ts';
+import { root } from '../integration/manual/pages.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './clean-install.ts';
 import { until } from './crash-world.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { RUN_IT } from '../../src/core/text/common-words.ts';
-import { killPoints } from '../setup/extent.ts';
+import { killPoints } from '../support/setup/extent.ts';
 import { type BotProcess, lookInto, type Stage, until } from './crash-world.ts';
 
 /**

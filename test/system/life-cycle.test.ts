@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { root } from '../docs/pages.ts';
-import { IS_FULL_RUN } from '../setup/extent.ts';
+import { root } from '../integration/manual/pages.ts';
+import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { endAll, run } from './clean-install.ts';
 import { unfit } from './node/real-node.ts';
 

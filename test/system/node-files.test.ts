@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { IS_FULL_RUN, sweepSize } from '../setup/extent.ts';
+import { IS_FULL_RUN, sweepSize } from '../support/setup/extent.ts';
 import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/file-tree-checks.ts';
 import { openManyCalls } from './node/many-calls.ts';
 import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';

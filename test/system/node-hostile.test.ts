@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { hostileRequests } from '../bascule-node/hostile.ts';
-import { IS_FULL_RUN, SEED, sweepSize } from '../setup/extent.ts';
+import { hostileRequests } from '../adapters/ssh/agent/hostile.ts';
+import { IS_FULL_RUN, SEED, sweepSize } from '../support/setup/extent.ts';
 import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 
 /** Up to 100,000 hostile requests, and as many argument lists, against the installed helper and a real container. */
 const PROGRAM = '/usr/local/sbin/bascule-node';
-const HARNESS = new URL('../bascule-node/harness.pl', import.meta.url).pathname;
+const HARNESS = new URL('../adapters/ssh/agent/harness.pl', import.meta.url).pathname;
 const ARGUMENTS = new URL('node/arguments.pl', import.meta.url).pathname;
 
 describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {

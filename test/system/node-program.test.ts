@@ -7,9 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
-import { listedScript } from '../bascule-node/listed-scripts.ts';
-import { ALL_VERBS } from '../bascule-node/world.ts';
-import { useRealTime } from '../setup/time.ts';
+import { listedScript } from '../adapters/ssh/agent/listed-scripts.ts';
+import { ALL_VERBS } from '../adapters/ssh/agent/world.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import {
   allowInThisTest,
   openStage,

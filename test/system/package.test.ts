@@ -16,10 +16,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import manifest from '../../package.json' with { type: 'json' };
-import { root } from '../docs/pages.ts';
-import { IS_FULL_RUN } from '../setup/extent.ts';
-import { useRealTime } from '../setup/time.ts';
+import { root } from '../integration/manual/pages.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { IS_FULL_RUN } from '../support/setup/extent.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { copyRepository, endAll, groupOf, lendLibraries, npmAlone, type Run, readLock, run } from './clean-install.ts';
 import { until } from './crash-world.ts';
 
@@ -123,7 +123,7 @@ describe('in a fresh clone, on Node 20', () => {
 });
 
 test('the lock files name no registry', () => {
-  const locked = [...readLock(), ...readLock('test/tools/package-lock.json')];
+  const locked = [...readLock(), ...readLock('test/support/tools/package-lock.json')];
   expect(locked.filter(([, { resolved }]) => resolved !== undefined)).toEqual([]);
 });
 

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openScreen } from '../../bin/generate/pictures/screen.ts';
 import { type Capture, FAILOVER, openSite } from '../../bin/generate/pictures/site.ts';
 import { APPROVAL_NEEDED, BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK } from '../../src/core/text/common-words.ts';
-import { useRealTime } from '../setup/time.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { CHROMIUM } from './chromium.ts';
 
 // The renderers tell times by the clock of the browser.

@@ -15,13 +15,13 @@ import { replaceSecretStep } from '../../src/cli/init/replace/steps.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { WRITTEN_BY_INIT } from '../../src/cli/systemd/installed.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { openConversation } from '../cli/init/conversation.ts';
-import { CAN_INSTALL_SERVICE, SERVICE_ID, standInForSystemd } from '../cli/systemd-stand-ins.ts';
-import { root as repository } from '../docs/pages.ts';
-import { useRealTime } from '../setup/time.ts';
+import { root as repository } from '../integration/manual/pages.ts';
+import { openConversation } from '../src/cli/init/conversation.ts';
+import { CAN_INSTALL_SERVICE, SERVICE_ID, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
 import { openTerminal } from '../support/fakes/terminal.ts';
 import { startSlack } from '../support/platforms/slack.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { startAdminNode } from './admin-node.ts';
 import { sh, unfit } from './node/real-node.ts';
 

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
-import { IS_FULL_RUN } from '../setup/extent.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
+import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { openStage, type Stage, until } from './crash-world.ts';
 import { type Estate, type EstateBot, HOOK_SECRET, openEstate } from './several-bots.ts';
 

@@ -8,11 +8,11 @@ import { startSimulator } from '../../adapters/simulator/index.ts';
 import { slackManifest } from '../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { versionWithBuild } from '../../src/cli/systemd/version.ts';
-import { CAN_INSTALL_SERVICE, standInForSystemd } from '../cli/systemd-stand-ins.ts';
-import { root as repository } from '../docs/pages.ts';
-import { IS_FULL_RUN } from '../setup/extent.ts';
-import { useRealTime } from '../setup/time.ts';
+import { root as repository } from '../integration/manual/pages.ts';
+import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { startSlack } from '../support/platforms/slack.ts';
+import { IS_FULL_RUN } from '../support/setup/extent.ts';
+import { useRealTime } from '../support/setup/time.ts';
 import { copyRepository, endAll, lendLibraries, npmAlone, readRoot, run } from './clean-install.ts';
 
 /** Releases are installed as a service by their own manuals, and upgraded by today's. A folder stands in for `/`. */

@@ -5,7 +5,7 @@ import { packTar, type TarHeader } from 'modern-tar';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { MAX_VM_FILE_BYTES } from '../../src/core/backups/vm-backups.ts';
 import { NODE_VERBS } from '../../src/core/verbs/index.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../bascule-node/world.ts';
+import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../adapters/ssh/agent/world.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
 import { programsOf } from './node/guest-tools.ts';
 import { unfit } from './node/real-node.ts';

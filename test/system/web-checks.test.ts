@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { proxyAnswerSchema } from '../../src/core/systems/web-probes.ts';
-import { type NodeWorld, openNode } from '../bascule-node/world.ts';
-import { Living } from '../monitoring/detector-driver.ts';
-import { useRealTime } from '../setup/time.ts';
+import { type NodeWorld, openNode } from '../adapters/ssh/agent/world.ts';
+import { Living } from '../src/monitoring/detector-driver.ts';
+import { useRealTime } from '../support/setup/time.ts';
 
 // OpenSSL dates the certificates.
 useRealTime();

@@ -5,7 +5,7 @@ import { get as httpsGet } from 'node:https';
 import { type AddressInfo, createServer as createTcp } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { type NodeWorld, openNode } from '../bascule-node/world.ts';
+import { type NodeWorld, openNode } from '../adapters/ssh/agent/world.ts';
 
 /** Web sites behind a real nginx, made by the real program of a node; only certbot is a stand-in (web/certbot). */
 const parts = join(import.meta.dirname, 'web');

@@ -7,7 +7,7 @@ const FILE_NAME_FIELDS = ['run', 'stamp', 'user', 'domain'];
 
 /**
  * Holds a request to the types of its verb. Only the real program knows which values it takes, so the tests show it
- * every request first (test/bascule-node/field-checks.ts).
+ * every request first (test/adapters/ssh/agent/field-checks.ts).
  */
 export function checkedArgs(verb: VerbName, given: unknown): Record<string, unknown> {
   const { data: args, error } = z.strictObject<z.ZodRawShape>(NODE_VERBS[verb].args).safeParse(given);

@@ -41,7 +41,9 @@ test.each([
   ['after-zeros', 4096],
   ['at-hard-link', 2],
 ])('the recorded folder that is cut %s is refused for its hard link', async (name, size) => {
-  const recorded = readFileSync(new URL(`../../recordings/backup-server/folder-cut-${name}.tar.zst`, import.meta.url));
+  const recorded = readFileSync(
+    new URL(`../../fixtures/recordings/backup-server/folder-cut-${name}.tar.zst`, import.meta.url),
+  );
   expect(await gapOf(zstdDecompressSync(recorded), { a: size, b: 'h', c: 2 })).toBe('hard-link b');
 });
 

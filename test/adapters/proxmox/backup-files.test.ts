@@ -12,7 +12,10 @@ import { type Behaviour, json, refusal } from '../../support/fakes/proxmox-recor
 
 /** Files in backups on PBS: asked for as the API wants it, read byte for byte, never more than was allowed. */
 
-const recording = new URL('../../recordings/events/api/ap-04-snapshots-and-file-restore.json', import.meta.url);
+const recording = new URL(
+  '../../fixtures/recordings/events/api/ap-04-snapshots-and-file-restore.json',
+  import.meta.url,
+);
 const VOLID = 'pbs:backup/ct/103/2026-11-12T01:00:01Z';
 const clock = { now: () => 0, wait: async () => {} };
 const entry = (path: string, type: string, more = {}) => ({

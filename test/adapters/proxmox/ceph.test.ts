@@ -66,7 +66,10 @@ test('a pool that does not choose among nodes may have all its copies on one', (
 });
 
 function recorded(name: string, more: object = {}) {
-  const text = readFileSync(new URL(`../../recordings/programs/ceph/${name}/status.json`, import.meta.url), 'utf8');
+  const text = readFileSync(
+    new URL(`../../fixtures/recordings/programs/ceph/${name}/status.json`, import.meta.url),
+    'utf8',
+  );
   return cephFrom(CephStatusAnswer.parse({ ...JSON.parse(text), ...more }), [], '');
 }
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
-import { leftOut } from '../../conformance/left-out.ts';
-import { Player, problems, type Recording, readRecordings } from '../../conformance/replay.ts';
-import { exact, free, type Scenario, scenarios, words } from '../../conformance/scenarios.ts';
+import { leftOut } from '../../contract/proxmox/left-out.ts';
+import { Player, problems, type Recording, readRecordings } from '../../contract/proxmox/replay.ts';
+import { exact, free, type Scenario, scenarios, words } from '../../contract/proxmox/scenarios.ts';
 
 const versions = ['8.4', '9.2'] as const;
 

@@ -4,10 +4,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/node-program/nodes.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
-import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 import { hurried } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { furnish, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-program-shell.ts';
+import { type NodeWorld, openNode } from './agent/world.ts';
 
 /** Looks at a node: what the real helper answers, in our words; and what it must not answer. */
 

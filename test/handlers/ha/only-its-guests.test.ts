@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { all, guest, off, ruled, unanswered, underHa } from '../../checks/tables/given.ts';
 import { planCases, typed } from '../../support/views/command-cases.ts';
+import { all, guest, off, ruled, unanswered, underHa } from '../checks/tables/given.ts';
 
 /** No card asks people to wait for HA, or warns of it, for a guest that HA would leave alone. */
 

@@ -60,7 +60,7 @@ test('the page says for every node what starts by itself, which lines start the 
     ['ovh4', '0', '0', '0'],
   ]);
   expect(card.files?.map(({ name }) => name)).toEqual(['recovery-plan-off.html', 'recovery-plan-off.md']);
-  await expect(markdownOf(card)).toMatchFileSnapshot('../../golden/recovery-plan.md');
+  await expect(markdownOf(card)).toMatchFileSnapshot('../../fixtures/golden/recovery-plan.md');
 });
 
 test('its lines are those that `ct recover` gives where the bot has no SSH access', async () => {

@@ -8,6 +8,10 @@ import type { ProbeOfKind } from '../../../src/core/plans/probe.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { isUrgent, passesWorkInPlace } from '../../../src/runs/queue.ts';
+import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { planCases, typed } from '../../support/views/command-cases.ts';
+import { job } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 import {
   all,
   around,
@@ -25,11 +29,7 @@ import {
   ssh,
   unanswered,
   underHa,
-} from '../../checks/tables/given.ts';
-import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { planCases, typed } from '../../support/views/command-cases.ts';
-import { job } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+} from '../checks/tables/given.ts';
 import { state } from './given.ts';
 
 const program = { dryRun: async () => ({ would: [] }), switchesRebalancing: async () => true };

@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 import { ONLY_BY_HAND, whyCannotReplicate } from '../../../handlers/replication/jobs/obstacle.ts';
 import { assertNoOldDisks, findNewerData } from '../../../handlers/replication/safeguards/newer-data.ts';
+import { type CommandScene, cases, contextOf, planCases, typed } from '../../support/views/command-cases.ts';
 import {
   all,
   answering,
@@ -15,8 +16,7 @@ import {
   unanswered,
   underHa,
   world,
-} from '../../checks/tables/given.ts';
-import { type CommandScene, cases, contextOf, planCases, typed } from '../../support/views/command-cases.ts';
+} from '../checks/tables/given.ts';
 import { ago, otherJob, state } from './given.ts';
 
 const theJob = typed({ job: '103-0' });

@@ -5,6 +5,9 @@ import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { answerOf, defaults } from '../../support/views/call-command.ts';
+import { type CommandScene, cases, contextOf, typed } from '../../support/views/command-cases.ts';
+import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
 import {
   all,
   answering,
@@ -17,10 +20,7 @@ import {
   off,
   underHa,
   world,
-} from '../../checks/tables/given.ts';
-import { answerOf, defaults } from '../../support/views/call-command.ts';
-import { type CommandScene, cases, contextOf, typed } from '../../support/views/command-cases.ts';
-import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
+} from '../checks/tables/given.ts';
 import { ago, otherJob, state } from './given.ts';
 
 const answerTo =

@@ -8,7 +8,7 @@ import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 let world: World;
 afterEach(() => world?.close());
 
-const file = join(import.meta.dirname, '../../luck/tidy.sh');
+const file = join(import.meta.dirname, '../../fuzz/requests/tidy.sh');
 const LINE = 'vm create builder vmid:300 address:dhcp replicate:no';
 const SETUP = 'image:docker setup:base';
 const images = { stock: { url: 'https://cloud.debian.org/a.qcow2', checksum: 'a'.repeat(64) } };

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, type WorldSpec, withVmSources } from '../../../adapters/simulator/index.ts';
-import { PVE_VERSIONS } from '../../setup/extent.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
+import { PVE_VERSIONS } from '../../support/setup/extent.ts';
 
 let world: World;
 afterEach(() => world?.close());

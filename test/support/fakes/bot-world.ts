@@ -146,7 +146,7 @@ export const ALL_RULES = {
 export { OPS };
 
 /** `policy:` of a world in which two others approve what destroys, without a second factor. */
-export const TWO_OTHERS = { directory: join(import.meta.dirname, '../../rules') };
+export const TWO_OTHERS = { directory: join(import.meta.dirname, '../../fixtures/rules') };
 
 /** The test's time plus what a story lets pass; nobody waits for seconds, every wait is cut short. */
 export interface TurnedClock extends Clock {

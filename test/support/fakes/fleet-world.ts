@@ -17,7 +17,7 @@ import { DAY, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { nodePrograms } from '../../monitoring/month/nodes.ts';
+import { nodePrograms } from '../../integration/month/nodes.ts';
 import { listen } from '../platforms/loopback.ts';
 import { type SlackMessage, startSlack } from '../platforms/slack.ts';
 import { OPS, PEOPLE, sshOf } from './bot-world.ts';

@@ -3,7 +3,7 @@ import { readNodeResult } from '../../../adapters/ssh/answer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeRequest } from '../../../src/core/node-program/nodes.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
-import type { NodeWorld } from '../../bascule-node/world.ts';
+import type { NodeWorld } from '../../adapters/ssh/agent/world.ts';
 
 /**
  * What happens to the next request of a verb. lost: nobody hears what became of it, whether it was done (`after`) or

@@ -20,7 +20,7 @@ export interface Recording {
   };
 }
 
-const recorded = new URL('../../recordings/pve/', import.meta.url);
+const recorded = new URL('../../fixtures/recordings/pve/', import.meta.url);
 
 /** All recordings of both versions. */
 export function recordings(): readonly Recording[] {

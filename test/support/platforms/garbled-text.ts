@@ -1,6 +1,6 @@
 /**
  * No text that reaches a person may hold `[object Object]`, `undefined` or `NaN`. The stand-ins for Slack, Discord and
- * pagers report here all that they are sent, and test/setup/no-garbled-text.ts fails the test in which it happened.
+ * pagers report here all that they are sent, and test/support/setup/no-garbled-text.ts fails the test in which it happened.
  */
 
 /** Letters beside it would make it a word of its own kind, or a part of base64. */

@@ -5,7 +5,7 @@ import { lineOf, str } from './github-keys.ts';
 export interface SigningKey {
   /** `ssh-ed25519 AAAA…` */
   readonly line: string;
-  /** As `ssh-keygen -Y sign -n bascule` prints it (test/adapters/github/signatures.slow.test.ts holds that against the real one), on one line. */
+  /** As `ssh-keygen -Y sign -n bascule` prints it (test/adapters/github/signature.slow.test.ts holds that against the real one), on one line. */
   signs(text: string): string;
 }
 

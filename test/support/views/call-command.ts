@@ -190,7 +190,7 @@ export function goldenPlan(
 ): { readonly text: string; readonly file: string } {
   const { preview, result } = commandNamed(name) as ChangeCommand;
   const run = { id: 'r-1', state: 'done', steps: [], left: [] } as const;
-  const folder = variant === undefined ? '../../golden/plans' : `../../golden/plans-${variant}`;
+  const folder = variant === undefined ? '../../fixtures/golden/plans' : `../../fixtures/golden/plans-${variant}`;
   const file = join(import.meta.dirname, folder, `${name.replace(' ', '-')}.json`);
   return { text: goldenJson({ plan, preview: preview(plan), result: result(plan, run) }), file };
 }

@@ -3,7 +3,7 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { Failed } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { all, contextOf, type Given, planWith, type Scene, sceneWith } from '../../checks/tables/given.ts';
+import { all, contextOf, type Given, planWith, type Scene, sceneWith } from '../../handlers/checks/tables/given.ts';
 import { commandNamed, parse } from './call-command.ts';
 import { orRefusal } from './outcomes.ts';
 

@@ -7,7 +7,7 @@ import { homeLabWorld } from '../../../adapters/simulator/cluster/site-worlds.ts
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
-import { standInForSystemd } from '../../cli/systemd-stand-ins.ts';
+import { standInForSystemd } from '../../src/cli/systemd/systemd-stand-ins.ts';
 import { startSlack } from '../../support/platforms/slack.ts';
 import { servePveum } from './pveum.ts';
 

@@ -4,7 +4,7 @@ import { get } from 'node:https';
 import { parseEnv } from 'node:util';
 import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { hasHistory, releasedProgram } from '../../released/node-programs/programs.ts';
+import { hasHistory, releasedProgram } from '../../compatibility/node-programs/programs.ts';
 import { runInTerminal } from '../../support/fakes/run-in-terminal.ts';
 import { buildStage, HOME, here, PASSWORD, PROGRAM } from './stage.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { NodeWorld } from '../../bascule-node/world.ts';
+import type { NodeWorld } from '../../adapters/ssh/agent/world.ts';
 
 /** The agent shares this machine's kernel, and must not halt it, freeze it or set its clock. */
 const BLOCKED = 'shutdown suspend-disk suspend-ram suspend-hybrid fsfreeze-freeze fsfreeze-freeze-list set-time'
@@ -70,7 +70,7 @@ export async function startBoxedAgent(
   const socket = `${root}/run/qga.sock`;
   const socketOnNode = addVm(node, vmid, config);
   if (hasSocket) symlinkSync(socket, socketOnNode);
-  const qm = readFileSync(new URL('../../node/guest/qm', import.meta.url), 'utf8');
+  const qm = readFileSync(new URL('../emulated-node/guest/qm', import.meta.url), 'utf8');
   writeFileSync(join(node.folder, 'tools/qm'), qm.replace('/run/qemu-server/$vmid.qga', socket), { mode: 0o755 });
   for (let tries = 0; tries < 400; tries += 1) {
     if (existsSync(socket)) return { root, stop };

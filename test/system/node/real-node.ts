@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
-import { ALL_VERBS } from '../../bascule-node/world.ts';
+import { ALL_VERBS } from '../../adapters/ssh/agent/world.ts';
 
 /**
  * A real node as far as Debian goes: the set-up script as it is printed, OpenSSH, sudo, LXC with an unprivileged
@@ -103,7 +103,7 @@ export interface Stage {
   close(): Promise<void>;
 }
 
-/** The stage is this very machine, whose packages and sources no test may touch. test/node tries those verbs. */
+/** The stage is this very machine, whose packages and sources no test may touch. test/system/emulated-node tries those verbs. */
 export const VERBS = ALL_VERBS.filter((verb) => !verb.startsWith('update.'));
 
 const LOCK = '/run/bascule-test.pid';

@@ -2,7 +2,7 @@
 # storages.sh VMID make|remove
 # Gives the stopped container of container.sh three more volumes, a snapshot `before` and vzdump files, and starts it.
 # /image and /subvolume lie on btrfs as Proxmox lays them out. /thin is a loop device behind stand-ins for LVM, since CI
-# has no device mapper; test/node has the real one.
+# has no device mapper; test/system/emulated-node has the real one.
 set -euo pipefail
 umask 022
 id=$1 store=/var/lib/bascule-test/store group=/dev/bascule-test

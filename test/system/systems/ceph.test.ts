@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
-import { Living } from '../../monitoring/detector-driver.ts';
+import { Living } from '../../src/monitoring/detector-driver.ts';
 import { asRead } from '../../support/views/fake-systems.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 

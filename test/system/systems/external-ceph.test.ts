@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { wiredNode } from '../../monitoring/systems/network-world.ts';
-import { Night } from '../../monitoring/systems/storage-world.ts';
+import { wiredNode } from '../../src/monitoring/systems/network/network-world.ts';
+import { Night } from '../../src/monitoring/systems/storage-world.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 test.skipIf(!hasCeph)(

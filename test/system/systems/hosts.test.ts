@@ -6,7 +6,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { clockTroubles, nodeClockAnswer } from '../../../src/monitoring/systems/hosts/clocks.ts';
-import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
+import { type NodeWorld, openNode } from '../../adapters/ssh/agent/world.ts';
 
 /** The program on the nodes asks a real chronyd, and a systemctl that prints what its manual says. */
 

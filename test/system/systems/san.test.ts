@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { nodeWith } from '../../bascule-node/storage-node.ts';
-import { Night, ofNodes } from '../../monitoring/systems/storage-world.ts';
+import { nodeWith } from '../../adapters/ssh/agent/storage-node.ts';
+import { Night, ofNodes } from '../../src/monitoring/systems/storage-world.ts';
 
 /** The real LVM on two files, and blind to all other devices. Nothing is activated, so it needs no device mapper. */
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { mounted, nodeWith } from '../../bascule-node/storage-node.ts';
+import { mounted, nodeWith } from '../../adapters/ssh/agent/storage-node.ts';
 
 /** A mount that really hangs: FUSE, whose server is stopped. Only the list of mounts calls it NFS. */
 

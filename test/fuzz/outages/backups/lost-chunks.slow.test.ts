@@ -1,0 +1,61 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { MINUTE } from '../../../../src/core/basics/time-units.ts';
+import { claimsOn, textOf } from '../channel.ts';
+import { Keyboard } from '../keyboard.ts';
+import { DATASTORE, GUESTS, STORAGES, scenarioOf } from './scenario.ts';
+import { BackupWorld } from './world.ts';
+
+const { ledger, mail } = GUESTS;
+
+test('after a lost chunk, no guest is replaced on the strength of a backup that was not verified since', async () => {
+  const settings = { onlyWatches: false, hasSecondJob: true, verifiesAgain: false, collectsGarbage: true };
+  const world = await BackupWorld.open({ ...scenarioOf(2), ...settings });
+  onTestFinished(() => world.close());
+  const { simulator, server } = world;
+  const keyboard = new Keyboard(world);
+  const onServer = (vmid: number) => simulator.backups.of(vmid).filter(({ storage }) => storage === STORAGES.server);
+  const replacing = (vmid: number) =>
+    keyboard.considers(`restore ${vmid} overwrite:yes from:${onServer(vmid)[0]!.volid}`);
+  const botLooks = async () => {
+    for (const pause of [11 * MINUTE, MINUTE, MINUTE]) await world.pollsAfter(pause);
+  };
+  await world.backsUp();
+  await world.backsUp();
+  await world.startBot();
+  await world.pollsAfter(MINUTE);
+  for (const { volid } of onServer(ledger)) simulator.backups.damage(volid, { chunk: 'lost' });
+  const log = server.jobs.collectGarbage(DATASTORE)!.log;
+  expect(log.filter((line) => line.includes('non-existent chunk'))).toHaveLength(1);
+  simulator.backupJobs.runOnAll(simulator.world.state.backupJobs.get('nightly-0')!);
+  await world.passesUntil(async () => onServer(mail).filter(({ unfinished }) => !unfinished).length === 3, MINUTE);
+  expect(onServer(ledger).map(({ volid }) => simulator.backups.canRestore(volid))).toEqual([false, false, false]);
+  for (const vmid of [ledger, mail]) simulator.world.guest(vmid)!.running = false;
+  await botLooks();
+
+  // Accepting the alerts lifts none of the checks below.
+  const alerts = await world.running.store.incidents({ states: ['open'] });
+  expect(alerts).not.toEqual([]);
+  for (const subject of [...alerts.map(({ id }) => `id:${id}`), `storage:${DATASTORE}`, 'job:nightly-0'])
+    expect((await keyboard.types(`alert silence ${subject} reason:known`)).request?.state, subject).toBe('done');
+  await world.pollsAfter(MINUTE);
+
+  const { card: list } = await keyboard.types(`backup list ${ledger}`);
+  expect(claimsOn(list).filter(({ claim }) => 'storage' in claim && claim.storage === STORAGES.server)).toEqual([]);
+  for (const vmid of [ledger, mail]) {
+    const { card, request } = await replacing(vmid);
+    expect([request, textOf(card)]).toEqual([undefined, expect.stringContaining('has lost chunks')]);
+  }
+  const copy = await keyboard.considers(`restore ${ledger} from:${onServer(ledger)[0]!.volid}`);
+  expect(copy.request?.plan.risks).toContainEqual(expect.objectContaining({ code: 'damaged-backup' }));
+
+  // A second collection misses the same chunk, which does not undo the verification.
+  server.jobs.add({ kind: 'verify', id: 'v-all', ignoreVerified: false });
+  server.jobs.run('v-all');
+  await world.pollsAfter(MINUTE);
+  server.jobs.collectGarbage(DATASTORE);
+  await botLooks();
+  expect((await replacing(ledger)).request).toBeUndefined();
+  expect((await replacing(mail)).request?.plan.intent).toMatchObject({ safety: STORAGES.share });
+  simulator.world.state.backupJobs.delete('nightly-1');
+  expect(textOf((await replacing(mail)).card)).toContain('the backup that is made first would be no way back');
+});

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import { ALERT_KINDS } from './failures.ts';
+import { describeScenario, scenarioOf } from './scenario.ts';
+import { playBackups } from './story.ts';
+
+/**
+ * These seeds have every kind of token, and put every rule to the test. In 5318, a verification fails without a garbage
+ * collection. The last damages one backup twice.
+ */
+const SAMPLE = [50, 73, 7046, 7125, 5318, 7147, 7152, 225_401_962, 9116];
+
+const RULES = [
+  ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
+  'alerts end',
+  'backup that only failed verification does not count',
+  'damaged backup does not count',
+  'green file equals its source',
+  'green folder equals its source',
+  'guest comes from its newest usable backup',
+  'incomplete backup is marked',
+  'last backup is guarded',
+  'lost owner is told',
+  'refusal has a cause',
+  'refused restore changes nothing',
+  'skipped folder is told',
+  'sound backup is listed',
+  'unfinished backup does not count',
+  'usable backup',
+];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+
+if (askedFor === undefined) {
+  test('backups and restores are green only on proof, in a sample of stories that tests every rule', async () => {
+    const met = new Set<string>();
+    for (const scenario of SAMPLE.map(scenarioOf)) {
+      const { violations, confirmed } = await playBackups(scenario);
+      expect.soft(violations, describeScenario(scenario)).toEqual([]);
+      for (const rule of confirmed) met.add(rule);
+    }
+    expect(RULES.filter((rule) => !met.has(rule))).toEqual([]);
+  });
+}
+
+for (let seed = SEED; seed < SEED + count; seed++) {
+  const scenario = scenarioOf(seed);
+  test(`backups and restores are green only on proof with ${describeScenario(scenario)}`, async () => {
+    expect((await playBackups(scenario)).violations).toEqual([]);
+  });
+}

@@ -1,0 +1,77 @@
+import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
+import type { Judgement } from '../judge.ts';
+import { Keyboard } from '../keyboard.ts';
+import { HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
+import { Judge } from './judge.ts';
+import { Person } from './person.ts';
+import type { Scenario } from './scenario.ts';
+import { BackupWorld } from './world.ts';
+
+/** The pauses before the polls in which the bot must notice a change. Backups are listed once an hour. */
+const PAUSES = [MINUTE, HOUR + 5 * MINUTE, MINUTE];
+
+/** Plays four nights: a good one, one with a trouble, one with two while the bot is hindered, and a good one. */
+export async function playBackups(scenario: Scenario): Promise<Judgement> {
+  const world = await BackupWorld.open(scenario);
+  const keyboard = new Keyboard(world);
+  const judge = new Judge(world, keyboard);
+  const person = new Person(world, keyboard, judge);
+
+  async function botWatches({ isHindered } = { isHindered: false }): Promise<void> {
+    if (!world.hasBot) return;
+    for (const pause of PAUSES) {
+      await world.pollsAfter(pause);
+      await judge.checkAlerts({ isInformed: false });
+      judge.checkClaims({ isInformed: false });
+    }
+    await judge.checkAlerts({ isInformed: !isHindered });
+    judge.checkClaims({ isInformed: !isHindered });
+  }
+
+  async function personGlances(): Promise<void> {
+    if (!world.hasBot) return;
+    await person.glances();
+    judge.checkClaims({ isInformed: true });
+  }
+
+  try {
+    const [first, second] = scenario.troubles;
+    await world.backsUp();
+    if (scenario.hindrance !== 'bot comes late') await world.startBot();
+    await world.pollsAfter(MINUTE);
+
+    const mendFirst = await TROUBLE_EVENTS[first](world);
+    await world.backsUp(personGlances);
+    await botWatches();
+
+    world.tell(`TRUTH ${scenario.hindrance}`);
+    const endHindrance = await HINDRANCE_EVENTS[scenario.hindrance](world);
+    const mendSecond = await TROUBLE_EVENTS[second](world);
+    await world.backsUp(personGlances);
+    await botWatches({ isHindered: true });
+    world.tell('TRUTH nothing hinders the bot any more');
+    await endHindrance();
+    await botWatches();
+
+    await person.listsBackups();
+    if (!scenario.onlyWatches) {
+      await person.considersDeleting();
+      await person.considersRestoringGuest();
+      await person.restores('file');
+      await person.restores('folder');
+    }
+    await personGlances();
+
+    world.tell('TRUTH all is mended');
+    await mendFirst();
+    await mendSecond();
+    await world.backsUp();
+    for (const pause of PAUSES) await world.pollsAfter(pause);
+    await judge.checkAllIsWell();
+    judge.checkSkippedFolders();
+    return judge;
+  } finally {
+    if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
+    await world.close();
+  }
+}

@@ -1,0 +1,150 @@
+import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
+import { listen } from '../../../support/platforms/loopback.ts';
+import { type Message, textOf } from '../channel.ts';
+import type { Scenario } from '../hangs/scenario.ts';
+import { DAILY_STOPS, FIRST_MIDNIGHT, nextTimeOfDay, type Routine } from '../hangs/story.ts';
+import { HangingWorld } from '../hangs/world.ts';
+import { Keyboard } from '../keyboard.ts';
+import { timeOfDay } from '../story-world.ts';
+import { type Act, type Habit, SERVER_SLEEPS_BY_DAY } from './habits.ts';
+import { clusterOfSite, type Site } from './sites.ts';
+
+/** The bot looks so many minutes after people have done something, and otherwise seldom. */
+const LOOKS_AFTER = [3, 8, 18, 70];
+const LONGEST_PAUSE = 6 * HOUR;
+const EXPECTED = 'This is expected';
+
+const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
+
+/** People who keep their habits, press the button on the first alert about each, and complain about any other noise. */
+export class Team implements Routine {
+  readonly complaints: string[] = [];
+  readonly declared = new Set<Habit>();
+  readonly world: HangingWorld;
+  readonly keyboard: Keyboard;
+  reports = 0;
+  readonly #habits: readonly Habit[];
+  readonly #unreadPages: string[];
+  readonly #read = new Set<Message>();
+  readonly #acts: Act[];
+  #looks: number[] = [];
+
+  constructor(world: HangingWorld, habits: readonly Habit[], pages: string[]) {
+    this.world = world;
+    this.keyboard = new Keyboard(world);
+    this.#habits = habits;
+    this.#unreadPages = pages;
+    this.#acts = habits.flatMap((habit) => habit.begin(world)).sort((a, b) => a.at - b.at);
+  }
+
+  get nextStop(): number {
+    return Math.min(...this.#acts.map(({ at }) => at), ...this.#looks.filter((at) => at > this.world.now()));
+  }
+
+  async doWhatIsDue(): Promise<void> {
+    const { world } = this;
+    while (this.#acts[0] && this.#acts[0].at <= world.now()) {
+      // A real bot has looked seconds ago, and so it knows when an absence began.
+      await world.botLooks();
+      await this.#acts.shift()?.run();
+      await world.settles();
+      this.#looks = LOOKS_AFTER.map((minutes) => world.now() + minutes * MINUTE);
+    }
+  }
+
+  /** `end` is in epoch seconds. */
+  async livesUntil(end: number): Promise<void> {
+    const { world } = this;
+    while (world.now() < end) {
+      const stops = DAILY_STOPS.map((time) => nextTimeOfDay(time, world.now()));
+      await world.jumpTo(Math.min(end, this.nextStop, world.now() + LONGEST_PAUSE, ...stops));
+      await this.doWhatIsDue();
+      await world.botLooks();
+      await this.#readChannel();
+    }
+  }
+
+  #readPages(): void {
+    for (const title of this.#unreadPages.splice(0))
+      if (!this.#undeclaredHabitOf(title)) this.#complain(`a page: ${title}`);
+  }
+
+  async #readChannel(): Promise<void> {
+    this.#readPages();
+    for (const message of this.world.channel.messages.filter((one) => !this.#read.has(one))) {
+      const isReport = message.key.startsWith('digest/');
+      const isNoise = message.hasMentioned || (message.key.startsWith('incident/') && isAlarming(message));
+      // A notice stays unread, since an edit may turn it into a warning.
+      if (isReport || isNoise) this.#read.add(message);
+      if (isReport) await this.#readReport(message);
+      else if (isNoise) await this.#answer(message);
+    }
+  }
+
+  async #readReport({ card, hasMentioned }: Message): Promise<void> {
+    this.reports++;
+    // An empty node that was shut down is not posted, so people first read of it here.
+    const habit = card.title.endsWith(': 1 open problem') && this.#undeclaredHabitOf(textOf(card).split('\n')[1] ?? '');
+    if (habit) {
+      await this.keyboard.types('alert list');
+      return this.#declare(habit, this.world.channel.messages.at(-1)!);
+    }
+    if (card.tone !== 'good' || hasMentioned) this.#complain(`a report that is not green: ${card.title}`);
+    for (const { inReports, name } of this.declared)
+      if (inReports?.test(textOf(card)) === false) this.#complain(`a report that leaves out "${name}"`);
+  }
+
+  async #answer(message: Message): Promise<void> {
+    const { title } = message.card;
+    const habit = this.#undeclaredHabitOf(title);
+    if (!habit) return this.#complain(`${message.hasMentioned ? 'a mention' : 'an alert'}: ${title}`);
+    await this.#declare(habit, message);
+  }
+
+  async #declare(habit: Habit, message: Message): Promise<void> {
+    const { title } = message.card;
+    const button = (await this.keyboard.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
+    if (!button) return this.#complain(`no button on: ${title}`);
+    const { request, card } = await this.keyboard.presses(button, { reason: habit.name });
+    if (request?.state !== 'done') this.#complain(`a declaration that failed: ${card.title}`);
+    // The first alert's page may still be on its way.
+    await this.world.passes(10);
+    this.#readPages();
+    this.declared.add(habit);
+  }
+
+  #undeclaredHabitOf(title: string): Habit | undefined {
+    return this.#habits.find((habit) => !this.declared.has(habit) && habit.alert?.test(title));
+  }
+
+  #complain(about: string): void {
+    const now = this.world.now();
+    this.complaints.push(`day ${Math.floor((now - FIRST_MIDNIGHT) / DAY)} ${timeOfDay(now)} ${about}`);
+    this.world.tell(`VIOLATION ${about}`);
+  }
+}
+
+/** Starts the bot on a healthy site whose habits are about to begin. */
+export async function withTeam(site: Site, wanted: Scenario, play: (team: Team) => Promise<void>): Promise<void> {
+  const isOnServer = site.habits.includes(SERVER_SLEEPS_BY_DAY);
+  const scenario: Scenario = { ...wanted, isOnServer, serverSchedule: '01:00', botComes: 'first' };
+  const pages: string[] = [];
+  const pager = await listen(({ body }) => {
+    const { state, title } = JSON.parse(String(body));
+    if (state !== 'ok') pages.push(title);
+    return { status: 200, text: '' };
+  });
+  const world = await HangingWorld.open(scenario, clusterOfSite(site, scenario), `http://127.0.0.1:${pager.port}`);
+  try {
+    const team = new Team(world, site.habits, pages);
+    world.simulator.backups.addRunOfEachJob(FIRST_MIDNIGHT + HOUR);
+    await world.jumpTo(world.now());
+    await world.startBot();
+    for (const minutes of [1, 1, 1, 35]) await team.livesUntil(world.now() + minutes * MINUTE);
+    await play(team);
+  } finally {
+    if (process.env['BASCULE_STORY']) console.log([site.name, ...world.transcript].join('\n'));
+    await world.close();
+    await pager.close();
+  }
+}

@@ -1,0 +1,104 @@
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { Claim } from '../../../src/core/chat/claims.ts';
+import type { Statement } from './channel.ts';
+import {
+  absenceBehind,
+  checkClaim,
+  describeOverwrite,
+  outagesOf,
+  type Reading,
+  wasLostUnasked,
+} from './claim-checks.ts';
+import type { Person } from './person.ts';
+import { GUESTS } from './scenario.ts';
+import { timeOfDay } from './story-world.ts';
+import type { OutageWorld } from './world.ts';
+
+/** The judge compares what the cards claimed with what happened. Of the bot, it knows only the types of the claims. */
+
+export interface Judgement {
+  readonly violations: readonly string[];
+  /** The sorts of claim that were put to the test and held, such as `copy kept`. */
+  readonly confirmed: ReadonlySet<string>;
+}
+
+/** Monitoring reads replication once a minute, so an alert may be this many seconds behind. */
+const ALERT_LAG = MINUTE + 15;
+const READ_EVERY = 10;
+
+export function judge(world: OutageWorld, person: Person): Judgement {
+  const violations = [...person.complaints, ...unnamedLosses(world, person), ...missingClaims(world)];
+  const confirmed = new Set(person.filesGotBack > 0 ? ['file got back'] : []);
+  for (const statement of world.channel.statements) {
+    const { claim, says, message } = statement;
+    for (const reading of readingsOf(statement, world)) {
+      const verdict = checkClaim(statement, reading);
+      if (verdict === 'true') confirmed.add(sortOf(claim));
+      if (typeof verdict === 'string') continue;
+      const source = `${JSON.stringify(claim)} on ${message.key}`;
+      violations.push(`${timeOfDay(reading.at)} ${sortOf(claim)}: "${says}", but ${verdict.but} (${source})`);
+      break;
+    }
+  }
+  return { violations: violations.sort(), confirmed };
+}
+
+function sortOf(claim: Claim): string {
+  if (claim.kind === 'copy') return `copy ${claim.state}`;
+  if (claim.kind === 'rejoin') return claim.isSafe ? 'rejoin safe' : 'rejoin unsafe';
+  if (claim.kind === 'ha') return `ha ${claim.will}`;
+  if (claim.kind === 'event') return `event ${claim.event}`;
+  return claim.kind;
+}
+
+/** An alert's card is read for as long as it makes the claim, and any other message once. */
+function* readingsOf({ message, from, until }: Statement, world: OutageWorld): Generator<Reading> {
+  const storyEnd = world.now();
+  const last = message.isAlert ? (until ?? storyEnd) : from;
+  // Plans and results have just asked the cluster.
+  const lag = message.key.startsWith('card/') ? 0 : ALERT_LAG;
+  for (let at = from; at <= last; at += READ_EVERY) {
+    const gap = world.botGaps.find((one) => one.from <= at && at - lag < (one.until ?? storyEnd));
+    const knownAt = (gap?.from ?? at) - lag;
+    yield { history: world.truth, at, madeAt: from, knownAt, storyEnd, hasBalancer: world.scenario.ha === 'balancer' };
+  }
+}
+
+/** Whoever brings a node back as the cards allow must lose nothing that no plan has named. */
+function* unnamedLosses({ truth }: OutageWorld, { advisedReturns }: Person): Generator<string> {
+  for (const copy of truth.copies) {
+    const absence = absenceBehind(copy, truth);
+    const reason = absence && advisedReturns.get(absence);
+    if (!reason || !wasLostUnasked(copy, truth)) continue;
+    yield `${timeOfDay(copy.overwrittenAt!)} advice: ${copy.node} was brought back since ${reason}, and ${describeOverwrite(copy)}`;
+  }
+}
+
+/** Cards that claim nothing would never be wrong, so the alerts of each failover must make their claims. */
+function* missingClaims({ truth, channel, botGaps, scenario }: OutageWorld): Generator<string> {
+  for (const vmid of Object.values(GUESTS)) {
+    for (const { from: node, resumed, absence } of outagesOf(vmid, truth)) {
+      if (!resumed || resumed.lostSeconds === 0) continue;
+      const next = truth.absences.find(({ lost }) => lost > resumed.at)?.lost ?? Number.POSITIVE_INFINITY;
+      const made = channel.statements
+        .filter(({ message, from }) => message.isAlert && from >= absence.lost && from <= next + ALERT_LAG)
+        .filter(({ claim }) => ('vmid' in claim ? claim.vmid === vmid : claim.node === node))
+        .filter(({ claim }) => sortOf(claim) !== 'copy unknown');
+      const due = ['downtime', 'copy'];
+      // Once the node is back, Proxmox forgets when its jobs last ran.
+      const wasMissed = botGaps.some(({ until = 0 }) => until >= (absence.rejoined ?? next));
+      // No job has a time for the disk that an earlier outage left behind, either.
+      const isOnOldDisk = truth.copies.some(
+        (copy) => copy.vmid === vmid && (copy.reusedAt ?? 0) > absence.lost && copy.node === resumed.on,
+      );
+      if (!wasMissed && !isOnOldDisk) due.push('loss');
+      if (vmid !== GUESTS.plain) due.push(wasMissed ? 'event' : 'event lost');
+      const seenAt = Math.max(resumed.at, ...botGaps.map(({ until = 0 }) => until));
+      if ((absence.rejoined ?? next) > seenAt + ALERT_LAG) due.push('rejoin');
+      const isForeseeable = !scenario.isRuleLoose && botGaps.length === 0 && truth.absences.length === 1;
+      if (isForeseeable && absence.fenced && vmid !== GUESTS.plain) due.push('ha');
+      for (const kind of due.filter((one) => !made.some(({ claim }) => sortOf(claim).startsWith(one))))
+        yield `${timeOfDay(resumed.at)} missing ${kind}: no alert made this claim about the failover of ${vmid} from ${node}`;
+    }
+  }
+}

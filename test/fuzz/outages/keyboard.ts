@@ -1,0 +1,138 @@
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { StoredOffer } from '../../../src/core/store/store.ts';
+import { PEOPLE } from '../../support/fakes/bot-world.ts';
+import { type Message, PLACE } from './channel.ts';
+import type { StoryWorld } from './story-world.ts';
+
+export interface Button extends StoredOffer {
+  readonly label: string;
+}
+
+/** The last card that a command led to, and its request if it got that far. */
+export interface Outcome {
+  readonly card: Card;
+  readonly request?: RequestRecord;
+}
+
+type Decision = (request: RequestRecord) => Promise<RequestRecord>;
+type Name = keyof typeof PEOPLE;
+
+/** With one of these dangers, a plan has told its readers that it deletes lost changes. */
+const NAMED_LOSSES = ['overwrites-target', 'deletes-lost-changes'];
+
+/** Oscar types commands and presses buttons. He confirms every plan, and his colleagues approve it. */
+export class Keyboard {
+  readonly #world: StoryWorld;
+  #deliveries = 0;
+  #answer: Card | undefined;
+
+  constructor(world: StoryWorld) {
+    this.#world = world;
+  }
+
+  async buttonsOn(messages: readonly Message[]): Promise<Button[]> {
+    const buttons: Button[] = [];
+    for (const { ref, label } of messages.flatMap(({ card }) => card.actions ?? [])) {
+      const offer = await this.#world.running.store.offer(ref);
+      if (offer) buttons.push({ ...offer, label });
+    }
+    return buttons;
+  }
+
+  types(text: string): Promise<Outcome> {
+    return this.#seeThrough(() => this.#command('oscar', text));
+  }
+
+  /** Alice, who is an admin, only reads the plan and cancels it. */
+  considers(text: string): Promise<Outcome> {
+    return this.#seeThrough(
+      () => this.#command('alice', text),
+      (request) => this.#cancel(request),
+    );
+  }
+
+  presses({ ref, label }: Button, answers: Record<string, string>): Promise<Outcome> {
+    this.#world.tell(`PERSON presses ${label}`);
+    return this.#seeThrough(() => this.#click('oscar', ref, answers));
+  }
+
+  async #seeThrough(
+    ask: () => Promise<void>,
+    decide: Decision = (request) => this.#carryOut(request),
+  ): Promise<Outcome> {
+    const world = this.#world;
+    const { store } = world.running;
+    const earlier = new Set((await store.requests({ limit: 100 })).map(({ id }) => id));
+    this.#answer = undefined;
+    await world.finishes(ask());
+    let request: RequestRecord | undefined;
+    // A plan that is outdated before it runs is replaced by another.
+    for (;;) {
+      const next = (await store.requests({ limit: 100 })).find(({ id }) => !earlier.has(id));
+      if (!next) break;
+      earlier.add(next.id);
+      request = await decide(next);
+    }
+    const card = request ? this.#cardOf(request) : this.#answer;
+    if (!card) throw new Error('the bot gave no answer');
+    return { card, request };
+  }
+
+  #command(name: Name, text: string): Promise<void> {
+    this.#world.tell(`PERSON types ${text}`);
+    return this.#world.running.bot.receiver.command({ ...this.#as(name), input: { text } });
+  }
+
+  async #cancel(request: RequestRecord): Promise<RequestRecord> {
+    const { store } = this.#world.running;
+    for (const { ref } of this.#cardOf(request)?.actions ?? [])
+      if ((await store.button(ref))?.verb === 'withdraw') await this.#world.finishes(this.#click('alice', ref, {}));
+    return request;
+  }
+
+  async #carryOut(request: RequestRecord): Promise<RequestRecord> {
+    const world = this.#world;
+    const { store } = world.running;
+    const { target, risks } = request.plan;
+    const current = async () => (await store.request(request.id))!;
+    for (const { code, vmid = target.vmid } of risks)
+      if (NAMED_LOSSES.includes(code)) world.interventions.push({ at: world.now(), vmid, acceptsLoss: true });
+    world.interventions.push({ at: world.now(), vmid: target.vmid });
+    for (const name of ['oscar', 'nina', 'alice'] as const) {
+      const verb = name === 'oscar' ? 'confirm' : 'approve';
+      for (const { ref } of this.#cardOf(request)?.actions ?? []) {
+        if ((await current()).state !== 'waiting' || (await store.button(ref))?.verb !== verb) continue;
+        await world.finishes(this.#click(name, ref, { typed: target.id }));
+      }
+    }
+    const hasEnded = async () => !['approved', 'running', 'undoing'].includes((await current()).state);
+    await world.passesUntil(hasEnded, 10 * MINUTE);
+    // The result's own forecasts are made after the change, and so they count.
+    world.interventions.push({ at: world.now() - 1, vmid: target.vmid });
+    return current();
+  }
+
+  #cardOf({ id }: RequestRecord): Card | undefined {
+    return this.#world.channel.messages.find(({ key }) => key === `card/${id}`)?.card;
+  }
+
+  /** Of the answers, only those are given that the button's form asks for. */
+  async #click(name: Name, ref: string, known: Record<string, string>): Promise<void> {
+    const { receiver } = this.#world.running.bot;
+    const click = { ...this.#as(name), ref };
+    const form = await receiver.prompt(click);
+    const answers = form && Object.fromEntries(form.fields.map((field) => [field.name, known[field.name] ?? '']));
+    await receiver.click({ ...click, answers });
+  }
+
+  #as(name: Name) {
+    const reply = (card: Card, key = `answer/${++this.#deliveries}`) => {
+      this.#answer = card;
+      return this.#world.channel.post(PLACE, card, key);
+    };
+    const actor = { platform: PLACE.platform, id: PEOPLE[name].slack, name };
+    return { delivery: `delivery-${++this.#deliveries}`, actor, place: PLACE, reply };
+  }
+}

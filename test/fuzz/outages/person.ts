@@ -1,0 +1,231 @@
+import { haSidOf } from '../../../adapters/simulator/cluster/world.ts';
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { Dice } from '../requests/dice.ts';
+import { claimsOn, type Message, partsOn, textOf } from './channel.ts';
+import { outagesOf } from './claim-checks.ts';
+import { type Button, Keyboard, type Outcome } from './keyboard.ts';
+import { GUESTS } from './scenario.ts';
+import { timeOfDay } from './story-world.ts';
+import { type Absence, CLOCK_FILE } from './truth.ts';
+import type { OutageWorld } from './world.ts';
+
+const BOOT_SECONDS = MINUTE;
+/** The seconds between two looks at the channel. */
+const GLANCE = 20;
+const FORM_ANSWERS = { seen: 'its power lamp is dark', path: CLOCK_FILE };
+
+type Purpose = (button: Button) => boolean;
+
+const setsHa = ({ command, options }: Button, value: string) =>
+  command === 'ha set' && [options['failback'], options['rebalance']].includes(value);
+const keepsChanges: Purpose = (button) =>
+  /^(replication keep|replication disable|ha remove)$/.test(button.command) || setsHa(button, 'no');
+const startsElsewhere: Purpose = ({ command }) => command.endsWith(' recover');
+const restoresFile: Purpose = ({ command }) => command === 'file restore';
+const endsKeeping: Purpose = (button) => /^(replication enable|ha add)$/.test(button.command) || setsHa(button, 'yes');
+const movesHome: Purpose = ({ command }) => command.endsWith(' migrate');
+
+/** The person on call acts on what the cards say, and can see whether a machine's power is on. */
+export class Person {
+  /** The advice that could not be followed, or did not help. */
+  readonly complaints: string[] = [];
+  /** The absences that the person ended as the cards allowed, each with the card that did so. */
+  readonly advisedReturns = new Map<Absence, string>();
+  filesGotBack = 0;
+  readonly #world: OutageWorld;
+  readonly #dice: Dice;
+  readonly #keyboard: Keyboard;
+  readonly #pressed = new Set<string>();
+
+  constructor(world: OutageWorld, dice: Dice) {
+    this.#world = world;
+    this.#dice = dice;
+    this.#keyboard = new Keyboard(world);
+  }
+
+  /** Deals with an outage until its nodes are back. */
+  async attends(nodes: readonly string[], { returnsByItself = false } = {}): Promise<void> {
+    const world = this.#world;
+    const { habit } = world.scenario;
+    const away = () => nodes.filter((node) => world.truth.absenceOf(node));
+    this.#pressed.clear();
+    await world.passes(
+      habit === 'prompt' ? GLANCE + this.#dice.below(3 * MINUTE) : 3 * MINUTE + this.#dice.below(3 * MINUTE),
+    );
+    if (habit === 'absent' || habit === 'hasty') {
+      if (this.#dice.chance(0.4)) await this.#disablesJobsByHand();
+      if (!returnsByItself) for (const node of nodes) await this.#bringsBack(node);
+      await world.passesUntil(() => away().length === 0, 10 * MINUTE);
+      return;
+    }
+    if (away().length > 0) await this.#looksAround(nodes[0]!);
+    if (habit === 'old-fashioned') await this.#disablesJobsByHand();
+    const repairedAt = world.now() + this.#dice.below(2 * MINUTE);
+    const wantsGuestsUp = this.#dice.chance(0.7);
+    while (away().length > 0) {
+      const isOff = away().every((node) => !world.simulator.world.node(node).powered);
+      const hasPressed =
+        (wantsGuestsUp && isOff && (await this.#pressesOne(startsElsewhere))) || (await this.#pressesOne(keepsChanges));
+      if (!returnsByItself && world.now() >= repairedAt)
+        for (const node of away()) await this.#bringsBackIfAllowed(node, world.now() > repairedAt + 10 * MINUTE);
+      await world.passes(hasPressed ? 5 : GLANCE);
+    }
+  }
+
+  /** Once the nodes are back, this gets the lost files and then does what the cards say is left to do. */
+  async clearsUp(): Promise<void> {
+    const world = this.#world;
+    if (world.scenario.habit === 'absent') return world.passes(7 * MINUTE);
+    // The wait gives replication and HA the time to break a promise.
+    await this.#keepsPressing([keepsChanges], 2 * MINUTE + this.#dice.below(MINUTE));
+    await this.#keepsPressing([startsElsewhere, restoresFile], GLANCE);
+    this.#missesFiles();
+    await this.#keepsPressing([endsKeeping, movesHome], 2 * MINUTE + GLANCE);
+  }
+
+  async #looksAround(node: string): Promise<void> {
+    const world = this.#world;
+    for (const text of ['quorum', this.#dice.pick(['ha list', 'alert list', 'replication list', `node show ${node}`])])
+      await this.#keyboard.types(text);
+    const cluster = world.simulator.world;
+    if (cluster.quorate(world.witness) && !cluster.node(node).powered) return;
+    // This is refused, and the refusal has advice of its own.
+    const { card } = await this.#keyboard.types(`ct recover ${GUESTS.plain}`);
+    const votes = /pvecm expected (\d+)/.exec(textOf(card))?.[1];
+    if (!votes || this.#dice.chance(0.25)) return;
+    world.tell(`PERSON runs pvecm expected ${votes}`);
+    cluster.expect(Number(votes));
+    world.truth.interventions.push({ at: world.now() });
+    await world.passes(GLANCE);
+    const text = `snapshot create ${GUESTS.neighbour} snapshot:outage`;
+    this.#expectsDone(`after pvecm expected, ${text}`, await this.#keyboard.types(text));
+  }
+
+  /** Proxmox's own interface shows which guests have left a failed node. */
+  async #disablesJobsByHand(): Promise<void> {
+    const world = this.#world;
+    if (!world.simulator.world.quorate(world.witness)) return;
+    for (const { vmid } of world.truth.copies.filter(({ node }) => world.truth.absenceOf(node))) {
+      world.tell(`PERSON runs pvesr disable ${vmid}-0`);
+      world.simulator.world.state.jobs.get(`${vmid}-0`)!.disable = true;
+      world.truth.interventions.push({ at: world.now(), vmid });
+    }
+    // The manual says that the cards follow about a minute later.
+    await world.passes(MINUTE + GLANCE);
+  }
+
+  /** One card that asks for the node is enough, whatever the others say. So is the lack of any warning. */
+  async #bringsBackIfAllowed(node: string, isOutOfPatience: boolean): Promise<void> {
+    const cards = this.#currentMessages().map(({ card }) => card);
+    const invitation = cards.find((card) => asksFor(card, node) && !warnsOf(card, node));
+    if (invitation || !cards.some((card) => warnsOf(card, node))) {
+      const reason = invitation ? `"${invitation.title}" asked for it` : 'no card warned of it';
+      this.advisedReturns.set(this.#world.truth.absenceOf(node)!, reason);
+    } else if (isOutOfPatience) this.#complains(`the cards keep ${node} out, and no button ends that`);
+    else return;
+    await this.#bringsBack(node);
+  }
+
+  async #bringsBack(node: string): Promise<void> {
+    const world = this.#world;
+    const isCutOff = world.scenario.outage === 'cut cable';
+    world.tell(`PERSON ${isCutOff ? 'reconnects' : 'switches on'} ${node}`);
+    if (isCutOff) world.simulator.heal();
+    else world.after(BOOT_SECONDS, () => world.simulator.plug(node));
+    await world.passesUntil(() => !world.truth.absenceOf(node), 5 * MINUTE);
+  }
+
+  /** Presses such buttons until none has come for so long. Earlier purposes go first. */
+  async #keepsPressing(purposes: readonly Purpose[], quietSeconds: number): Promise<void> {
+    const world = this.#world;
+    let end = world.now() + quietSeconds;
+    while (world.now() <= end) {
+      for (const purpose of purposes) while (await this.#pressesOne(purpose)) end = world.now() + quietSeconds;
+      await world.passes(GLANCE);
+    }
+  }
+
+  async #pressesOne(purpose: Purpose): Promise<boolean> {
+    const world = this.#world;
+    const { truth } = world;
+    // Changes may need keeping again once another guest has moved.
+    const keyOf = (button: Button) =>
+      JSON.stringify([button.command, button.options, keepsChanges(button) && truth.copies.length]);
+    const buttons = await this.#keyboard.buttonsOn(this.#currentMessages());
+    const button = buttons.find((one) => purpose(one) && !this.#pressed.has(keyOf(one)));
+    if (!button) return false;
+    this.#pressed.add(keyOf(button));
+    const pressedAt = world.now();
+    const outcome = await this.#keyboard.presses(button, FORM_ANSWERS);
+    // A move is rightly put off while the guest is being replicated or rebalanced, so it is tried again later.
+    if (movesHome(button) && !outcome.request && this.#isBusy(button)) {
+      this.#pressed.delete(keyOf(button));
+      return false;
+    }
+    // No card can know what has happened since the last poll.
+    const changes = [
+      ...truth.absences.flatMap(({ rejoined, boots }) => [rejoined, ...boots]),
+      ...truth.copies.map(({ overwrittenAt }) => overwrittenAt),
+      ...truth.moves.filter(({ vmid }) => button.options['vmid'] === `${vmid}`).map(({ at }) => at),
+    ];
+    if (outcome.request?.state !== 'done' && changes.some((at = 0) => at > pressedAt - GLANCE)) return true;
+    this.#expectsDone(`the button "${button.label}"`, outcome);
+    if (restoresFile(button) && outcome.request?.state === 'done') this.#opensRestoredFile(button);
+    return true;
+  }
+
+  #isBusy({ options }: Button): boolean {
+    const cluster = this.#world.simulator.world;
+    const guest = cluster.guest(Number(options['vmid']))!;
+    if (cluster.state.ha.manager.services[haSidOf(guest)]?.target !== undefined) return true;
+    return cluster.node(guest.node).replication.get(`${guest.vmid}-0`)?.runningSince !== undefined;
+  }
+
+  #opensRestoredFile({ label, options }: Button): void {
+    const { truth } = this.#world;
+    const copy = truth.copies.findLast(
+      ({ vmid, node }) => options['vmid'] === `${vmid}` && options['from'] === `${node}:live`,
+    );
+    // A node that returns before its fencing may replicate once more, unseen. The cards say only that it may have more.
+    const outage = outagesOf(Number(options['vmid']), truth).findLast(({ from }) => options['from'] === `${from}:live`);
+    if (!copy && outage?.resumed?.lostSeconds === 0 && outage.resumed.on !== outage.from) return;
+    if (copy && truth.hasGotBack(copy)) this.filesGotBack++;
+    else this.#complains(`the file from "${label}" has no lost changes`);
+  }
+
+  /** The files of a VM's old disk cannot be restored from chat. */
+  #missesFiles(): void {
+    const { truth, simulator } = this.#world;
+    for (const copy of truth.copies) {
+      const { kind, running } = simulator.world.guest(copy.vmid)!;
+      if (kind === 'qemu' || !running || copy.overwrittenAt || copy.reusedAt || truth.hasGotBack(copy)) continue;
+      this.#complains(`${copy.node} has lost changes of ${copy.vmid}, and no button got them back`);
+    }
+  }
+
+  #expectsDone(what: string, { request, card }: Outcome): void {
+    if (request?.state === 'done') return;
+    this.#complains(`${what} ended as ${request?.state ?? 'refused'}: ${textOf(card).replaceAll('\n', ' / ')}`);
+  }
+
+  #complains(what: string): void {
+    this.complaints.push(`${timeOfDay(this.#world.now())} advice: ${what}`);
+  }
+
+  /** These are the cards of alerts, and whatever else has come since the last look. */
+  #currentMessages(): Message[] {
+    const since = this.#world.now() - GLANCE;
+    return this.#world.channel.messages.filter(({ isAlert, writtenAt }) => isAlert || writtenAt >= since);
+  }
+}
+
+const saysRejoin = (card: Card, node: string, isSafe: boolean) =>
+  claimsOn(card).some(({ claim }) => claim.kind === 'rejoin' && claim.node === node && claim.isSafe === isSafe);
+
+const warnsOf = (card: Card, node: string) =>
+  saysRejoin(card, node, false) || partsOn(card).some((part) => 'staysOff' in part && part.nodes.includes(node));
+
+const asksFor = (card: Card, node: string) =>
+  saysRejoin(card, node, true) ||
+  partsOn(card).some((part) => 'advice' in part && (part.advice.needs === 'any' || part.advice.needs.includes(node)));

@@ -1,0 +1,218 @@
+import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ManualClock, Simulator } from '../../../adapters/simulator/index.ts';
+import { notificationBody } from '../../../adapters/simulator/notifications/index.ts';
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
+import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
+import { assembleBot, connectBackupServers, connectClusters } from '../../../src/app.ts';
+import type { Bot } from '../../../src/bot.ts';
+import { openClusterSsh } from '../../../src/cli/connect-ssh.ts';
+import { type Config, configSchema } from '../../../src/config/schema.ts';
+import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { type Clock, systemClock } from '../../../src/core/clock.ts';
+import { makeLog } from '../../../src/core/log.ts';
+import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
+import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
+import { Channel, PLACE } from './channel.ts';
+import { Traffic } from './traffic.ts';
+import type { Truth } from './truth.ts';
+
+export const BEGINNING = Date.UTC(2027, 0, 13, 9, 10);
+
+interface BotSetup {
+  readonly hasWebhooks: boolean;
+  /** The bot has only the token that reads, and no account on the nodes. */
+  readonly onlyWatches?: boolean;
+  /** The config's section of that name. */
+  readonly pbs?: object;
+  /** Somebody is on call: alerts mention the channel, and critical ones go to this address. */
+  readonly pagerUrl?: string;
+}
+
+export const timeOfDay = (at: number): string => new Date(toMs(at)).toISOString().slice(11, 19);
+
+/** The simulated cluster and the whole bot, over HTTPS and SSH. They share one clock, which only the story moves. */
+export abstract class StoryWorld {
+  readonly simulator: Simulator;
+  readonly channel: Channel;
+  /** Everything that happened and was posted, for whoever has to explain a failure. */
+  readonly transcript: string[] = [];
+  /** The times in which no bot ran, so that no card could be corrected. */
+  readonly botGaps: { readonly from: number; until?: number }[] = [];
+  /** What people have changed, and when. */
+  abstract readonly interventions: Truth['interventions'];
+  protected readonly clock: ManualClock;
+  readonly #config: Config;
+  readonly #traffic = new Traffic();
+  readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
+  readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
+  readonly #errors: unknown[] = [];
+  #running: { readonly bot: Bot; readonly store: SqlStore } | undefined;
+
+  protected constructor(simulator: Simulator, clock: ManualClock, setup: BotSetup) {
+    this.simulator = simulator;
+    this.clock = clock;
+    this.channel = new Channel(this.now, this.tell, () => this.#running?.store);
+    this.#config = configOf(simulator, this.#folder, setup);
+    if (setup.hasWebhooks)
+      simulator.world.onNotice.push((notice) => this.#deliverWebhook(notificationBody('off', notice, this.now())));
+  }
+
+  /** Lets one second pass. */
+  protected abstract tick(): Promise<void>;
+
+  /** Epoch seconds. */
+  readonly now = (): number => Math.floor(toSeconds(this.clock.now()));
+  readonly tell = (line: string): void => void this.transcript.push(`${timeOfDay(this.now())} ${line}`);
+  readonly #onBroken = (error: unknown): void => void this.#errors.push(error);
+
+  get hasBot(): boolean {
+    return this.#running !== undefined;
+  }
+
+  get running() {
+    if (!this.#running) throw new Error('the bot does not run');
+    return this.#running;
+  }
+
+  async startBot(): Promise<void> {
+    const config = this.#config;
+    const clock = asBotClock(this.clock);
+    const log = makeLog('error', { write: (line) => this.#onBroken(new Error(`the bot logged ${line}`)) });
+    const store = await openStore(config.store);
+    const { shell } = config.clusters['off']!;
+    const ssh = shell && this.#traffic.watchSsh(openClusterSsh(shell, systemClock, log));
+    const bot = assembleBot({
+      config,
+      chats: [this.channel],
+      store,
+      clusters: connectClusters(config, clock, log),
+      ssh: ssh ? [connectNodes('off', ssh, clock)] : [],
+      pbs: connectBackupServers(config, clock),
+      schedules: [],
+      clock,
+      polls: 'by hand',
+      log,
+      onBroken: this.#onBroken,
+    });
+    this.#running = { bot, store };
+    for (const gap of this.botGaps) gap.until ??= this.now();
+    this.tell('BOT starts');
+    await bot.start();
+  }
+
+  /** The store is put back as it was, since a bot that loses power saves nothing. */
+  async killBot(): Promise<void> {
+    const [store, copy] = [join(this.#folder, 'store'), join(this.#folder, 'copy')];
+    cpSync(store, copy, { recursive: true });
+    await this.#stopBot();
+    rmSync(store, { recursive: true });
+    renameSync(copy, store);
+    this.botGaps.push({ from: this.now() });
+    this.tell('BOT dies');
+  }
+
+  after(seconds: number, run: () => unknown): void {
+    this.#triggers.add({ dueAt: this.now() + seconds, run });
+  }
+
+  async passes(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second++) await this.tick();
+  }
+
+  /** Lets time pass until something is so, and resolves whether it came about within the limit. */
+  async passesUntil(isSo: () => boolean | Promise<boolean>, limit: number): Promise<boolean> {
+    const end = this.now() + limit;
+    await this.#traffic.ceased();
+    while (!(await isSo())) {
+      if (this.now() >= end) return false;
+      await this.tick();
+    }
+    return true;
+  }
+
+  /** Awaits work of the bot that may itself wait for the clock. */
+  async finishes(work: Promise<unknown>): Promise<void> {
+    let isOver = false;
+    void work.catch(this.#onBroken).then(() => (isOver = true));
+    if (!(await this.passesUntil(() => isOver, 5 * MINUTE))) throw new Error('the bot did not answer');
+  }
+
+  async close(): Promise<void> {
+    await this.#stopBot();
+    await this.simulator.close();
+    this.#traffic.close();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  protected async runTriggers(): Promise<void> {
+    await this.#traffic.ceased();
+    for (const trigger of this.#triggers)
+      if (trigger.dueAt <= this.now() && this.#triggers.delete(trigger)) await trigger.run();
+    if (this.#errors.length > 0) throw this.#errors[0];
+  }
+
+  protected async poll(): Promise<void> {
+    await this.#running?.bot.poller.poll('off');
+    await this.#traffic.ceased();
+    if (this.#errors.length > 0) throw this.#errors[0];
+  }
+
+  async #stopBot(): Promise<void> {
+    const bot = this.#running?.bot;
+    this.#running = undefined;
+    await bot?.stop();
+  }
+
+  #deliverWebhook(data: string): void {
+    const observation = {
+      cluster: 'off',
+      at: this.now(),
+      via: 'webhook',
+      endpoint: '/hooks/pve/off',
+      status: 200,
+      data,
+    };
+    this.after(0, () => this.#running?.bot.poller.hear(observation));
+  }
+}
+
+function configOf(simulator: Simulator, folder: string, { onlyWatches, pbs, pagerUrl }: BotSetup): Config {
+  const { alice, oscar, nina } = PEOPLE;
+  return configSchema.parse({
+    clusters: {
+      off: {
+        urls: simulator.urls,
+        token: simulator.token(onlyWatches ? 'bascule@pve!watch' : 'bascule@pve!operate'),
+        fingerprints: [simulator.fingerprint],
+        zone: 'UTC',
+        alerts: [{ slack: PLACE.channel, mentions: pagerUrl ? ['here'] : [] }],
+        shell: onlyWatches ? undefined : sshOf(simulator),
+      },
+    },
+    pbs,
+    pagers: pagerUrl ? { phone: { url: pagerUrl } } : {},
+    people: { alice, oscar, nina },
+    // No story may reach the real GitHub.
+    github: { apiUrl: `${simulator.urls[0]}/api/v3` },
+    store: { file: join(folder, 'store', 'bascule.sqlite') },
+    keys: join(folder, 'keys'),
+    limits: UNLIMITED,
+  });
+}
+
+const asBotClock = (clock: ManualClock): Clock => ({
+  now: () => clock.now(),
+  wait: (ms, signal) =>
+    new Promise((resolve) => {
+      if (signal?.aborted) return resolve();
+      const end = () => {
+        cancel();
+        signal?.removeEventListener('abort', end);
+        resolve();
+      };
+      const cancel = clock.after(ms, end);
+      signal?.addEventListener('abort', end);
+    }),
+});

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { describeScenario, scenarioOf } from './scenario.ts';
+import { playOutage } from './story.ts';
+
+/** These seeds have every kind of outage, set-up and person, and put every sort of claim to the test. */
+const SAMPLE = [1, 2, 3, 77, 82, 95, 174];
+/** In this one a job is disabled while its run waits for the absent node. */
+const RUN_UNDER_WAY = 225_402_115;
+/** In this one the node returns and replicates just before it is fenced, so the failover loses nothing. */
+const NOTHING_LOST = 282_740_570;
+/** In this one a second failover takes a recovered guest back to its original disks, to which no job leads. */
+const BACK_ON_OLD_DISKS = 282_740_500;
+
+// biome-ignore format: this is a table
+const SORTS_OF_CLAIM = [
+  'copy kept', 'copy to-be-overwritten', 'copy overwritten', 'rejoin safe', 'rejoin unsafe',
+  'ha start-elsewhere', 'ha not-start', 'ha move-back',
+  'loss', 'downtime', 'event lost', 'event fenced', 'event booted', 'event rejoined', 'file got back',
+];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+
+if (askedFor === undefined) {
+  test('the cards are true in a sample of outages that tests every sort of claim', async () => {
+    const met = new Set<string>();
+    for (const scenario of [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST, ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS] : [])].map(
+      scenarioOf,
+    )) {
+      const { violations, confirmed } = await playOutage(scenario);
+      expect.soft(violations, describeScenario(scenario)).toEqual([]);
+      for (const sort of confirmed) met.add(sort);
+    }
+    expect(SORTS_OF_CLAIM.filter((sort) => !met.has(sort))).toEqual([]);
+  });
+}
+
+for (let seed = SEED; seed < SEED + count; seed++) {
+  const scenario = scenarioOf(seed);
+  test(`the cards are true with ${describeScenario(scenario)}`, async () => {
+    expect((await playOutage(scenario)).violations).toEqual([]);
+  });
+}

@@ -1,0 +1,47 @@
+import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
+import { toMs } from '../../../src/core/basics/time-units.ts';
+import { clusterOf, type Scenario } from './scenario.ts';
+import { BEGINNING, StoryWorld } from './story-world.ts';
+import { Truth } from './truth.ts';
+
+const POLL_INTERVAL = 10;
+
+/** The world of a failover, in which every second is played and recorded. */
+export class OutageWorld extends StoryWorld {
+  readonly scenario: Scenario;
+  readonly truth: Truth;
+  readonly interventions: Truth['interventions'];
+  /** This node stays in the cluster. */
+  witness: string;
+
+  static async open(scenario: Scenario): Promise<OutageWorld> {
+    const clock = new ManualClock(BEGINNING);
+    const simulator = await startSimulator({
+      pve: scenario.pve,
+      world: clusterOf(scenario),
+      clock,
+      speed: 1,
+      taskMs: toMs(scenario.taskSeconds),
+      ssh: { programSha256: nodeProgramSha256() },
+    });
+    return new OutageWorld(scenario, simulator, clock);
+  }
+
+  private constructor(scenario: Scenario, simulator: Simulator, clock: ManualClock) {
+    super(simulator, clock, scenario);
+    this.scenario = scenario;
+    this.witness = scenario.spare;
+    this.truth = new Truth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
+    this.interventions = this.truth.interventions;
+  }
+
+  protected async tick(): Promise<void> {
+    this.truth.recordNodes(this.witness);
+    await this.clock.advance(toMs(1));
+    this.truth.recordGuests();
+    await this.runTriggers();
+    this.truth.recordNodes(this.witness);
+    if (this.now() % POLL_INTERVAL === this.scenario.pollOffset) await this.poll();
+  }
+}

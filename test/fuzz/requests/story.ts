@@ -1,0 +1,435 @@
+import { loadCommands } from '../../../src/app.ts';
+import type { Command } from '../../../src/core/commands/command.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import { requestCardKey } from '../../../src/messages/keys.ts';
+import { Interrupted } from '../../../src/runs/abort-signal.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import type { Appointment } from './appointment.ts';
+import { changeInProxmox } from './colleague.ts';
+import { someCommand } from './commands.ts';
+import { Dice } from './dice.ts';
+import { type Draw, drawRequest } from './draws.ts';
+import { Leaver, REMOVAL, readmitEverybody } from './leaver.ts';
+import { type Deed, Promises } from './promises.ts';
+import { openScene } from './scene.ts';
+import { type Asked, inLine, STAFF, Staff } from './staff.ts';
+import { tagsOf, type Wish } from './wishes.ts';
+import { Witness } from './witness.ts';
+
+/**
+ * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while
+ * answers get lost, tasks and nodes die, and backup jobs and replication run. Between any two steps of a run a node may
+ * fail or return, a backup begin, or a colleague change a guest. The promises are checked after each command.
+ * Its nodes and two guests have names that also occur in the bot's sentences.
+ * A seed fixes every choice, but not who wins a race. `BASCULE_STORY=1` prints the story as it goes.
+ */
+
+const FAULTS = [
+  ...['none', 'none', 'none', 'none', 'none', 'lost answer', 'lost answer', 'lost call'],
+  ...['failed task', 'killed task', 'node off', 'node cut off', 'crash', 'restart', 'cancel'],
+] as const;
+type Fault = (typeof FAULTS)[number];
+
+const UNDER_WAY: readonly string[] = ['approved', 'running', 'undoing'];
+const DAY = 86_400;
+
+/** Resolves how many runs began. It throws the first broken promise, with all that led to it. */
+export async function tellStory(seed: number, steps: number): Promise<number> {
+  const { runs } = await play(seed, async (story) => {
+    for (let step = 0; step < steps; step++) await story.step(0.25);
+  });
+  return runs;
+}
+
+/** Plays only the requests of draws.ts, until it has met all these sorts. Resolves those that it never came to. */
+export async function tellStoryUntil(seed: number, sorts: readonly string[]): Promise<readonly string[]> {
+  const met = new Set<string>();
+  const missed = () => sorts.filter((sort) => !met.has(sort));
+  // Faults wear a cluster out until most requests are refused, so each chapter has a new one.
+  for (let chapter = 0; chapter < 15 && missed().length > 0; chapter++)
+    await play(seed + 1000 * chapter, async (story) => {
+      story.met = met;
+      for (let step = 0; step < 20 && missed().length > 0; step++) await story.step(1);
+    });
+  return missed();
+}
+
+async function play(seed: number, steps: (story: Story) => Promise<void>): Promise<Story> {
+  const world = await openScene();
+  const story = new Story(world, await loadCommands(world.config), new Dice(seed));
+  try {
+    await world.polls();
+    await steps(story);
+    await story.end();
+    return story;
+  } catch (error) {
+    throw new Error(`seed ${seed}: ${(error as Error).message}\n\n${story.told.join('\n')}`, { cause: error });
+  } finally {
+    await world.close();
+  }
+}
+
+class Story {
+  readonly told: string[] = [];
+  /** The sorts of request that it has come to. */
+  met = new Set<string>();
+  runs = 0;
+  readonly #staff: Staff;
+  readonly #world: World;
+  readonly #commands: readonly Command[];
+  readonly #dice: Dice;
+  readonly #promises: Promises;
+  #hasNodeFailed = false;
+  #hasForgotten = false;
+  /** How many steps the story itself holds up, while something happens between them. */
+  #interludes = 0;
+  #lastRun = 'none';
+  #witness: Witness | undefined;
+
+  constructor(world: World, commands: readonly Command[], dice: Dice) {
+    this.#commands = commands;
+    this.#world = world;
+    this.#dice = dice;
+    this.#staff = new Staff(world, (line) => this.#tell(line));
+    this.#promises = new Promises(world.simulator);
+  }
+
+  async step(shareOfDraws: number): Promise<void> {
+    const dice = this.#dice;
+    await readmitEverybody(this.#world);
+    await this.#weather();
+    this.#staff.scrollDown();
+    if (dice.chance(shareOfDraws * (this.met.has(REMOVAL) ? 0.05 : 0.2))) return this.#playRemoval();
+    if (dice.chance(shareOfDraws)) return this.#playDraw(drawRequest(this.#world, dice, this.met));
+    const asked: Asked[] = [];
+    for (let left = dice.chance(0.15) ? 2 : 1; left > 0; left--)
+      asked.push(
+        ...(await this.#staff.ask(
+          dice.pick(['alice', ...STAFF]),
+          someCommand(this.#commands, this.#world.simulator, dice, this.#lastRun),
+        )),
+      );
+    if (asked[0]) await this.#run(asked, dice.pick(FAULTS), dice.below(1000));
+  }
+
+  /** Whatever a job was going to delete is deleted by now. */
+  async end(): Promise<void> {
+    await this.#nodesReturn();
+    for (let night = 0; night < 4; night++) await this.#night();
+  }
+
+  #tell(line: string): void {
+    this.told.push(line);
+    if (process.env['BASCULE_STORY']) console.log(line);
+  }
+
+  #check(deeds: readonly Deed[], isCalm: boolean): void {
+    const { logged, slack } = this.#world;
+    // An older store does not know which reports and alerts went out after it was copied.
+    const mayRepeat = (key: string) => this.#hasForgotten && !key.includes(requestCardKey(''));
+    const broken = [
+      ...this.#promises.brokenBy(deeds, isCalm),
+      ...logged.splice(0).filter((line) => /^BROKEN|an error in Bascule|could not be made/.test(line)),
+      ...[...slack.postCounts()].flatMap(([key, posts]) =>
+        posts > 1 && !mayRepeat(key) ? [`${key} was posted ${posts} times`] : [],
+      ),
+    ];
+    if (broken.length > 0) throw new Error(broken.join('\n'));
+  }
+
+  /** What happens between two commands. */
+  async #weather(): Promise<void> {
+    const { simulator } = this.#world;
+    const [dice, isWhole] = [this.#dice, this.#offNodes().length === 0];
+    const [turns, isNight, victim] = [dice.chance(isWhole ? 0.1 : 0.4), dice.chance(0.15), dice.pick(simulator.nodes)];
+    if (turns && isWhole) {
+      this.#tell(`${victim} loses power`);
+      await simulator.unplug(victim);
+      await this.#calmsDown();
+    } else if (turns) await this.#nodesReturn();
+    // An admin clears what a killed task has left.
+    for (const guest of simulator.world.state.guests.values())
+      if (simulator.world.node(guest.node).powered && guest.lock !== 'create') guest.lock = undefined;
+    this.#check([], false);
+    if (isNight) await this.#night();
+  }
+
+  #offNodes(): readonly string[] {
+    const { nodes, world } = this.#world.simulator;
+    return nodes.filter((node) => !world.node(node).powered);
+  }
+
+  async #nodesReturn(): Promise<void> {
+    const off = this.#offNodes();
+    if (off.length === 0) return;
+    this.#tell(`${off.join(', ')} is back`);
+    for (const node of off) await this.#world.simulator.plug(node);
+    await this.#calmsDown();
+    this.#check([], false);
+  }
+
+  async #night(): Promise<void> {
+    const { simulator } = this.#world;
+    this.#tell('the backup job and replication run');
+    this.#pass(20 * 60_000);
+    simulator.replicationRound();
+    for (const job of simulator.world.state.backupJobs.values()) simulator.backupJobs.runOnAll(job);
+    await this.#calmsDown();
+    this.#check([], false);
+  }
+
+  #pass(ms: number): void {
+    this.#world.clock.passes(ms);
+    this.#world.tasks.passes(ms);
+  }
+
+  /** On a node that boots while it is cut off, `startall` waits for quorum for ever. That must not hold up the clock. */
+  #isBusy(): boolean {
+    const { nodes, tasks, world } = this.#world.simulator;
+    return nodes.some((node) =>
+      tasks.of(node).some(({ status, type }) => status === 'running' && (type !== 'startall' || world.quorate(node))),
+    );
+  }
+
+  /** Until HA has done what it is going to do, and the bot has seen that. */
+  async #calmsDown(): Promise<void> {
+    const { bot, simulator, slack } = this.#world;
+    const { state } = simulator.world;
+    const picture = () => JSON.stringify([state.ha.manager.services, [...state.guests.values()]]);
+    let rounds = 0;
+    // HA can try a move again for ever, so the wait has an end.
+    await slack.waitFor(() => {
+      if (this.#isBusy() && rounds++ < 40) return false;
+      const before = picture();
+      for (let round = 0; round < 4; round++) {
+        this.#pass(5000);
+        simulator.haRound();
+      }
+      return rounds++ >= 40 || (!this.#isBusy() && picture() === before);
+    }, 'a calm cluster');
+    await bot.poller.poll('off');
+  }
+
+  async #playDraw(draw: Draw): Promise<void> {
+    const { appointment, sorts, text, wish } = draw;
+    const dice = this.#dice;
+    const [asked] = await this.#staff.ask(dice.pick(['alice', ...STAFF]), text, appointment?.isInThread);
+    if (!asked) return;
+    if (appointment?.fate.endsWith('forgotten')) this.#hasForgotten = true;
+    const hasTagSpread = this.#spreadTag(text);
+    const witness = wish && new Witness(this.#world.simulator, wish);
+    this.#witness = witness;
+    const fault = dice.chance(0.3) ? 'none' : dice.pick(FAULTS);
+    const { id, state, startedAt, approvedAt } = await this.#run([asked], fault, dice.below(1000), draw);
+    const result = startedAt === undefined ? undefined : this.#staff.card(id, asked.asker)!.text;
+    const broken = [...(witness?.end(result) ?? []), ...((await appointment?.end(id, asked.asker, state)) ?? [])];
+    if (broken.length > 0) throw new Error(broken.join('\n'));
+    this.#witness = undefined;
+
+    const begun = witness?.begun.length ?? 0;
+    if (state === 'done' && begun === (wish?.vmids.length ?? 0)) for (const sort of sorts) this.met.add(sort);
+    if (state === 'done' && hasTagSpread) this.met.add('a tag has spread');
+    if (state === 'failed' && begun > 0 && begun < wish!.vmids.length) this.met.add('stopped half way');
+    if (appointment && approvedAt && appointment.hasMetFate(state)) this.met.add(appointment.fate);
+  }
+
+  async #playRemoval(): Promise<void> {
+    const dice = this.#dice;
+    const leaver = new Leaver(this.#world, this.#staff, dice);
+    const asked = await leaver.ask();
+    const ended = asked && (await this.#run([asked], dice.pick(FAULTS), dice.below(1000)));
+    if (await leaver.end(ended)) this.met.add(REMOVAL);
+  }
+
+  /** After the plan is made, a colleague gives its tag to one more guest. */
+  #spreadTag(text: string): boolean {
+    const { world } = this.#world.simulator;
+    const tag = / tag:(\w+)/.exec(text)?.[1];
+    const other = [...world.state.guests.values()].find((guest) => tag && !tagsOf(guest).includes(tag));
+    if (!other || other.template) return false;
+    other.config['tags'] = [...tagsOf(other), tag].join(';');
+    world.reports.catchUp();
+    this.#promises.begin();
+    return true;
+  }
+
+  /** A guest on another node needs other calls than those that were approved. Returns whether that forbids the run. */
+  #moveOneOf({ isMet, text, vmids }: Wish): boolean {
+    const { simulator } = this.#world;
+    const moved = vmids
+      .map((vmid) => simulator.world.guest(vmid)!)
+      .findLast((guest) => !isMet(guest) && changeInProxmox(guest, simulator, this.#dice, 'moves'));
+    if (!moved) return false;
+    this.#tell(`  a colleague moves ${moved.vmid}`);
+    this.#promises.noteColleague(moved, 'moves');
+    // A removal still runs its approved steps, or any change would be a veto.
+    return !text.startsWith('ssh revoke');
+  }
+
+  /** Resolves the first request as it has ended. */
+  async #run(
+    asked: readonly Asked[],
+    fault: Fault,
+    luck: number,
+    { appointment, wish }: Partial<Draw> = {},
+  ): Promise<RequestRecord> {
+    const world = this.#world;
+    this.#hasNodeFailed = this.#offNodes().length > 0;
+    this.#tell(`${asked.map(({ asker, text }) => `${asker}: ${text}`).join(' + ')} [${fault}]`);
+    const first = asked[0]!;
+    if (appointment) {
+      this.#tell(`  its fate: ${appointment.fate}`);
+      await this.#staff.agree(first);
+      if ((await world.store.request(first.id))!.state === 'approved')
+        await appointment.approach(first.id, first.asker, () => wish !== undefined && this.#moveOneOf(wish));
+    }
+    const strike = this.#arm(fault, (await world.store.request(first.id))!, luck, appointment);
+    if (appointment) await appointment.arrive();
+    else for (const one of asked.toReversed()) await this.#staff.agree(one);
+    const ended = await this.#awaitEnd(asked, strike, appointment);
+    appointment?.endBackups();
+    strike.disarm();
+    world.simulator.faults.clear();
+    world.simulator.heal();
+    for (const { id } of await world.store.requests({ states: ['waiting', 'in-doubt'] }))
+      await world.bot.requests.cancel(id, 'alice');
+    await this.#calmsDown();
+    for (const [n, { state, note }] of ended.entries())
+      this.#tell(`  ${state}, approved by [${asked[n]!.approvers}] ${inLine(note)}`);
+    await world.bot.outbox.settled();
+    const deeds = asked
+      .filter((_, n) => ended[n]!.startedAt !== undefined)
+      .map((one) => ({ ...one, result: this.#staff.card(one.id, one.asker)?.text ?? '' }));
+    this.#lastRun = first.id;
+    this.runs += deeds.length;
+    this.#check(deeds, !this.#hasNodeFailed);
+    return ended[0]!;
+  }
+
+  /** Faults of the wire hit the call of one step, and the others come with one write of the journal. */
+  #arm(fault: Fault, { id, plan }: RequestRecord, luck: number, appointment?: Appointment): Strike {
+    const { bot, simulator, store } = this.#world;
+    const { call } = plan.steps[luck % plan.steps.length]!;
+    if (fault === 'lost answer' || fault === 'lost call') {
+      const kind = fault === 'lost answer' ? 'lose-answer' : 'drop';
+      if ('path' in call) simulator.onRequest({ method: call.method, path: call.path }, { kind });
+      if ('verb' in call) simulator.onSsh({ verb: call.verb, mode: 'run' }, { kind });
+    }
+    if (fault === 'failed task') simulator.onTask({}, { fail: 'disk error' });
+    if (fault === 'killed task') simulator.onTask({}, { kill: true });
+    const victim = (luck % 3 > 0 && plan.target.node) || simulator.nodes[luck % simulator.nodes.length]!;
+    const write = store.writeStep;
+    const strike: Strike = { writes: 0, wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
+    let writes = luck % (2 * plan.steps.length);
+    // The number of writes depends on races, so they get dice of their own.
+    const dice = new Dice(luck);
+    store.writeStep = async (row, audit) => {
+      appointment?.noteStep(row);
+      await write.call(store, row, audit);
+      strike.writes++;
+      const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
+      if (isBetweenSteps && dice.chance(Math.min(0.4, 3 / plan.steps.length))) {
+        this.#interludes++;
+        await this.#meanwhile(plan, row.name, dice).finally(() => this.#interludes--);
+      }
+      if (isBetweenSteps) appointment?.holdUp(this.#witness?.notBegun ?? []);
+      if (writes-- !== 0) return;
+      if (fault === 'crash') throw new Interrupted('the process is gone');
+      if (fault === 'cancel') await bot.requests.cancel(id, 'nina');
+      strike.wantsRestart = fault === 'restart';
+      if (this.#hasNodeFailed || !fault.startsWith('node')) return;
+      this.#hasNodeFailed = true;
+      this.#witness?.excuse();
+      this.#tell(`  at ${row.name} (${row.state}): ${fault}, ${victim}`);
+      if (fault === 'node off') await simulator.unplug(victim);
+      else
+        simulator.partition(
+          [victim],
+          simulator.nodes.filter((node) => node !== victim),
+        );
+    };
+    return strike;
+  }
+
+  /** What happens between two steps of a run. The run's own guests are the likeliest to be changed. */
+  async #meanwhile({ guests = [] }: RequestRecord['plan'], step: string, dice: Dice): Promise<void> {
+    const { simulator } = this.#world;
+    const { world } = simulator;
+    const isWhole = simulator.nodes.every((node) => world.node(node).powered && !world.node(node).isGoingDown);
+    if (isWhole && !this.#hasNodeFailed && dice.chance(0.15))
+      return this.#nodeCrashes(dice.pick(simulator.nodes), step, dice.chance(0.5));
+    const vmids =
+      guests.length > 0 && dice.chance(0.8) ? guests.map(({ vmid }) => vmid) : [...world.state.guests.keys()];
+    const guest = world.guest(dice.pick(vmids));
+    const change = guest && changeInProxmox(guest, simulator, dice);
+    if (!change) return;
+    // The colleague took some seconds, in which Proxmox's list of guests has caught up.
+    world.reports.catchUp();
+    this.#tell(`  after ${step}: a colleague ${change} ${guest.vmid}`);
+    this.#promises.noteColleague(guest, change);
+    if (change === 'stops' || change === 'moves') this.#witness?.excuse([guest.vmid]);
+  }
+
+  /** Before it returns, a colleague disables the replication of what HA has recovered, as the failover card advises. */
+  async #nodeCrashes(node: string, step: string, returns: boolean): Promise<void> {
+    const { simulator } = this.#world;
+    const { guests, jobs } = simulator.world.state;
+    const hosted = [...guests.values()].filter((guest) => guest.node === node);
+    this.#hasNodeFailed = true;
+    this.#witness?.excuse();
+    this.#tell(`  after ${step}: ${node} crashes${returns ? ', and returns' : ''}`);
+    await simulator.unplug(node);
+    // The story brings a node back between two polls, so only its uptime tells, and not if that was short anyway.
+    const wasUpForLong = this.#world.tasks.now() - simulator.world.node(node).bootedAt > DAY * 1000;
+    if (!returns || wasUpForLong) this.#promises.noteCrash();
+    if (!returns) return;
+    await this.#calmsDown();
+    for (const guest of hosted.filter((one) => one.node !== node)) {
+      for (const job of jobs.values()) if (job.guest === guest.vmid) job.disable = true;
+      this.#promises.noteColleague(guest, 'disables the replication of');
+    }
+    await simulator.plug(node);
+    // What HA takes back by its own rules is overwritten without the bot.
+    await this.#calmsDown();
+    for (const { vmid } of hosted.filter((one) => one.node !== node)) this.#promises.noteNewerCopy(vmid, node);
+  }
+
+  /** Time passes faster and faster while nothing works, since a run may wait for hours before it gives up. */
+  async #awaitEnd(
+    asked: readonly Asked[],
+    strike: Strike,
+    appointment?: Appointment,
+  ): Promise<readonly RequestRecord[]> {
+    const world = this.#world;
+    let idle = 0;
+    let writes = 0;
+    return world.slack.waitFor(
+      async () => {
+        if (strike.wantsRestart) {
+          strike.wantsRestart = false;
+          await world.restart();
+        }
+        const requests = await Promise.all(asked.map(async ({ id }) => (await world.store.request(id))!));
+        if (requests.every(({ state }) => !UNDER_WAY.includes(state))) return requests;
+        const hasBegun = requests.some(({ startedAt }) => startedAt !== undefined);
+        if (writes !== strike.writes) [writes, idle] = [strike.writes, 0];
+        // An interlude passes time itself. With racing time its few rounds of HA would last for days of monitoring.
+        if (this.#interludes > 0) return undefined;
+        appointment?.endBackups(world.clock.now());
+        // Racing time would make a bot late that is only busy with its last check.
+        if (appointment?.changes.length === 0) this.#pass(1000);
+        else if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
+        return undefined;
+      },
+      `the end of ${asked.map(({ text }) => text).join(' and ')}`,
+      120_000,
+    );
+  }
+}
+
+interface Strike {
+  /** How often the journal was written. */
+  writes: number;
+  wantsRestart: boolean;
+  disarm(): unknown;
+}

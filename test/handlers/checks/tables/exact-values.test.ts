@@ -1,0 +1,150 @@
+import { isDeepStrictEqual } from 'node:util';
+import { fileCopiesCheck } from '../../../../handlers/checks/file-copies.ts';
+import { mountPointCheck } from '../../../../handlers/checks/mount-point.ts';
+import { nodeBusyCheck } from '../../../../handlers/checks/node-busy.ts';
+import { pendingSettingsCheck } from '../../../../handlers/checks/pending-settings.ts';
+import { productionCheck } from '../../../../handlers/checks/production.ts';
+import { rawLinesCheck } from '../../../../handlers/checks/raw-lines.ts';
+import { restoredDisksCheck } from '../../../../handlers/checks/restored-disks.ts';
+import { rootOnlyCheck } from '../../../../handlers/checks/root-only.ts';
+import { sizesFitCheck } from '../../../../handlers/checks/sizes-fit.ts';
+import { vmLayoutCheck } from '../../../../handlers/checks/vm-layout.ts';
+import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
+import type { FileFacts, FileVersion } from '../../../../src/core/node-program/nodes.ts';
+import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
+import type { FakeWorld } from '../../../support/views/fake-cluster-reader.ts';
+import { fileVersion } from '../../../support/views/fake-files.ts';
+import {
+  addDisk,
+  BACKUP_OF_110,
+  configure,
+  ROOT_DISK,
+  reboot,
+  replace,
+  restore,
+  restoreFile,
+  rollback,
+  stop,
+  UNUSED_DISK,
+} from './changes.ts';
+import { disks, failure, guest, otherRun, ssh, storage, world } from './given.ts';
+import { NOTHING, type Row, refused, risk, table } from './table.ts';
+
+/** These rows go through the members of lists and the edges of patterns, and through the values that a check passes on. */
+
+const setAside = (live: Partial<FileVersion>) =>
+  ssh({
+    versions: async () => ({ versions: [fileVersion('v1', 1, 'old'), fileVersion('live', 0, 'new', live)] }) as never,
+    restrictsCopiesToRoot: async () => false,
+  });
+
+// biome-ignore format: this is a table
+table(fileCopiesCheck, [
+  ['names an owner alone', restoreFile(), [risk('copy-readable', 103, 'by uid 5 (mode 0600)')], setAside({ mode: '0600', uid: 5 })],
+  ['names a group that can only enter a folder',
+    restoreFile(), [risk('copy-readable', 103, 'by gid 33 (mode 0710)')], setAside({ type: 'directory', mode: '0710', gid: 33 })],
+  ['says nothing of a folder that others can only write to', restoreFile(), NOTHING, setAside({ type: 'directory', mode: '0722' })],
+]);
+
+const emptyOnlyAt = (...place: unknown[]) =>
+  ssh({
+    stat: async (...asked) =>
+      isDeepStrictEqual(asked, place) ? ({ type: 'directory', entries: 0 } as FileFacts) : failure(),
+  });
+
+// biome-ignore format: this is a table
+table(mountPointCheck, [
+  ['looks at the path as it is now, on the node of the guest', addDisk(), NOTHING, emptyOnlyAt('ovh1', 103, { path: '/srv/data' }, 'live')],
+  ['says where the hidden disk is mounted',
+    addDisk(), refused('conflict', 'mounted at /srv/data/db,'), disks(103, { rootfs: ROOT_DISK, mp3: `${UNUSED_DISK},mp=/srv/data/db` })],
+]);
+
+const recoversOn = (node: string) =>
+  otherRun(
+    nodeProgramStep(
+      { cluster: 'off', node, verb: 'guest.adopt', args: { vmid: 117, type: 'lxc', from: 'ovh2' } } as never,
+      { name: '', says: '' },
+    ),
+  );
+
+// biome-ignore format: this is a table
+table(nodeBusyCheck, [
+  ['waits for a run that recovers a guest here', reboot(), refused('conflict', 'Another run'), recoversOn('ovh1')],
+  ['does not for a recovery on another node', reboot(), NOTHING, recoversOn('ovh3')],
+  ['says how to unlock a VM', reboot({ node: 'ovh3' }), refused('conflict', 'on ovh3: qm unlock 200'), guest(200, { lock: 'backup' })],
+]);
+
+const vmHas = (settings: Record<string, GuestSetting>) => world({ settings: { 200: settings } });
+const SHOWN: readonly (readonly [string, GuestSetting, string])[] = [
+  ['sockets', { now: '1', next: '2' }, 'sockets 1 → 2'],
+  ['vcpus', { now: '10', next: '12' }, 'vcpus 10 → 12'],
+  ['swap', { now: '0', next: '512' }, 'swap 0 → 512 MiB'],
+  ['memory', { now: '512', next: '1024' }, 'memory 512 → 1024 MiB'],
+  ['memory', { now: '512', next: 'current=1024' }, 'memory changed'],
+  ['memory', { now: 'current=512', next: '1024' }, 'memory changed'],
+];
+
+table(
+  pendingSettingsCheck,
+  SHOWN.map(
+    ([key, setting, shown]): Row => [
+      `shows ${key} from ${setting.now} to ${setting.next} as "${shown}"`,
+      stop({ vmid: 200 }),
+      [risk('pending-settings', 200, `[${shown}]`)],
+      vmHas({ [key]: setting }),
+    ],
+  ),
+);
+
+// biome-ignore format: this is a table
+table(productionCheck, [
+  ['speaks of a rollback to a scheduled snapshot',
+    rollback({ vmid: 117, snapshot: 'bascule-daily-20261101T0200' }), [risk('prod-tag', 117)]],
+]);
+
+const holds = (parts: NonNullable<FakeWorld['archived']>[string]) => world({ archived: { [BACKUP_OF_110]: parts } });
+const mounting = (...values: string[]) =>
+  holds({ setup: { rawLines: values.map((value) => ({ key: 'lxc.mount.entry', value })) } });
+const DROPPED = [risk('raw-lines', 150)];
+
+// biome-ignore format: this is a table
+table(rawLinesCheck, [
+  ...['ext2', 'xfs', 'btrfs', 'zfs', 'nfs', 'cifs', 'smb3', 'ceph', 'vfat', 'ntfs', 'ntfs3'].map((type): Row =>
+    [`refuses to drop a mount of ${type}`, restore(), refused('no-privilege', '(srv)'), mounting(`a srv ${type} rw`)]),
+  ...['lxcfs', 'fuse.lxfs', 'sysfs', 'nfsd', 'rpc_nfs'].map((type): Row =>
+    [`only warns of a mount of ${type}`, restore(), DROPPED, mounting(`a srv ${type} rw`)]),
+  ...['/dev', '/sys/fs/cgroup', '/proc', '/lib/modules/6.17'].map((source): Row =>
+    [`only warns of a bind mount of ${source}`, restore(), DROPPED, mounting(`${source} a none bind`)]),
+  ['names each folder of data',
+    restore(), refused('no-privilege', '(a, c)'), mounting('/tank a none bind', '/dev b none bind', '/pool c none bind')],
+]);
+
+// biome-ignore format: this is a table
+table(restoredDisksCheck, [
+  ['refuses a disk without a size that is itself given to LVM',
+    restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }), refused('conflict', 'tank (lvm)'), storage('tank', { type: 'lvm' }),
+    holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: 0, held: true, rest: '' }] })],
+]);
+
+const replaceVm = replace({ type: 'qemu' });
+
+// biome-ignore format: this is a table
+table(rootOnlyCheck, [
+  ['has a way back for a VM without devices', replaceVm, NOTHING],
+  ['has none for a VM that has got a device since its backup',
+    replaceVm, [risk('root-way-back', 110, 'hostpci0')], guest(110, { devices: [{ key: 'hostpci0' }] }), holds({ setup: { devices: [] } })],
+  ['restores the random generator of the node with the right to use it',
+    replaceVm, NOTHING, holds({ hardwareRandom: true }), world({ permissions: { '/mapping/hwrng': ['Mapping.Use'] } })],
+], guest(110, { type: 'qemu' }));
+
+// biome-ignore format: this is a table
+table(sizesFitCheck, [
+  ['proposes at least one core', configure({ vmid: 200, values: { cores: '2' } }), refused('conflict', 'cores:1 '), world({ settings: { 200: { sockets: { now: '17' } } } })],
+]);
+
+// biome-ignore format: this is a table
+table(vmLayoutCheck, [
+  ['minds the hotplug that a running VM gets with its next start',
+    configure({ vmid: 200, values: { memory: '1600' } }), refused('conflict', 'modules'),
+    vmHas({ numa: { now: '1' }, hotplug: { now: 'disk', next: 'memory' } })],
+]);

@@ -1,0 +1,179 @@
+import { expect, test } from 'vitest';
+import { searchVersions } from '../../../handlers/file/versions/by-time.ts';
+import type { FilePath } from '../../../src/core/backups/archive-source.ts';
+import type { Backup } from '../../../src/core/backups/backups.ts';
+import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
+import type { Guest, Volume } from '../../../src/core/cluster/guests.ts';
+import type { Storage } from '../../../src/core/cluster/storages.ts';
+import type { ChangeCommand } from '../../../src/core/commands/command.ts';
+import type { PlanContext } from '../../../src/core/commands/command-contexts.ts';
+import type { FileVersion, FileVersions } from '../../../src/core/node-program/node-files.ts';
+import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { commandNamed, parse, planContext } from '../../support/views/call-command.ts';
+import {
+  backup,
+  type FakeGuest,
+  type FakeWorld,
+  fourNodes,
+  NOW,
+  prunable,
+} from '../../support/views/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
+import { helloWithoutVms } from '../../support/views/fake-nodes.ts';
+import { asStrings, describePlan, orRefusal, silent } from '../../support/views/outcomes.ts';
+
+export const PATH = '/srv/app/conf';
+export const FILE = { path: PATH };
+export const LIVE = fileVersion('live', 0, 'new');
+export const old = (more: Partial<FileVersion> = {}): FileVersion => fileVersion('old', 5, 'older', more);
+export const hoursAgo = (hours: number): number => NOW / 1000 - hours * 3600;
+export const unopened = (from: string, hours: number) => ({
+  from,
+  class: 'manual',
+  taken: hoursAgo(hours),
+  hidden: false,
+});
+
+const timeOf = (hours: number) => new Date(hoursAgo(hours) * 1000).toISOString().replace('.000', '');
+export const pbsName = (hours: number): string => `pbs:${timeOf(hours)}`;
+export const onServer = (hours: number, more: Partial<Backup> = {}, kind = 'ct'): Backup =>
+  backup(103, hours, {
+    storage: 'pbs',
+    volid: `${more.storage ?? 'pbs'}:backup/${kind}/103/${timeOf(hours)}`,
+    ...more,
+  });
+export const VZDUMP = prunable(103, 24);
+export const VZDUMP_NAME = 'vzdump:2026_11_14-13_02_11';
+
+export const storage = (id: string, type: string, more: Partial<Storage> = {}): Storage => ({
+  id,
+  type,
+  content: ['backup'],
+  shared: true,
+  active: true,
+  ...more,
+});
+export const ON_LVM = { storage: 'lvm', volid: 'lvm:vm-103-disk-1' };
+export const BOUND = { storage: undefined, volid: '/tank/srv' };
+
+/** Each mount is a ZFS volume at /srv, unless it says otherwise. */
+export function mounted(...mounts: Partial<Volume>[]): Scene {
+  const volumes = [{ key: 'rootfs', mountpoint: '/' }, ...mounts].map((mount, index) => ({
+    key: `mp${index - 1}`,
+    storage: 'local-zfs',
+    volid: `local-zfs:subvol-103-disk-${index}`,
+    replicate: true,
+    mountpoint: '/srv',
+    ...mount,
+  }));
+  return { guest: { volumes } };
+}
+
+/**
+ * How a case differs from this: CT 103 runs on ovh1, and has the file now and in the snapshot `old`. Its replica on ovh3
+ * lacks the file, and it has no backup.
+ */
+export interface Scene {
+  readonly typed?: Readonly<Record<string, string | undefined>>;
+  readonly path?: FilePath;
+  readonly guest?: Partial<FakeGuest>;
+  readonly versions?: readonly FileVersion[];
+  /** The rest of what its own node says about the path. */
+  readonly listing?: Partial<FileVersions>;
+  readonly replica?: readonly FileVersion[];
+  /** Each holds the file, as `inBackup` describes it. */
+  readonly backups?: FakeWorld['backups'];
+  readonly inBackup?: FakeWorld['backupFiles'][string][string];
+  readonly storages?: Storage[];
+  readonly offline?: readonly string[];
+  readonly noSsh?: readonly string[];
+  readonly world?: Partial<FakeWorld>;
+  readonly nodes?: Partial<NodeReader>;
+  readonly reader?: Partial<PlanContext['reader']>;
+  /** The same request was planned before, in that scene. */
+  readonly approvedIn?: Scene;
+  readonly run?: Partial<RunRecord>;
+}
+
+export const listingOf = (versions: readonly FileVersion[], more: Partial<FileVersions> = {}): FileVersions => ({
+  path: PATH,
+  dataset: 'rpool/103',
+  volume: 'subvol-103-disk-0',
+  absent: 2,
+  troubles: [],
+  versions,
+  ...more,
+});
+
+export function contextOf(scene: Scene): PlanContext {
+  const { versions = [LIVE, old()], replica = [], backups = [], inBackup = { text: 'saved', mtime: 7 } } = scene;
+  const { storages = [storage('pbs', 'pbs'), storage('backups', 'nfs')] } = scene;
+  const usual = fourNodes();
+  const world: FakeWorld = {
+    ...usual,
+    guests: usual.guests.map((guest) => (guest.vmid === 103 ? { ...guest, ...scene.guest } : guest)),
+    nodes: usual.nodes.map((node) => ({ ...node, online: !scene.offline?.includes(node.name) })),
+    storages: Object.fromEntries(usual.nodes.map(({ name }) => [name, storages])),
+    snapshots: {},
+    backups,
+    backupFiles: Object.fromEntries(backups.map(({ volid }) => [volid, { '/srv/app/other': {}, [PATH]: inBackup }])),
+    fileOwner: { uid: 33, gid: 34, mode: 0o640 },
+    ...scene.world,
+  };
+  const nodes: NodeReader = {
+    ...filesOn({ versions: { ovh1: versions, ovh3: replica } }),
+    has: (node) => !scene.noSsh?.includes(node),
+    hello: async (node) => ({ ...(await helloWithoutVms(node)), vms: ['103'] }),
+    versions: async (node) =>
+      node === (scene.guest?.node ?? 'ovh1') ? listingOf(versions, scene.listing) : listingOf(replica),
+    openVersion: async (_node, _vmid, _path, from) => listingOf([...versions, old({ from })]),
+    measureArchive: async () => ({ bytes: 2048, sha256: 'packed', sockets: 0 }),
+    lostGuest: silent,
+    ...scene.nodes,
+  };
+  const context = planContext(world, { nodes });
+  return {
+    ...context,
+    reader: { ...context.reader, backupOwner: async () => ({ name: 'robotoff' }), ...scene.reader },
+  };
+}
+
+const RESTORE = commandNamed('file restore') as ChangeCommand;
+
+/** The checks have tables of their own, and are left out. */
+export async function planRestore(scene: Scene): Promise<Plan> {
+  const previous = scene.approvedIn && (await planRestore({ ...scene, approvedIn: undefined, ...scene.approvedIn }));
+  const options = parse(RESTORE, { vmid: '103', path: PATH, from: 'old', ...scene.typed });
+  return makeCheckedPlan(RESTORE, options, { ...contextOf(scene), previous }, []);
+}
+
+export async function restore(scene: Scene) {
+  const plan = await planRestore(scene);
+  return { ...describePlan(plan, RESTORE, { endedAt: NOW, ...scene.run }), call: plan.steps[0]?.call };
+}
+
+export const asking =
+  <T>(ask: (guest: Guest, path: FilePath, context: PlanContext) => Promise<T>) =>
+  async (scene: Scene) => {
+    const context = contextOf(scene);
+    return ask(await context.reader.findGuest('103'), scene.path ?? FILE, context);
+  };
+
+export const search = asking(async (guest, path, context) => {
+  const found = await searchVersions(guest, path, 'Not listed', context);
+  return { ...found, names: found.versions.map(({ name }) => name), missing: asStrings(found.missing) };
+});
+
+/** Each row says what `ask` makes of a scene. It names only the parts of the answer or refusal that it is about. */
+export function cases<S extends Scene>(
+  ask: (scene: S) => Promise<unknown>,
+  usual: NoInfer<S>,
+  rows: readonly (readonly [string, NoInfer<S>, unknown])[],
+): void {
+  test.each(rows)('%s', async (_sentence, scene, expected) => {
+    const outcome = await orRefusal(() => ask({ ...usual, ...scene, typed: { ...usual.typed, ...scene.typed } }));
+    expect({ outcome }).toMatchObject({ outcome: expected });
+  });
+}

@@ -1,0 +1,460 @@
+import { describe, expect, test } from 'vitest';
+import {
+  findStorageObstacle,
+  findWriteObstacle,
+  obstacleLines,
+  withoutRefusedRestores,
+} from '../../../../handlers/file/restore/obstacles.ts';
+import { restoreOffers, versionOptions } from '../../../../handlers/file/restore/offers.ts';
+import { findVersionsInBackups, nodeForBackupQueries } from '../../../../handlers/file/versions/backups.ts';
+import { nameVersionByTime, searchVersions } from '../../../../handlers/file/versions/by-time.ts';
+import { locateOnReplica, refuseWithoutVersions } from '../../../../handlers/file/versions/find.ts';
+import type { ZfsVolume } from '../../../../src/core/node-program/nodes.ts';
+import { backup, job, prunable, snapshot } from '../../../support/views/fake-cluster-reader.ts';
+import { fileVersion } from '../../../support/views/fake-files.ts';
+import { zfsOf } from '../../../support/views/fake-nodes.ts';
+import { among, asStrings, failing, has, refused, silent } from '../../../support/views/outcomes.ts';
+import {
+  asking,
+  BOUND,
+  cases,
+  FILE,
+  hoursAgo,
+  LIVE,
+  mounted,
+  ON_LVM,
+  old,
+  onServer,
+  PATH,
+  pbsName,
+  type Scene,
+  search,
+  storage,
+  unopened,
+  VZDUMP,
+  VZDUMP_NAME,
+} from '../table.ts';
+
+const NINE_BACKUPS = [18, 10, 11, 12, 13, 14, 15, 16, 17].map((hours) => onServer(hours));
+const NO_RIGHTS = { permissions: { '/': ['VM.Audit'] } };
+const OLD_PROGRAM = { opensAnyStorage: async () => false };
+const BIND = { key: 'mp0', dataset: 'tank', path: '/tank/srv/app/conf' };
+
+describe('the search for versions', () => {
+  const local = [storage('local', 'dir', { shared: false }), storage('backups', 'nfs')];
+  const leftOn = (node: string, vmid = 103, type: 'lxc' | 'qemu' = 'lxc') => ({
+    ...prunable(vmid, 5, type, { storage: 'local' }),
+    node,
+  });
+  const jobs = ['ovh4', 'ovh1', 'ovh3'].map((target, index) => job(`103-${index}`, 'ovh1', target));
+  cases(search, {}, [
+    [
+      'merges all sources, newest first',
+      {
+        backups: [onServer(2), VZDUMP],
+        replica: [fileVersion('far', 3, 'x')],
+        listing: { unopened: [unopened('lvm', 4), unopened('now', 6)] },
+      },
+      {
+        names: ['live', pbsName(2), 'ovh3:far', 'lvm', 'old', 'ovh1:now', VZDUMP_NAME],
+        missing: [],
+        absent: 2,
+        isDeleted: false,
+        anyChecked: true,
+        versions: [
+          { source: 'live' },
+          { source: 'backup', kind: 'backup', size: 5 },
+          { source: 'replica' },
+          { source: 'snapshot', type: 'unopened' },
+          { source: 'snapshot' },
+          { from: 'now' },
+          { type: 'unopened' },
+        ],
+      },
+    ],
+    ['does not count a deleted file as a snapshot without it', { versions: [old()] }, { absent: 1, isDeleted: true }],
+    [
+      'does not take an unread file for deleted',
+      { versions: [], listing: { troubles: [{ from: 'live', why: 'a link' }] } },
+      { isDeleted: false, troubles: [{ from: 'live' }] },
+    ],
+    [
+      'names a stopped container as the obstacle',
+      {
+        listing: {
+          stopped: true,
+          troubles: [
+            { from: 'live', why: 'stopped' },
+            { from: 'old', why: 'a link' },
+          ],
+        },
+      },
+      { obstacle: { why: has('stopped') }, troubles: [{ from: 'old' }] },
+    ],
+    [
+      'lists only snapshots for a bind mount',
+      { ...mounted(BOUND), listing: { bind: BIND }, backups: [onServer(2)] },
+      { names: ['live', 'old'], bind: BIND, missing: [], anyChecked: true },
+    ],
+    [
+      'passes on what the node refuses there',
+      { ...mounted(BOUND), nodes: { versions: failing('forbidden') } },
+      { kind: 'forbidden', what: 'Not listed' },
+    ],
+    [
+      'says which nodes are silent, and offers nothing that they would open',
+      { nodes: { versions: silent }, backups: [VZDUMP] },
+      {
+        names: [],
+        troubles: [],
+        anyChecked: false,
+        isDeleted: false,
+        missing: ['ovh1: no answer', has('ovh3 (replica)')],
+      },
+    ],
+    [
+      'names an old program as the obstacle',
+      { ...mounted(ON_LVM), nodes: { versions: silent, ...OLD_PROGRAM }, world: { jobs: [] } },
+      { names: [], missing: [], obstacle: { why: has('too old') } },
+    ],
+    [
+      'lists snapshots as unread without SSH',
+      { noSsh: ['ovh1'], world: { snapshots: { 103: [snapshot('gui', 1)] } } },
+      { versions: [{ name: 'gui', source: 'snapshot', type: 'unread' }], anyChecked: true, missing: [has('no SSH')] },
+    ],
+    [
+      'names each list that failed',
+      { noSsh: ['ovh1'], reader: { snapshots: silent, replicationJobs: silent, backups: silent } },
+      {
+        names: [],
+        missing: [has('no SSH'), has('snapshots:'), has('replicas:'), has('backups:'), has('vzdump files:')],
+      },
+    ],
+    [
+      'asks only the replicas of this guest',
+      { noSsh: ['ovh2', 'ovh3', 'ovh4'], world: { jobs: [...jobs, job('117-0', 'ovh1', 'ovh2')] }, versions: [LIVE] },
+      { names: ['live'], missing: [has('ovh3'), has('ovh4')] },
+    ],
+    [
+      'lists a snapshot of two replicas for the first',
+      { world: { jobs }, replica: [fileVersion('far', 9, 'x')] },
+      { names: ['live', 'old', 'ovh3:far'] },
+    ],
+    [
+      'opens the newest eight backups',
+      { backups: NINE_BACKUPS, versions: [] },
+      {
+        names: [10, 11, 12, 13, 14, 15, 16, 17].map(pbsName),
+        unopened: hoursAgo(18),
+        missing: ['1 older backup: not opened'],
+      },
+    ],
+    [
+      'counts a backup without the file as checked',
+      { backups: [onServer(2)], path: { path: '/none/x' }, noSsh: ['ovh1', 'ovh3'] },
+      { absent: 1, anyChecked: true },
+    ],
+    [
+      'does not count one that failed',
+      { backups: [onServer(2), onServer(3)], reader: { backupFiles: silent } },
+      { absent: 2, missing: [has(pbsName(3)), has(pbsName(2))] },
+    ],
+    [
+      'cannot search backups for a name that is not UTF-8',
+      { backups: [onServer(2)], path: { pathBase64: 'L/8=' } },
+      { names: ['live', 'old'], missing: [has('UTF-8')] },
+    ],
+    [
+      'leaves out the backups of a VM with the number',
+      { backups: [onServer(2, {}, 'vm')] },
+      { names: ['live', 'old'] },
+    ],
+    [
+      'names a backup on two servers by its ids',
+      {
+        versions: [],
+        backups: [onServer(2), onServer(2, { storage: 'far' })],
+        storages: [storage('pbs', 'pbs'), storage('far', 'pbs')],
+      },
+      { names: [has('far:backup/'), has('pbs:backup/')] },
+    ],
+    [
+      'names each storage that the token may not open',
+      { world: NO_RIGHTS },
+      { missing: [has('on pbs: the bot'), has('on backups: the bot')] },
+    ],
+    ['does not once it has found a backup', { world: NO_RIGHTS, backups: [onServer(2)] }, { missing: [] }],
+    [
+      'names an offline storage that takes backups',
+      {
+        storages: [
+          storage('nas', 'nfs', { active: false }),
+          storage('up', 'nfs'),
+          storage('off', 'nfs', { active: false, disabled: true }),
+          storage('iso', 'nfs', { active: false, content: ['iso'] }),
+        ],
+      },
+      { missing: ['backups on nas: the storage is offline'] },
+    ],
+    [
+      'names a storage that was not read',
+      { reader: { backups: async () => ({ found: [], unread: [{ ...storage('pbs', 'pbs'), why: 'slow' }] }) } },
+      { missing: ['backups on pbs: slow'] },
+    ],
+    [
+      'counts the backups of another cluster',
+      { backups: [onServer(2, { owner: 'another-cluster' })] },
+      { names: ['live', 'old'], missing: [has('1 backup of another')] },
+    ],
+    [
+      'says when an owner is unknown',
+      { backups: [onServer(2, { owner: 'unknown' }), onServer(3)], reader: { backupGuest: silent } },
+      { missing: [has('whose')] },
+    ],
+    [
+      'counts renamed vzdump files',
+      { backups: [backup(103, 2)] },
+      { names: ['live', 'old'], missing: [has('1 renamed')] },
+    ],
+    [
+      'leaves out vzdump files that lack the volume',
+      { ...mounted({ notBackedUp: true }), backups: [VZDUMP] },
+      { names: ['live', 'old'], missing: [has('mp0, which backups leave out')] },
+    ],
+    [
+      'leaves out those that an old program cannot open',
+      { nodes: OLD_PROGRAM, backups: [VZDUMP] },
+      { missing: [has('too old')] },
+    ],
+    ['does not mind an old program without such files', { nodes: OLD_PROGRAM }, { missing: [] }],
+    [
+      'lists them where the volumes are unknown',
+      { backups: [VZDUMP], reader: { guestDetail: silent }, world: { jobs: [] } },
+      { names: among(VZDUMP_NAME) },
+    ],
+    [
+      'names files that stayed on other nodes',
+      {
+        storages: local,
+        backups: [
+          VZDUMP,
+          leftOn('ovh1'),
+          leftOn('ovh2'),
+          leftOn('ovh3'),
+          leftOn('ovh4', 117),
+          leftOn('ovh4', 103, 'qemu'),
+        ],
+      },
+      { missing: [has('on local of ovh2'), has('ct restore vmid:103 node:ovh3')] },
+    ],
+    ['names an offline node if it found no backup', { offline: ['ovh4'] }, { missing: [has('ovh4: it is offline')] }],
+    ['does not otherwise', { offline: ['ovh4'], backups: [VZDUMP] }, { missing: [] }],
+  ]);
+
+  test('does not pass a bug off as a silent source', async () => {
+    const bug = () => Promise.reject(new Error('bug'));
+    await expect(search({ nodes: { versions: bug }, world: { jobs: [] } })).rejects.toThrow('bug');
+    await expect(
+      asking(findVersionsInBackups)({ backups: [onServer(2)], reader: { backupFiles: bug } }),
+    ).rejects.toThrow('bug');
+  });
+});
+
+describe('backups are read through', () => {
+  cases(
+    asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
+    { guest: { node: 'ovh2' } },
+    [
+      ['the node of the guest', {}, 'ovh2'],
+      ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
+    ],
+  );
+});
+
+describe('without the settings of the guest, a replica', () => {
+  const volume = { dataset: 'rpool/a', volume: 'a', role: 'rootfs', used: 1 };
+  const holding = (...volumes: ZfsVolume[]): Scene => ({
+    nodes: { zfsSnapshots: async () => ({ ...zfsOf([]), volumes }) },
+  });
+  cases(
+    asking((guest, path, context) => locateOnReplica('ovh3', guest, path, 'Not read', context)),
+    { offline: ['ovh1'] },
+    [
+      ['with one volume leaves no doubt', holding({ ...volume, storage: 'tank' }), { name: 'tank:a', path: FILE }],
+      ['with two is not guessed at', holding(volume, volume), { kind: 'unavailable', nodes: ['ovh1'] }],
+      ['with none has no path', holding(), { kind: 'unavailable' }],
+    ],
+  );
+});
+
+describe('a path without versions', () => {
+  const refuse = asking(async (guest, path, context) =>
+    refuseWithoutVersions(await searchVersions(guest, path, 'Not listed', context), path, 'Not listed', context),
+  );
+  cases(refuse, { versions: [], path: { path: '/none' } }, [
+    ['may be misspelt', { world: { jobs: [] } }, refused('not-found', 'now or in what could be checked', 'spelling')],
+    [
+      'may be in an older backup',
+      { backups: NINE_BACKUPS },
+      refused('not-found', 'Not checked: 1 older', 'before:2026-11-14T19:02:12Z'),
+    ],
+    [
+      'may lead elsewhere',
+      {
+        listing: {
+          troubles: [
+            { from: 'a', why: 'unread' },
+            { from: 'b', why: 'a link', real: '/real' },
+          ],
+        },
+      },
+      refused('bad-input', 'a link', '/real'),
+    ],
+    ['may be forbidden', { nodes: { versions: failing('forbidden') } }, { kind: 'forbidden', what: 'Not listed' }],
+    [
+      'may exist if nothing was checked',
+      { noSsh: ['ovh1', 'ovh3'] },
+      refused('unavailable', 'Nothing could be checked', 'init --ssh'),
+    ],
+    [
+      'may exist if only backups were',
+      { nodes: { versions: silent }, backups: [onServer(2)] },
+      refused('unavailable', 'container itself'),
+    ],
+  ]);
+});
+
+describe('a time in from:', () => {
+  const choose = (scene: Scene) =>
+    asking((guest, path, context) =>
+      nameVersionByTime(guest, path, scene.typed?.['from'] ?? 'latest', 'Not found', context),
+    )(scene);
+  const typed = { from: '2026-11-14' };
+  const [first, last] = [
+    Date.parse('2026-11-14T00:00:00+01:00') / 1000,
+    Date.parse('2026-11-14T23:59:59+01:00') / 1000,
+  ];
+  const none = refused('not-found', 'No saved version');
+  const replicated = fileVersion('__replicate_1', 1, 'x');
+  const damaged = (hours: number) => onServer(hours, { verified: 'failed' });
+  cases(choose, {}, [
+    ['means the newest saved version', {}, { name: 'old', unchecked: [] }],
+    ['includes the first second of a day', { typed, versions: [old({ taken: first })] }, { name: 'old' }],
+    ['includes its last second', { typed, backups: [onServer(2, { at: last })] }, { name: pbsName(2) }],
+    ['includes no other day', { typed, versions: [old({ taken: last + 1 }), old({ taken: first - 1 })] }, none],
+    [
+      'spends no opening on later backups',
+      { typed, backups: [...NINE_BACKUPS.map((one) => ({ ...one, at: last + 1 })), onServer(24)] },
+      { name: pbsName(24) },
+    ],
+    ['avoids a snapshot that replication soon deletes', { versions: [replicated, old()] }, { name: 'old' }],
+    ['does not call a version damaged that it only passed over', { versions: [replicated, old()] }, { unchecked: [] }],
+    ['takes it if there is no other', { versions: [replicated] }, { name: replicated.from }],
+    ['avoids a backup whose owner is unknown', { backups: [onServer(2, { owner: 'unknown' })] }, { name: 'old' }],
+    [
+      'names the newer backups that are damaged',
+      { backups: [damaged(2), damaged(3), damaged(5)] },
+      { name: 'old', unchecked: [has('same goes for 1 older')] },
+    ],
+    [
+      'never means a damaged backup',
+      { versions: [], backups: [damaged(2)] },
+      { why: expect.stringMatching(/Not checked: .* verification failed$/) },
+    ],
+    ['never means an unread snapshot', { noSsh: ['ovh1'], world: { snapshots: { 103: [snapshot('gui', 1)] } } }, none],
+    [
+      'does not mind unopened backups that are no newer',
+      { backups: NINE_BACKUPS, path: { path: '/none' }, versions: [old({ taken: hoursAgo(18) })] },
+      { unchecked: [] },
+    ],
+    [
+      'names those that are newer',
+      { backups: NINE_BACKUPS, path: { path: '/none' }, versions: [old({ taken: hoursAgo(19) })] },
+      { unchecked: [has('not opened')] },
+    ],
+    ['gives way to a version of that name', { versions: [old(), fileVersion('latest', 9, 'x')] }, { name: 'latest' }],
+    [
+      'gives way to such a snapshot without the file',
+      { world: { snapshots: { 103: [snapshot('latest', 9)] } } },
+      { name: 'latest' },
+    ],
+    ['works without the list of snapshots', { reader: { snapshots: silent } }, { name: 'old' }],
+    [
+      'does not give way to the snapshot of a VM',
+      {
+        guest: { type: 'qemu' },
+        versions: [],
+        backups: [onServer(2, {}, 'vm')],
+        world: { snapshots: { 103: [snapshot('latest', 9)] } },
+      },
+      { name: pbsName(2) },
+    ],
+    ['finds nothing where nothing is', { versions: [] }, none],
+    ['names a silent node as the cause', { nodes: { versions: silent } }, refused('unavailable', 'may well exist')],
+    ['names an obstacle as the cause', { versions: [], listing: { stopped: true } }, refused('conflict', 'stopped')],
+    [
+      'names a link as the cause',
+      { versions: [], listing: { troubles: [{ from: 'a', why: 'a link' }] } },
+      refused('bad-input', 'a link'),
+    ],
+    ['names no such cause if only the time is wrong', { typed, listing: { stopped: true } }, none],
+  ]);
+});
+
+describe('writing a file', () => {
+  cases(
+    asking(async (...given) => asStrings(obstacleLines(await findWriteObstacle(...given)))),
+    {},
+    [
+      ['works on ZFS whatever its id map', mounted({ hasIdMap: true }), []],
+      ['works on LVM without one', mounted(ON_LVM), []],
+      ['does not work there with one', mounted({ ...ON_LVM, hasIdMap: true }), [has('idmap'), has('by hand')]],
+      ['does not work on a read-only mount', mounted({ readOnly: true }), [has('read-only'), has('mp0')]],
+      ['waits for a lock', { guest: { lock: 'backup' } }, [has('locked'), has('Next')]],
+      ['is left to the node where the settings are unread', { reader: { guestDetail: silent } }, []],
+    ],
+  );
+});
+
+describe('an old program is not blamed', () => {
+  cases(asking(findStorageObstacle), { nodes: OLD_PROGRAM }, [
+    ['on ZFS', {}, undefined],
+    ['for a bind mount', mounted(BOUND), undefined],
+    ['for a VM', { guest: { ...mounted(ON_LVM).guest, type: 'qemu' } }, undefined],
+    ['for an unknown volume', { reader: { guestDetail: silent } }, undefined],
+    ['while its version is unknown', { ...mounted(ON_LVM), nodes: { opensAnyStorage: silent } }, undefined],
+  ]);
+});
+
+describe('the buttons of a version', () => {
+  const show = { label: 'Show', command: 'file show', options: {} };
+  const replace = { label: 'Replace', options: { vmid: '103', from: 'old', overwrite: 'yes' } };
+  const copy = { options: { overwrite: 'no' } };
+  cases(
+    asking((guest, path, context) =>
+      withoutRefusedRestores([show, ...restoreOffers(versionOptions(guest, path, 'old'), false)], guest, path, context),
+    ),
+    {},
+    [
+      [
+        'replace it or save a copy',
+        mounted({ mountpoint: undefined }, { mountpoint: `${PATH}2` }),
+        [show, replace, copy],
+      ],
+      [
+        'carry a name that is not UTF-8',
+        { path: { pathBase64: 'L/8=' } },
+        [show, replace, { options: { path: 'base64:L/8=' } }],
+      ],
+      ['restore no whole volume', mounted({ mountpoint: PATH }), [show]],
+      ['never restore the root folder', { path: { path: '/' }, reader: { guestDetail: silent } }, [show]],
+      ['replace no folder with a mount below it', mounted({ mountpoint: `${PATH}/data` }), [show, copy]],
+    ],
+  );
+
+  test('only put a deleted file back', () => {
+    expect(restoreOffers({ from: 'old' }, true)).toEqual([
+      { label: 'Put back', command: 'file restore', options: { from: 'old' } },
+    ]);
+  });
+});

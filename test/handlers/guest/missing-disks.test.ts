@@ -1,0 +1,59 @@
+import { describe, expect, test } from 'vitest';
+import { planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, job, snapshot } from '../../support/views/fake-cluster-reader.ts';
+
+/** 110 is stopped on ovh1; `disksOn` are the nodes that have its disks. */
+function moved(disksOn: readonly string[], ...off: readonly string[]) {
+  const world = fourNodes();
+  world.jobs = [job('110-0', 'ovh1', 'ovh3')];
+  world.disksOn = { 110: disksOn };
+  world.snapshots[110] = [snapshot('v1', 5)];
+  world.nodes = world.nodes.map((node) => (off.includes(node.name) ? { ...node, online: false } : node));
+  return world;
+}
+const removing = (world: ReturnType<typeof moved>) => refusalOf('replication remove', { job: '110-0' }, world);
+
+describe('a container whose disks are not on its node', () => {
+  test('keeps the replication job whose copy is all there is, and the way back to it is named', async () => {
+    const refusal = await removing(moved(['ovh3']));
+    expect(refusal.what).toBe('Replication job 110-0 was not removed');
+    expect(refusal.why).toContain('is not on ovh1, where only its configuration was moved. ovh3 has a copy');
+    expect(refusal.next).toBe(
+      'run on a node: mv /etc/pve/nodes/ovh1/lxc/110.conf /etc/pve/nodes/ovh3/lxc/110.conf, then start 110',
+    );
+  });
+
+  test('is brought back by recover, where HA manages it', async () => {
+    const world = moved(['ovh3']);
+    world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }];
+    const { next } = await refusalOf('ct start', { vmid: '110' }, world);
+    expect(next).toBe('{root}ct recover vmid:110 target:ovh3');
+  });
+
+  test('waits for the node that is unreachable and alone has them', async () => {
+    const world = moved([], 'ovh2');
+    const refusal = await refusalOf('ct destroy', { vmid: '110' }, world);
+    expect(refusal.why).toContain('Only ovh2, now unreachable, can have it');
+    expect(refusal.next).toBe('bring ovh2 back, and delete nothing there');
+  });
+
+  test('keeps its snapshots', async () => {
+    const refusal = await refusalOf('snapshot delete', { vmid: '110', snapshot: 'v1' }, moved(['ovh3']));
+    expect(refusal.why).toContain('ovh3 has a copy');
+  });
+
+  test('can be destroyed once they are on no node at all', async () => {
+    expect((await planOf('ct destroy', { vmid: '110' }, moved([]))).steps).toHaveLength(2);
+  });
+
+  test('is not suspected where the token may not see disks', async () => {
+    const world = moved([]);
+    world.permissions = { '/': ['Sys.Audit', 'VM.Audit', 'VM.Snapshot', 'Datastore.Audit'] };
+    expect((await planOf('snapshot delete', { vmid: '110', snapshot: 'v1' }, world)).steps).toHaveLength(1);
+  });
+});
+
+test('the copy of a container whose node is unreachable is not deleted', async () => {
+  const refusal = await removing(moved(['ovh1', 'ovh3'], 'ovh1'));
+  expect(refusal.why).toBe('ovh1 is unreachable, so the copy on ovh3 may be all that is left of CT 110 metabase');
+});

@@ -1,0 +1,15 @@
+import { planCases, typed } from '../../support/views/command-cases.ts';
+import { createTask } from '../../support/views/killed-create.ts';
+import { all, guest, underHa, world } from '../checks/tables/given.ts';
+
+const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
+
+planCases('ct reboot', all(typed({ vmid: '103', force: 'yes' })), [
+  ['with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }],
+  ['with force takes no timeout', { refused: 'bad-input' }, typed({ timeout: '2m' })],
+  ['names the task of somebody else', { risks: [{ says: /root@pam.*task stop id:\w+$/ }] }, runs('vzshutdown')],
+  ['does not offer to end a shutdown by HA', { risks: [{ says: /^HA is/ }] }, runs('vzshutdown'), underHa(103)],
+  ['names the task behind a lock', { why: /root@pam.*locked/ }, runs('vzdump'), guest(103, { lock: 'backup' })],
+  ['ignores an open console', { dangers: [] }, runs('vncproxy')],
+  ['ignores the task of another guest', { dangers: [] }, runs('vzshutdown', 104)],
+]);

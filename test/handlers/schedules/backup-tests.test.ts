@@ -1,0 +1,27 @@
+import { afterEach, expect, test } from 'vitest';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world?.close());
+
+test('the schedule proves the backup of another guest each time, and the daily report says which', async () => {
+  world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
+  const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
+  const ctime = Math.floor(world.clock.now() / 1000) - 3600;
+  for (const vmid of [110, 120])
+    world.simulator.world.volumes.push({ ...file, vmid, volid: `backups:backup/vzdump-lxc-${vmid}-x.tar.zst`, ctime });
+  await world.polls();
+  await world.bot.incidents.tick();
+  for (const proven of ['110', '120']) {
+    await world.runs('backup-tests');
+    expect(await world.becomes('done', 'backup test')).toMatchObject({ plan: { target: { id: proven } } });
+  }
+  const restored = world.simulator.effects.all.filter(({ kind }) => kind === 'restore');
+  expect(restored).toHaveLength(2);
+  world.clock.passes(25 * 3_600_000);
+  await world.polls();
+  await world.bot.incidents.tick();
+  expect(await world.oscar.reads('Daily report', 'Backup tests')).toMatch(
+    /Backup tests: 110 metabase starts, services not checked \(.*\), 120 staging starts/,
+  );
+});

@@ -1,0 +1,361 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
+import { unitJournalsOf } from '../../../adapters/simulator/node-program/units.ts';
+import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
+import { addSites } from '../../../adapters/simulator/systems/web.ts';
+import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
+import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
+import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
+import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { atDiscord } from '../../support/fakes/discord-people.ts';
+import { startDiscord } from '../../support/platforms/discord.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+let world: World;
+afterEach(() => world?.close());
+
+const file = join(folder, 'tidy.sh');
+const TEXT = '#!/bin/sh\n# ${run} belongs to the script\necho "tidied $1 of $2"\n';
+const SECRET = 'hunter2hunter2';
+const options = {
+  what: { choices: ['pages', 'images'], default: 'pages' },
+  site: { summary: 'Which site', pattern: '.+' },
+};
+const SCRIPTS = {
+  tidy: { summary: 'Tidy the cache', file, guests: [102, 103, 200], options, output: 'card', alerts: ['disk-full'] },
+  report: { summary: 'Report on the node', file, nodes: ['ovh1'], risk: 'routine' },
+};
+const UNITS = [
+  { guests: [104], restart: ['mongod'], log: ['mongod', 'cron', 'cron.service'] },
+  { guests: [102, 200], restart: ['query'] },
+];
+
+async function open({ config, cluster, ...more }: WorldOptions = {}): Promise<World> {
+  writeFileSync(file, TEXT);
+  world = await openWorld({
+    ssh: true,
+    automations: [],
+    ...more,
+    config: { scripts: SCRIPTS, ...config },
+    cluster: { house: { units: UNITS }, ...cluster },
+  });
+  allowOnNodes();
+  return world;
+}
+
+const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
+const runs = () => world.simulator.effects.all.filter(({ kind }) => /^(script\.run|unit\.restart)$/.test(kind));
+const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.world.calls]);
+
+async function minutesPass(count: number): Promise<void> {
+  for (let passed = 0; passed < count; passed += 1) {
+    world.clock.passes(60_000);
+    world.tasks.passes(60_000);
+    world.simulator.haRound();
+    await world.polls();
+  }
+}
+
+async function suggest(name: Name, command: string, option: string, given = {}): Promise<string[]> {
+  const actor = { platform: 'slack', id: PEOPLE[name].slack, name } as const;
+  const place = { platform: 'slack', channel: OPS } as const;
+  const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
+  return (await world.bot.receiver.complete(query)).map(({ value }) => value);
+}
+
+function sitePolicy(text: string) {
+  const directory = join(folder, 'policies');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, 'site.cedar'), text);
+  return { policy: { directory } };
+}
+
+describe('a script of the site', () => {
+  test.each(['8.4', '9.2'] as const)('shows what will run, and runs once somebody approves, on %s', async (pve) => {
+    const { oscar, nina } = await open({ pve });
+    await oscar.says(`script tidy 103 what:Images site:"it's; $(id)"`);
+    const [tidy] = wantedAllowances(world.config, 'off').siteScripts;
+    await oscar.reads('run script tidy in CT 103', 'as root', 'images', ...TEXT.split('\n'), tidy!.sha256);
+    expect(runs()).toEqual([]);
+    await nina.clicks('Approve');
+    await oscar.reads('Script OK: tidy in CT 103', 'Exit code 0', "tidied images of it's; $(id)");
+    expect(runs()).toHaveLength(1);
+  });
+
+  test('offers the whole of a line that is too long for its card', async () => {
+    const { oscar, nina } = await open();
+    simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: `${'x '.repeat(750)}the end\n` }));
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    await oscar.reads('Script OK: tidy', 'Long lines are shortened');
+    await oscar.clicks('Show output');
+    await oscar.reads('Output of', 'the end');
+  });
+
+  test('runs in a VM', async () => {
+    const { oscar, nina } = await open();
+    world.guest(200)!.config.agent = '1';
+    await oscar.says('script tidy 200 site:a');
+    await nina.clicks('Approve');
+    await oscar.reads('Script OK: tidy in VM 200', 'tidied pages of a');
+  });
+
+  test('is typed on Discord with suggestions, and shows every argument above the buttons', async () => {
+    const discord = await startDiscord();
+    onTestFinished(() => discord.stop());
+    const more = { ...options, days: { max: 9, default: 1 }, dry: { choices: [true, false], default: true } };
+    await open({ discord, config: { scripts: { tidy: { ...SCRIPTS.tidy, options: more } } } });
+    const on = atDiscord(discord, world);
+    const suggested = await discord.user('oscar').types('script tidy', { vmid: 'nutr' });
+    expect(suggested.map(({ value }) => value)).toEqual(['103', 'nutr']);
+    on('oscar').uses('script tidy', { vmid: '103', site: 'a "b"', dry: 'false' });
+    expect(await world.nina.seesRequest()).toMatch(/dry \(\$4\): false.*\[Approve\]/s);
+    await on('nina').clicks('Approve');
+    await on('oscar').reads('Script OK: tidy in CT 103', 'tidied pages of a "b"');
+    expect(world.slack.visibleText(await world.oscar.opens('script tidy'))).toContain('default: true');
+    expect(discord.violations).toEqual([]);
+  });
+
+  test('shows its output when the guest is gone, but not to whoever gets its number', async () => {
+    const rule =
+      'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.tags.contains("vera")) };';
+    const { oscar, nina, vera } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
+    await oscar.says('script tidy 102 site:a');
+    await nina.clicks('Approve');
+    const { id } = await world.becomes('done');
+    world.guest(102)!.config.tags = 'vera';
+    await world.restart();
+    await oscar.says('script tidy 103 site:a');
+    await oscar.says('service restart 104 mongod');
+    await oscar.reads('restart service mongod');
+    expect(await suggest('oscar', 'script output', 'id')).toEqual([id]);
+    expect(await suggest('vera', 'script output', 'id')).toEqual([]);
+    await vera.says(`script output ${id}`);
+    await vera.reads('You may not read files there');
+    world.simulator.world.state.guests.delete(102);
+    await world.restart();
+    await oscar.says(`script output ${id}`);
+    await oscar.reads(`Output of ${id}`, 'tidied pages of a');
+  });
+
+  test('is in help, can, the list and the suggestions, and asks for what is missing', async () => {
+    const { oscar, vera } = await open();
+    await oscar.says('help script tidy');
+    await oscar.reads('Tidy the cache', 'Disruptive', 'Which site (required)');
+    await oscar.says('can script.tidy 103');
+    await oscar.reads('Yes, with conditions', '1 approval');
+    await oscar.says('run tidy 103');
+    await oscar.reads('Did you mean this?', '/pve script tidy vmid:103');
+    await vera.says('script list');
+    await vera.reads('2 scripts', 'in 102 off-query, 103 nutrition', 'on ovh1');
+    await vera.says('script tidy 103 site:a');
+    await vera.seesRefusalOf('script tidy');
+    expect(JSON.stringify(await oscar.opens('script tidy'))).toContain('Which site');
+    expect(await suggest('oscar', 'script tidy', 'vmid')).toEqual(['102', '103', '200']);
+    expect(await suggest('oscar', 'service log', 'unit', { vmid: 'mongodb' })).toEqual(['mongod', 'cron']);
+    expect(await suggest('oscar', 'service restart', 'unit', { vmid: 'mongodb' })).toEqual(['mongod']);
+    expect(await suggest('oscar', 'service log', 'vmid')).toEqual(['104']);
+    expect(await suggest('vera', 'service restart', 'vmid')).toEqual([]);
+    expect(await suggest('vera', 'service log', 'unit', { vmid: '104' })).toEqual([]);
+  });
+
+  test('is refused before any approval for a bad value, another guest, or a node that does not list it', async () => {
+    const { oscar } = await open();
+    for (const [typed, why] of [
+      ['103 site:-rf', 'begins with a dash'],
+      ['103 site:—force', 'begins with a dash'],
+      ['103 site:"a\nb"', 'has a line break'],
+      ['103 site:{root}', 'no card can show'],
+      ['103 site:a what:all', 'is not one of pages, images'],
+      ['104 site:a', 'The config does not name CT 104 mongodb'],
+    ] as const) {
+      const before = oscar.sees().length;
+      await oscar.says(`script tidy ${typed}`);
+      await expect.poll(() => oscar.sees()[before]).toContain(why);
+    }
+    world.simulator.allowOnNodes({ siteScripts: [], units: [] });
+    await oscar.says('script tidy 103 site:a');
+    await oscar.reads('does not list the script tidy', 'bascule setup node --allow');
+    expect(await world.store.requests({})).toEqual([]);
+  });
+
+  test('keeps its output from the channel and the audit, also when it fails', async () => {
+    const { oscar, vera } = await open();
+    const output = `${'filler\n'.repeat(400)}customer Dupont\npassword=${SECRET}\n`;
+    simulatedScriptsOf(world.simulator.world).set('report', () => ({ output, exit: 3 }));
+    await oscar.says('script report');
+    await oscar.runsIt();
+    const { id } = await world.becomes('failed');
+    await vera.reads('Script FAILED: report on ovh1', 'Exit code 3', 'half done');
+    await vera.clicks('Show output');
+    await vera.seesRefusalOf('script output');
+    await vera.says(`run show ${id}`);
+    await vera.reads('exit code 3');
+    await world.settled();
+    expect(everythingPosted()).not.toContain('Dupont');
+    expect(JSON.stringify([await world.store.auditFrom(0, 500), world.logged])).not.toContain('Dupont');
+    await oscar.clicks('Show output');
+    await oscar.reads(`Output of ${id}`, 'customer Dupont');
+    expect(vera.sees().join()).not.toContain('Dupont');
+    expect(everythingPosted()).not.toContain(SECRET);
+    await oscar.clicks('Earlier lines');
+    await expect.poll(() => oscar.sees().filter((text) => text.includes('filler'))).toHaveLength(2);
+  });
+
+  test.each([
+    ['late', 'ended at its time limit, after 5 min'],
+    ['flood', 'printed too much'],
+  ] as const)('that ends as %s has failed, and its last lines are shown', async (end, why) => {
+    const { oscar, nina } = await open();
+    const output = `${`${'x '.repeat(200)}\n`.repeat(100)}the end\n`;
+    simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output, end }));
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    await oscar.reads('Script FAILED: tidy', why, 'the end');
+  });
+
+  test.each([
+    [0, 'Script OK: tidy'],
+    [4, 'Script FAILED: tidy'],
+  ])('that ends with %i while the bot is gone runs once, and the next bot shows its output', async (exit, title) => {
+    const { oscar, nina } = await open();
+    simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: 'last words\n', exit }));
+    world.simulator.onSsh({ verb: 'script.run', mode: 'run' }, { kind: 'hang', execute: true });
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    await expect.poll(runs).toHaveLength(1);
+    await world.restart();
+    await oscar.reads(title, `Exit code ${exit}`, 'last words');
+    expect(runs()).toHaveLength(1);
+  });
+
+  test('does not run once its text has changed, even where root has allowed the new one', async () => {
+    const { oscar, nina } = await open();
+    await oscar.says('script tidy 103 site:a');
+    const { id } = await world.becomes('waiting');
+    await world.restart(() => writeFileSync(file, '#!/bin/sh\necho something else\n'));
+    allowOnNodes();
+    await nina.clicks('Approve');
+    await oscar.seesRequest('Version of the script', 'instead of', 'echo something else');
+    expect((await world.store.request(id))?.state).toBe('superseded');
+    expect(runs()).toEqual([]);
+  });
+
+  test('that has left the config leaves requests that still open, and none that runs', async () => {
+    const { oscar, nina } = await open();
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    const done = await world.becomes('done');
+    await oscar.says('script tidy 102 site:a');
+    const waiting = await world.becomes('waiting');
+    await nina.seesRequest('in CT 102');
+    const oldCard = nina.screen(APPROVAL_NEEDED, 'in CT 102');
+    await world.restart(() => void delete world.config.scripts['tidy']);
+    await oscar.says(`run show ${done.id}`);
+    await oscar.reads('Done: run script tidy in CT 103');
+    await oscar.says(`script output ${done.id}`);
+    await oscar.reads(`Output of ${done.id}`, 'tidied pages of a');
+    await oscar.says(`approval show ${waiting.id}`);
+    await oscar.reads(`${waiting.id}: run script tidy`, 'belongs to the script');
+    await oscar.reads('On hold: run script tidy in CT 102', 'The config has no script tidy any more');
+    await nina.clicks('Approve', oldCard);
+    await oscar.reads('DENIED by policy: run script tidy in CT 102', 'The config has no script tidy any more');
+    expect(runs()).toHaveLength(1);
+  });
+
+  test('obeys a policy that names it alone', async () => {
+    const rule = 'forbid (principal, action == Action::"script.tidy", resource) unless { principal in Role::"admin" };';
+    const { oscar } = await open({ config: sitePolicy(`@id("site.tidy") ${rule}`) });
+    await oscar.says('script tidy 103 site:a');
+    await oscar.seesRefusalOf('script tidy');
+    await oscar.says('script report');
+    await world.becomes('waiting', 'script report');
+  });
+
+  test('is a button on the alert of its guest, and asks for its required option', async () => {
+    const { oscar, nina } = await open({ simulator: { speed: 1 } });
+    await minutesPass(4);
+    demoTroubles.find(({ id }) => id === 'container-disk')!.begin(world.simulator);
+    await minutesPass(6);
+    await oscar.fills('Run tidy in 102…', { site: 'shop' });
+    await nina.clicks('Approve');
+    await oscar.reads('Script OK: tidy in CT 102', 'tidied pages of shop');
+  });
+});
+
+describe('a unit that root has listed', () => {
+  test('is restarted from the alert that it has failed', async () => {
+    const systems = { services: [{ guests: [104], units: ['mongod.service'] }] };
+    const { oscar, nina } = await open({ simulator: { speed: 1 }, cluster: { systems } });
+    await minutesPass(4);
+    containerServicesOf(world.guest(104)!).units.set('mongod', 'failed');
+    await minutesPass(3);
+    await oscar.clicks('Log of mongod in 104');
+    await oscar.reads('Log of mongod in CT 104', "Failed with result 'exit-code'");
+    await oscar.clicks('Restart mongod in 104');
+    await nina.clicks('Approve');
+    await oscar.reads('Service restarted: mongod in CT 104 mongodb');
+    await minutesPass(2);
+    await oscar.reads('Resolved: mongod in 104 mongodb runs again');
+  });
+
+  test('is restarted from the alert of a dead site', async () => {
+    const template = join(import.meta.dirname, '../../../adapters/simulator/demo-site.conf');
+    const { oscar, nina } = await open({ cluster: { house: { units: UNITS, proxy: { vmid: 101, template } } } });
+    addSites(world.simulator.world);
+    await minutesPass(2);
+    demoTroubles.find(({ id }) => id === 'site-hangs')!.begin(world.simulator);
+    await minutesPass(4);
+    await oscar.clicks('Restart query in 102', 'Site DOWN');
+    await nina.clicks('Approve');
+    await world.becomes('done');
+    await minutesPass(2);
+    await oscar.reads('Resolved: query.example.org answers again');
+  });
+
+  test('that does not come up has failed, and one that is listed only for its log is not restarted', async () => {
+    const { oscar, nina } = await open({ pve: '8.4' });
+    containerServicesOf(world.guest(104)!).units.set('mongod', 'looping');
+    await oscar.says('service restart mongodb Mongod.service');
+    await nina.clicks('Approve');
+    await oscar.reads('Restart FAILED: mongod in CT 104', 'auto-restart');
+    await oscar.says('service restart 104 cron');
+    await oscar.reads('does not list the unit cron under restart', 'choose mongod; or', 'house.units');
+    expect(runs()).toHaveLength(1);
+  });
+
+  test('shows its log privately and masked, to those who may read the files of that guest', async () => {
+    const rule =
+      'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.vmid == 102) };';
+    const units = [{ guests: [102, 104], log: ['cron'] }];
+    const { oscar, nina, vera } = await open({
+      config: sitePolicy(`@id("site.vera") ${rule}`),
+      cluster: { house: { units } },
+    });
+    unitJournalsOf(world.guest(104)!).set('cron', ['first', `connecting with password=${SECRET}`]);
+    await oscar.says('service log 104 cron lines:1');
+    expect(await oscar.reads('connecting with password=')).not.toContain('first');
+    expect(everythingPosted()).not.toContain(SECRET);
+    expect(nina.sees().join()).not.toContain('connecting');
+    unitJournalsOf(world.guest(104)!).set('cron', ['the cause', ...Array<string>(29).fill('retry '.repeat(16))]);
+    await oscar.says('service log 104 cron lines:30');
+    expect(await oscar.reads('of its last 30 lines')).not.toContain('the cause');
+    await oscar.clicks('Earlier lines');
+    await oscar.reads('the cause');
+    unitJournalsOf(world.guest(104)!).set('cron', [...Array<string>(199).fill('retry '.repeat(30)), 'gave up']);
+    await oscar.says('service log 104 cron lines:200');
+    await oscar.reads('You asked for 200 lines, but the node sends only the end', 'gave up');
+    await vera.says('service log 104 cron');
+    await vera.reads('You may not read files there');
+    await vera.says('service log 102 cron');
+    await vera.reads('Log of cron in CT 102');
+    expect(await suggest('vera', 'service log', 'vmid')).toEqual(['102']);
+    world.guest(102)!.running = false;
+    await world.restart();
+    expect(await suggest('oscar', 'service log', 'vmid')).toEqual(['104']);
+  });
+});

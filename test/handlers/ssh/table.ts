@@ -1,0 +1,108 @@
+import { expect, test } from 'vitest';
+import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
+import type { ChangeCommand, PlanContext } from '../../../src/core/commands/command.ts';
+import type { LoginFacts } from '../../../src/core/node-program/guest-logins.ts';
+import type { CtUser, NodeReader } from '../../../src/core/node-program/nodes.ts';
+import { formatStamp } from '../../../src/core/plans/plan.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
+import type { Grant, KeptRecord } from '../../../src/core/store/kept-records.ts';
+import { alice, commandNamed, defaults, parse, planContext } from '../../support/views/call-command.ts';
+import { access, around, type FakeAccess, grantEntry, granted, key, user } from '../../support/views/fake-access.ts';
+import { type FakeGuest, type FakeWorld, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { helloWithoutVms, READY_FOR_LOGIN } from '../../support/views/fake-nodes.ts';
+import { describePlan, orRefusal } from '../../support/views/outcomes.ts';
+
+/** How a case differs from this: Alice asks about herself and CT 103, which runs on the jump host ovh1 and has no account. */
+export interface Scene {
+  /** An undefined option is left out. */
+  readonly typed?: Readonly<Record<string, string | undefined>>;
+  /** The schedule that asks in her place. */
+  readonly schedule?: string;
+  readonly guest?: Partial<FakeGuest> | 'gone' | 'hidden';
+  /** The address that it has got by DHCP. */
+  readonly leased?: string;
+  readonly offline?: string;
+  readonly world?: Partial<FakeWorld>;
+  readonly users?: CtUser[];
+  readonly login?: Partial<LoginFacts> | 'old program';
+  /** Each is a difference from `granted()`. */
+  readonly grants?: readonly Partial<Grant>[];
+  readonly revoked?: readonly Partial<Grant>[];
+  readonly records?: readonly KeptRecord[];
+  readonly there?: Partial<FakeAccess>;
+  readonly config?: Partial<Defaults['ssh']>;
+  readonly nodes?: Partial<NodeReader>;
+  /** The store may lack what was decided before this time. */
+  readonly gapUntil?: number;
+}
+
+export const stampIn = (seconds: number): string => formatStamp(NOW + seconds * 1000);
+export const jumpVia = (node: string) => ({ node, account: 'bascule-jump', address: '10.1.0.103' });
+
+export const GRANTED_KEY = key('alice', 'bascule:r-1', granted().until);
+export const account = (more: Partial<CtUser> = {}): CtUser => user('alice-hub', { keys: [GRANTED_KEY], ...more });
+export const HAS_ACCESS = { grants: [{}], users: [account()] } satisfies Scene;
+export const ALLOWED_VM = {
+  guest: { type: 'qemu' },
+  nodes: { hello: async (node) => ({ ...(await helloWithoutVms(node)), vms: ['103'] }) },
+} satisfies Scene;
+
+export function contextOf(scene: Scene, dryRuns: string[] = []): PlanContext {
+  const { guest = {}, users = [], login = {}, grants = [], revoked = [], records = [], gapUntil } = scene;
+  const world = { ...fourNodes(), ...scene.world };
+  world.nodes = world.nodes.map((node) => ({ ...node, online: node.name !== scene.offline }));
+  if (guest === 'gone') world.guests = world.guests.filter(({ vmid }) => vmid !== 103);
+  else if (guest !== 'hidden')
+    world.guests = world.guests.map((one) => (one.vmid === 103 ? { ...one, ...guest } : one));
+  const current = grants.map((grant) => grantEntry(granted(grant)));
+  const past = revoked
+    .map((grant) => grantEntry(granted(grant)))
+    .flatMap((entry) => [entry, { ...entry, value: null }]);
+  const there = { ...access(), users: { 103: users, 117: [] }, kept: [...current, ...records], ...scene.there };
+  const context = planContext(world, around(there, { sees: (vmid) => guest !== 'hidden' || vmid !== 103 }));
+  return {
+    ...context,
+    everything: {
+      ...context.everything,
+      containerInterfaces: async ({ vmid }) =>
+        vmid === 103 && scene.leased ? [{ name: 'eth0', addresses: [scene.leased] }] : [],
+    },
+    asker: scene.schedule ? { ...alice, id: scene.schedule, schedule: scene.schedule } : alice,
+    defaults: { ...defaults, ssh: { ...defaults.ssh, ...scene.config } },
+    kept: { ...context.kept, history: async () => [...past, ...current] },
+    storeDoubt: gapUntil === undefined ? undefined : { from: 0, until: gapUntil, isProven: false },
+    nodes: {
+      ...context.nodes,
+      accessSupport: async () => (login === 'old program' ? 'old' : 'installs'),
+      accounts: async () => ({
+        users,
+        homes: [],
+        login: login === 'old program' ? undefined : { ...READY_FOR_LOGIN, ...login },
+      }),
+      async dryRun({ verb, args }) {
+        dryRuns.push('sudo' in args ? `${verb} sudo=${args.sudo}` : verb);
+        return { would: [] };
+      },
+      ...scene.nodes,
+    },
+  };
+}
+
+/** Resolves the plan with its cards, or the refusal. The checks have tables of their own, and are left out. */
+async function outcomeOf(name: string, scene: Scene) {
+  const command = commandNamed(name) as ChangeCommand;
+  const options = parse(command, { person: '@alice', vmid: '103', ...scene.typed });
+  const dryRuns: string[] = [];
+  return orRefusal(async () => ({
+    ...describePlan(await makeCheckedPlan(command, options, contextOf(scene, dryRuns), []), command),
+    dryRuns,
+  }));
+}
+
+/** Each row says what the command makes of a scene. It names only the parts of the outcome that it is about. */
+export function cases(command: string, usual: Scene, rows: readonly (readonly [string, Scene, object])[]): void {
+  test.each(rows)('%s', async (_sentence, scene, expected) => {
+    const typed = { ...usual.typed, ...scene.typed };
+    expect(await outcomeOf(command, { ...usual, ...scene, typed })).toMatchObject(expected);
+  });
+}

@@ -1,0 +1,115 @@
+import { randomUUID } from 'node:crypto';
+import { test } from 'vitest';
+import type { GuideView } from '../../../adapters/web/index.ts';
+import { startDemo } from '../../../src/cli/demo.ts';
+import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
+import { BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
+import { listen, openSession, post } from '../../contract/web-client.ts';
+import { IS_FULL_RUN } from '../../support/setup/extent.ts';
+
+/** What people read in the chat after each step of the demo's guide, in its order. */
+type Outcomes = readonly (readonly [step: string, shown?: string])[];
+
+const FOUR_NODES: Outcomes = [
+  ['Ask for a container', 'create CT 100 hello on ovh1'],
+  ['Approve the container as Oscar', 'CT 100 hello runs on ovh1'],
+  ['Ask for access to wiki', 'SSH access'],
+  ['Approve the access as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.117'],
+  [`Replicate off-query, then press ${RUN_IT}`, '102 off-query'],
+  ['See how many nodes may fail', QUORUM_OK],
+  ['Find its older versions', 'older 1'],
+  [`Restore one, then press ${RUN_IT}`, 'Copy saved, /etc/nginx/nginx.conf unchanged'],
+  ['Lock container 117 wiki', `${BACKUP_FAILED}: 117 wiki (1 of 4 on ovh1)`],
+  ['Unlock it'],
+  [`Press Retry 117, then ${RUN_IT}`, 'Resolved: 117 wiki is backed up again'],
+  ['Let a log fill the disk of container 102', 'Run prune-logs in 102'],
+  ['Press Run prune-logs in 102', 'run script prune-logs in CT 102 off-query'],
+  ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
+  ['Ask to update ovh4', 'update node ovh4'],
+  ['Approve the update as Oscar', 'Updated: ovh4'],
+  ['Turn off ovh2'],
+  ['Wait until HA has started 103 elsewhere'],
+  [`Press Keep lost changes, then ${RUN_IT}`, 'ovh2 may be started or reconnected now'],
+  ['Turn ovh2 on again', 'copy what you need from ovh2'],
+];
+
+const ONE_HOST: Outcomes = [
+  ['See which updates are waiting'],
+  ['Press Update pve', 'Updated: pve'],
+  ['Lock VM 102 office', `${BACKUP_FAILED}: 102 office`],
+  ['Unlock it'],
+  [`Press Retry 102, then ${RUN_IT}`, 'Resolved: 102 office is backed up again'],
+];
+
+const TWO_NODES: Outcomes = [
+  ['See which updates are waiting'],
+  ['Press Update 2 nodes', 'Updated: 2 nodes'],
+  ['Turn off pve2', '101 docker was on pve2'],
+  ['Run pvecm expected 1 on pve1', 'Start 101 elsewhere'],
+  ['Press Start 101 elsewhere', 'VM 101 docker runs on pve1'],
+  ['Turn pve2 on again'],
+];
+
+const OUTCOMES = { 'four-nodes': FOUR_NODES, 'one-host': ONE_HOST, 'two-nodes': TWO_NODES };
+/** The demo runs in real time, and a reboot in it takes long. */
+const SITES: (keyof typeof OUTCOMES)[] = IS_FULL_RUN ? ['four-nodes', 'one-host', 'two-nodes'] : ['four-nodes'];
+
+test.concurrent.for(SITES)(
+  'each step of the guide to %s works, and is ticked off when it has happened',
+  { timeout: 300_000 },
+  async (site, { expect }) => {
+    const demo = await startDemo({ site: DEMO_SITES[site], taskMs: 20, speed: 60 });
+    const pages = new Map<string, Awaited<ReturnType<typeof listen>>>();
+    try {
+      const session = await openSession(demo.url);
+      const deliver = async (path: string, body: object) =>
+        expect([200, 202], path).toContain((await post(demo.url, session, path, { id: randomUUID(), ...body })).status);
+      const page = async (person: string) => {
+        const found = pages.get(person) ?? (await listen(demo.url, person));
+        pages.set(person, found);
+        return found;
+      };
+      const cards = async (person: string) =>
+        [...(await page(person)).messages.values()].filter(({ card }) => card).sort((a, b) => a.order - b.order);
+      const press = async (person: string, label: string, answers?: object) => {
+        const fits = (action: { label: string }) => action.label.startsWith(label);
+        const found = async () => (await cards(person)).findLast(({ card }) => card?.actions.some(fits));
+        await expect.poll(found, { timeout: 20_000, message: label }).toBeDefined();
+        const message = (await found())!;
+        const { ref } = message.card!.actions.find(fits)!;
+        await deliver('/api/press', { person, channel: message.channel, message: message.id, ref, answers });
+      };
+      const { events } = await page('alice');
+      const { steps } = session.body['guide'] as GuideView;
+      expect(steps.map(({ title }) => title)).toEqual(OUTCOMES[site].map(([step]) => step));
+      expect(steps.some(({ done }) => done)).toBe(false);
+      const done = () => {
+        const told = events.findLast(({ event }) => event === 'guide')?.data as GuideView | undefined;
+        return told?.steps.filter((step) => step.done).length ?? 0;
+      };
+      // What breaks before that existed when monitoring started, and is no news.
+      const started = async () => (await cards('alice')).map(({ card }) => card!.title);
+      await expect
+        .poll(started, { timeout: 20_000 })
+        .toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
+      let person = 'alice';
+      for (const [index, step] of steps.entries()) {
+        expect(done(), `before: ${step.title}`).toBe(index);
+        person = step.person ?? person;
+        if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
+        if (step.fill) await deliver('/api/say', { person, channel: 'ops', input: { text: step.fill } });
+        if (step.press)
+          await press(person, step.press, step.press.endsWith('elsewhere') ? { seen: 'I pulled its plug' } : undefined);
+        if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);
+        if (step.about.endsWith('Approve it as Oscar.')) await press('oscar', 'Approve');
+        if (step.about.endsWith('and type pve.')) await press(person, RUN_IT, { typed: 'pve' });
+        const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
+        await expect.poll(shown, { timeout: 120_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
+        await expect.poll(done, { timeout: 20_000, message: step.title }).toBe(index + 1);
+      }
+    } finally {
+      for (const open of pages.values()) open.close();
+      await demo.stop();
+    }
+  },
+);

@@ -1,0 +1,29 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { startSimulator } from '../../../adapters/simulator/index.ts';
+import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
+import { openWorld, sshOf } from '../../support/fakes/bot-world.ts';
+
+test('access to a VM of the second cluster ends while the first is silent, and the card names what it could not search', async () => {
+  const lab = await startSimulator({ pve: '8.4', taskMs: 20, ssh: { programSha256: nodeProgramSha256() } });
+  const token = lab.token('bascule@pve!operate');
+  const others = { lab: { urls: lab.urls, token, fingerprints: [lab.fingerprint], shell: sshOf(lab) } };
+  const world = await openWorld({ ssh: true, automations: [], others });
+  onTestFinished(() => world.close().then(() => lab.close()));
+  lab.allowVms('200');
+  const vm = lab.world.guest(200)!;
+  vm.config.agent = '1';
+  const accounts = () => readFileSync(join(lab.disks.root(vm).change(), 'etc/passwd'), 'utf8');
+
+  await world.alice.says('ssh grant @oscar 200 cluster:lab');
+  await world.nina.clicks('Approve');
+  await world.becomes('done');
+  expect(accounts()).toContain('oscar-hub:');
+
+  for (const node of world.simulator.nodes) await world.simulator.unplug(node);
+  await world.alice.says('person remove @oscar cluster:lab');
+  await world.nina.clicks('Approve');
+  await world.alice.reads('Access removed, NOT checked everywhere', 'Could not be read: the guests of off.');
+  expect(accounts()).not.toContain('oscar-hub:');
+});

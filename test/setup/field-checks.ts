@@ -1,2 +1,0 @@
-// This file runs anew for each file of tests, and what it imports only once for each process.
-import '../bascule-node/field-checks.ts';

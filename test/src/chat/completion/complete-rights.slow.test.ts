@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { type Name, OPS, openWorld, PEOPLE } from '../../../support/fakes/bot-world.ts';
+
+test('keys that share one look at the cluster are judged for each person and channel', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'bascule-site-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(
+    join(directory, 'house.cedar'),
+    `@id("house.databases") forbid (principal, action == Action::"guest.see", resource is Guest)
+when { resource.tags.contains("db") } unless { principal in Role::"admin" && context.channel == "${OPS}" };`,
+  );
+  const world = await openWorld({ config: { policy: { directory } } });
+  onTestFinished(() => world.close());
+  const offered = async (who: Name, channel: string) => {
+    const choices = await world.bot.receiver.complete({
+      actor: { platform: 'slack', id: PEOPLE[who].slack, name: who },
+      place: { platform: 'slack', channel },
+      ...{ command: 'ct show', option: 'vmid', typed: '10', options: {}, limit: 25 },
+    });
+    return choices.map(({ value }) => value).filter((vmid) => vmid === '103' || vmid === '104');
+  };
+  expect(await offered('alice', OPS)).toEqual(['103', '104']);
+  expect(await offered('oscar', OPS)).toEqual(['103']);
+  expect(await offered('alice', 'C000LOBBY')).toEqual(['103']);
+  expect(await offered('alice', OPS)).toEqual(['103', '104']);
+});

@@ -1,0 +1,160 @@
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { afterAll, afterEach, expect, test } from 'vitest';
+import { openKeyFile } from '../../../adapters/key-files/index.ts';
+import { loadStore } from '../../../adapters/store/backup.ts';
+import { openStore } from '../../../adapters/store/index.ts';
+import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+
+/** `bascule backup` and `bascule restore`, in the middle of the work. */
+const folder = mkdtempSync(join(tmpdir(), 'bascule-backup-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+let world: World | undefined;
+afterEach(() => world?.close());
+const quiet = () => undefined;
+let n = 0;
+const fresh = (name: string) => join(folder, `${++n}-${name}`);
+
+/** Somebody waits for an approval, and a run stands in the middle of its step. */
+async function busy(): Promise<World> {
+  world = await openWorld();
+  await world.oscar.says('ct stop 120');
+  await world.oscar.seesRequest('stop CT 120');
+  await world.oscar.says('ct create hostname:waiting node:ovh1');
+  await world.oscar.seesRequest('waiting');
+  world.tasks.hold();
+  await world.alice.clicks('Approve', 'stop CT 120');
+  const { id } = await world.becomes('running', 'ct stop');
+  const { slack, store } = world;
+  // A run looks at its guest before it calls, so it is running a moment before its step has begun.
+  await slack.waitFor(async () => (await store.steps(id)).some(({ upid }) => upid !== undefined), 'its task');
+  return world;
+}
+
+test('what was backed up while a run was under way goes on after it is restored, and an approval still counts', async () => {
+  const { alice, becomes, config, guest, restart, tasks } = await busy();
+  const file = fresh('backup.gz');
+  await backUpStore(file, config, quiet);
+  await restart(async () => {
+    const { store } = config;
+    if (!('file' in store)) throw new Error('this world has its store in a file');
+    for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
+    await restoreStore(file, config, quiet);
+  });
+  tasks.release();
+  await becomes('done', 'ct stop');
+  expect(guest(120)?.running).toBe(false);
+  await alice.clicks('Approve', 'waiting');
+  await becomes('done', 'ct create');
+});
+
+test('a store of the version before this one is taken over in the middle of the work', async () => {
+  const { alice, becomes, config, guest, restart, tasks } = await busy();
+  const file = fresh('backup.gz');
+  await backUpStore(file, config, quiet);
+  const [head, ...lines] = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
+  const before = JSON.parse(head!).schema - 1;
+  await restart(async () => {
+    const { store } = config as { store: { file: string } };
+    for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
+    const old = await columnsOf(before);
+    const rows = lines.slice(0, -1).map((line) => JSON.parse(line) as { table: string; row: object });
+    const known = rows.flatMap(({ table, row }) => {
+      const columns = old.get(table);
+      if (!columns) return [];
+      return [{ table, row: Object.fromEntries(Object.entries(row).filter(([name]) => columns.has(name))) }];
+    });
+    await loadStore(store, each([{ bascule: 'store', schema: before }, ...known, { rows: known.length }]));
+  });
+  tasks.release();
+  await becomes('done', 'ct stop');
+  expect(guest(120)?.running).toBe(false);
+  await alice.clicks('Approve', 'waiting');
+  await becomes('done', 'ct create');
+});
+
+test('the keys go into a file of their own that only their owner reads, and come back with the store', async () => {
+  const keys = fresh('keys');
+  const store = { file: fresh('store.sqlite') };
+  await (await openStore(store)).close();
+  const key = openKeyFile(keys, 'audit');
+  const file = fresh('backup.gz');
+  await backUpStore(file, { store, keys }, quiet);
+  expect(statSync(file).mode & 0o77).toBe(0);
+  expect(statSync(`${file}.keys`).mode & 0o77).toBe(0);
+  expect(gunzipSync(readFileSync(file)).toString()).not.toContain(key.toString('hex'));
+
+  const elsewhere = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
+  await restoreStore(file, elsewhere, quiet);
+  expect(openKeyFile(elsewhere.keys, 'audit', true)).toEqual(key);
+
+  const other = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
+  openKeyFile(other.keys, 'audit');
+  await expect(restoreStore(file, other, quiet)).rejects.toThrow('another key is there already');
+  expect(existsSync(other.store.file)).toBe(false);
+});
+
+test('nothing is restored over a store in use or with a past, nor from a file that is cut, damaged or none', async () => {
+  const { config } = await busy();
+  const file = fresh('backup.gz');
+  await backUpStore(file, config, quiet);
+  await expect(backUpStore(file, config, quiet)).rejects.toThrow('exists already');
+  await expect(restoreStore(file, config, quiet)).rejects.toThrow('a bot uses this store');
+
+  const keys = config.keys;
+  const used = { file: fresh('used.sqlite') };
+  await restoreStore(file, { store: used, keys }, quiet);
+  await expect(restoreStore(file, { store: used, keys }, quiet)).rejects.toThrow('not empty');
+
+  const whole = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
+  const broken = (lines: readonly string[]) => gzipSync(`${lines.join('\n')}\n`);
+  const cases: readonly [Buffer, string][] = [
+    [broken(whole.slice(0, -1)), 'the end of the file is missing'],
+    [broken([...whole.slice(0, 5), ...whole.slice(6)]), 'it must have'],
+    [broken(['{"bascule":"something"}']), 'not a backup of a store'],
+    [
+      broken([whole[0]!, '{"table":"leader; drop table audit","row":{"a":1}}', '{"rows":1}']),
+      'line 2 is not one of a backup',
+    ],
+    [readFileSync(file).subarray(0, 2000), 'cannot be unpacked'],
+    [Buffer.from('hello'), 'cannot be unpacked'],
+  ];
+  for (const [bytes, why] of cases) {
+    const bad = fresh('bad.gz');
+    writeFileSync(bad, bytes);
+    const store = { file: fresh('store.sqlite') };
+    await expect(restoreStore(bad, { store, keys }, quiet), why).rejects.toThrow(why);
+    // What was refused can be tried again with a better file.
+    copyFileSync(file, `${bad}.good`);
+    await restoreStore(`${bad}.good`, { store, keys }, quiet);
+  }
+});
+
+async function* each(rows: readonly object[]): AsyncGenerator<string> {
+  for (const row of rows) yield JSON.stringify(row);
+}
+
+/** Tables and columns of an older schema. */
+async function columnsOf(version: number): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+  const { openSqlite } = await import('../../../adapters/store/sqlite.ts');
+  const { migrate } = await import('../../../adapters/store/migrations.ts');
+  const { sql } = await import('kysely');
+  const db = openSqlite(':memory:');
+  try {
+    await migrate(db, 'sqlite', version);
+    const { rows } = await sql<{
+      t: string;
+      c: string;
+    }>`select m.name as t, p.name as c from sqlite_master m, pragma_table_info(m.name) p where m.type = 'table'`.execute(
+      db,
+    );
+    const found = new Map<string, Set<string>>();
+    for (const { t, c } of rows) found.set(t, (found.get(t) ?? new Set()).add(c));
+    return found;
+  } finally {
+    await db.destroy();
+  }
+}

@@ -1,0 +1,225 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { describe, expect, test } from 'vitest';
+import { commands } from '../../../handlers/index.ts';
+import { expandRoles } from '../../../policies/index.ts';
+import { type AssumedCircumstances, policyExplanationLines } from '../../../src/access/explain-policy.ts';
+import { roleTable } from '../../../src/access/people.ts';
+import { loadJudge } from '../../../src/app.ts';
+import { readArguments } from '../../../src/cli/arguments.ts';
+import { backUpStore } from '../../../src/cli/backup.ts';
+import { readPortOption, readPveOption } from '../../../src/cli/option-values.ts';
+import { asSystemFailure } from '../../../src/cli/system-errors.ts';
+import { CLI_VERBS } from '../../../src/cli/verbs.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import { serveHealth } from '../../../src/health/health.ts';
+import { failureNow } from '../../support/fakes/failures.ts';
+
+function explained(command: string, imagined: AssumedCircumstances = {}, more: Record<string, unknown> = {}): string {
+  return policyExplanationLines({ ...explaining(more), command, imagined }).join('\n');
+}
+
+function explaining(more: Record<string, unknown> = {}) {
+  const config = configSchema.parse({
+    clusters: { home: { urls: ['https://192.0.2.11:8006'], token: 'bascule@pve!watch=secret' } },
+    people: { alice: { roles: ['admin'] }, vera: { roles: ['viewer'] } },
+    ...more,
+  });
+  const roles = expandRoles(roleTable(config));
+  return { config, judge: loadJudge(config), roles, commands, now: 0 };
+}
+
+describe('bascule policy explain', () => {
+  test('tells for each role who may, with whose yes, and by which policy', () => {
+    const text = explained('ct destroy', {}, { policy: { preset: 'strict' } });
+    expect(text).toMatch(/^ct destroy \(destructive\) in cluster home, for a guest without tags:$/m);
+    expect(text).toMatch(/^ {2}viewer: no: No policy permits ct\.destroy for role viewer/m);
+    expect(text).toMatch(
+      /^ {2}admin: needs confirmation by admin, typing the target's name or number; 2 approvals from operator; each with a second factor \[.*strict\.destructive/m,
+    );
+  });
+
+  test('tells for one person, and what a look, a request and read-only mode change', () => {
+    expect(explained('quorum', { person: 'vera' })).toMatch(/^ {2}vera: yes \[/m);
+    expect(explained('ct start', { person: 'alice' })).toContain('alice: needs confirmation by alice');
+    expect(explained('run cancel', { person: 'alice' })).toMatch(/^ {2}alice: yes \[/m);
+    expect(explained('run cancel', { person: 'vera' })).toMatch(/^ {2}vera: no: /m);
+    expect(explained('ct start', { person: 'alice' }, { readonly: true })).toContain(
+      'alice: no: The bot is in read-only',
+    );
+  });
+
+  test('every command can be explained', () => {
+    const parts = explaining();
+    for (const { name: command } of commands)
+      expect(policyExplanationLines({ ...parts, command, imagined: {} }).join('\n'), command).not.toContain(
+        'could not be asked',
+      );
+  });
+
+  test('what is not there is refused with what there is', () => {
+    expect(failureNow(() => explained('ct stp')).why).toBe('there is no command ct stp');
+    expect(failureNow(() => explained('ct stop', { person: 'bob' })).next).toBe('its people: alice, vera');
+    expect(failureNow(() => explained('ct stop', { person: 'constructor' })).next).toBe('its people: alice, vera');
+    expect(failureNow(() => explained('ct stop', { cluster: 'away' })).next).toBe('its clusters: home');
+  });
+});
+
+describe('the command line', () => {
+  const refused = (...line: string[]) => {
+    const { why, next } = failureNow(() => readArguments(line));
+    return `${why}\n${next}`;
+  };
+  const typed = (...line: string[]) => {
+    const read = readArguments(line);
+    return 'help' in read ? read.help : { words: read.words, options: read.options };
+  };
+
+  test('a question of init that takes yes or no can be answered with no', () => {
+    expect(typed('init', '--wake', '--no-wake', '--no-changes')).toMatchObject({
+      options: { wake: false, changes: false },
+    });
+    expect(refused('doctor', '--no-wake')).toContain('it belongs to bascule init');
+    expect(refused('init', '--no-chat')).toContain('there is no option --no-chat');
+  });
+
+  // Every verb with every option that the first release knew, as people have them in units and scripts.
+  test.each([
+    ['demo --port 8080 --pve 8.4'],
+    ['start --config c.yaml --health 8080'],
+    ['--config c.yaml start'],
+    ['setup slack --config c.yaml'],
+    ['setup discord --config c.yaml'],
+    ['setup pve --config c.yaml --cluster home --pve 8.4 --for snapshot --for ct'],
+    ['setup node --config c.yaml --cluster home --script --public-key k.pub --vmids 100-199,205 --from 192.0.2.1'],
+    ['setup node --ansible roles/bascule'],
+    ['enrol alice --config c.yaml'],
+    ['enrol alice --remove'],
+    ['enrol --list'],
+    ['doctor --config c.yaml'],
+    ['policy check --config c.yaml'],
+    ['policy test a.test.yaml b.test.yaml --config c.yaml'],
+    ['policy explain ct destroy --person alice --tag prod --tag db --channel C1 --cluster home'],
+    ['backup b.gz --config c.yaml'],
+    ['restore b.gz --config c.yaml'],
+    ['audit verify --file f --anchor a --head 1:ab --head 2:cd --config=c.yaml'],
+    ['audit export --since 7d --until 2026-12-01 --person alice --action ct.destroy --vmid 110 --file f'],
+    ['audit rotate --config c.yaml'],
+    ['replay a.json - --json'],
+    ['config schema'],
+    ['config show --config c.yaml'],
+  ])('bascule %s is taken', (line) => {
+    expect(typed(...line.split(' '))).toMatchObject({ options: expect.anything() });
+  });
+
+  test('a verb gets its words, and its options with their values', () => {
+    expect(typed('policy', 'explain', 'ct', 'stop', '--tag', 'prod', '--tag=db')).toEqual({
+      words: ['ct', 'stop'],
+      options: { config: 'bascule.yaml', tag: ['prod', 'db'] },
+    });
+    expect(typed('replay', '-', '--json')).toEqual({ words: ['-'], options: { config: 'bascule.yaml', json: true } });
+  });
+
+  test('of an option given twice the last one counts', () => {
+    expect(typed('start', '--config', 'a.yaml', '--config', 'b.yaml')).toMatchObject({ options: { config: 'b.yaml' } });
+  });
+
+  test('an option of another verb is refused by name, with the verb that takes it', () => {
+    expect(refused('config', 'schema', '--vmids', '100')).toBe(
+      'bascule config schema has no option --vmids; it belongs to bascule setup node\nbascule config schema',
+    );
+    expect(refused('start', '--json')).toContain('it belongs to bascule replay\nbascule start --help');
+  });
+
+  test.each([
+    ['start --confg x', 'there is no option --confg, did you mean --config?\nadd --help'],
+    ['start -x', 'there is no option -x\n'],
+    ['start --config', '--config has no value\nbascule start --config FILE'],
+    ['start --config --health 80', '--config has no value'],
+    ['start --config=', '--config has no value'],
+    ['replay a --json=yes', '--json takes no value\nwrite only --json'],
+    ['start bascule.yaml', 'bascule start does not take "bascule.yaml"\nbascule start --config bascule.yaml'],
+    ['backup a b', 'bascule backup does not take "b"'],
+    ['check', 'there is no command "bascule check", did you mean bascule policy check?\nbascule --help'],
+    ['docter', 'did you mean bascule doctor?'],
+    ['strat', 'did you mean bascule start?'],
+    ['setup check', 'there is no command "bascule setup check"\nbascule setup slack, or'],
+    ['enroll alice', 'did you mean bascule enrol?'],
+    ['polcy check', 'did you mean bascule policy check?'],
+    ['setup nod', 'did you mean bascule setup node?'],
+    ['verfy', 'did you mean bascule audit verify?'],
+    ['policy', 'bascule policy needs one more word\nbascule policy check, or bascule policy test, or'],
+    ['frobnicate', 'there is no command "bascule frobnicate"\nbascule --help lists all commands'],
+    ['constructor', 'there is no command "bascule constructor"'],
+    ['start --constructor x', 'there is no option --constructor'],
+    ['help docter', 'did you mean bascule doctor?'],
+  ])('bascule %s gets the right line', (line, says) => {
+    expect(refused(...line.split(' '))).toContain(says);
+  });
+
+  test('help is of everything, of one verb, or of all that begin with a word, wherever it is asked for', () => {
+    const all = typed();
+    for (const line of [['help'], ['--help'], ['-h'], ['--config', 'x']]) expect(typed(...line)).toBe(all);
+    for (const [name, { says }] of CLI_VERBS) {
+      expect(all).toContain(`bascule ${name}`);
+      expect(all).toContain(says);
+    }
+    const pve = typed('setup', 'pve', '--help');
+    expect(pve).toMatch(/^bascule setup pve \[options\]\n/);
+    expect(pve).toContain('--for COMMAND');
+    expect(typed('help', 'setup', 'pve')).toBe(pve);
+    expect(typed('setup', 'pve', '--vmids', '1', '-h')).toBe(pve);
+    expect(typed('help', 'doctor')).toBe(typed('doctor', '--help'));
+    expect(typed('setup', '--help')).toMatch(/bascule setup slack.*bascule setup node/s);
+  });
+
+  test('the version is shown however it is asked for', () => {
+    for (const line of [['--version'], ['-v'], ['version']]) expect(typed(...line)).toMatch(/^bascule \d+\.\d+\.\d+/);
+  });
+
+  test('every example in the help can be typed', () => {
+    const examples = [...CLI_VERBS.values()].flatMap((verb) => verb.examples);
+    expect(examples.length).toBeGreaterThan(15);
+    for (const example of examples) {
+      const words = example
+        .split(/ [|>] /)[0]!
+        .match(/'[^']*'|"[^"]*"|\S+/g)!
+        .map((word) => word.replaceAll(/^['"]|['"]$/g, ''));
+      expect(() => readArguments(words.slice(1)), example).not.toThrow();
+    }
+  });
+
+  test('what the machine refuses is told without a stack, and what is wrong with the bot with one', async () => {
+    const taken = createServer().listen(0, '127.0.0.1');
+    await once(taken, 'listening');
+    const { port } = taken.address() as AddressInfo;
+    const status = { ready: async () => true, status: async () => ({}) as never, metrics: async () => '' };
+    const busy = await serveHealth({ host: '127.0.0.1', port }, status).catch((error: unknown) => error);
+    taken.close();
+    expect(asSystemFailure(busy)).toMatchObject({
+      why: `listen EADDRINUSE: address already in use 127.0.0.1:${port}`,
+      next: 'stop the program that uses this port, or choose another port',
+    });
+    const store = { file: ':memory:' };
+    const nowhere = await backUpStore('/nowhere/b.gz', { store, keys: '/nowhere' }).catch((error: unknown) => error);
+    expect(asSystemFailure(nowhere)).toMatchObject({
+      why: expect.stringContaining('/nowhere/b.gz'),
+      next: expect.stringMatching(/^check the path/),
+    });
+    const empty = Object.assign(new Error('relation "audit" does not exist'), { code: '42P01' });
+    expect(asSystemFailure(empty)?.next).toContain('still empty');
+    expect(asSystemFailure(new TypeError('x is not a function'))).toBeUndefined();
+  });
+
+  test('a port is a port, and a version one that is simulated', () => {
+    expect([
+      readPortOption('0', '--port'),
+      readPortOption('65535', '--port'),
+      readPortOption(undefined, '--port'),
+    ]).toEqual([0, 65_535, undefined]);
+    for (const wrong of ['abc', '65536', '-1', '', '1e3'])
+      expect(failureNow(() => readPortOption(wrong, '--port')).kind).toBe('bad-input');
+    expect([readPveOption('8.4'), readPveOption('9.2'), readPveOption(undefined)]).toEqual(['8.4', '9.2', '9.2']);
+    expect(failureNow(() => readPveOption('7')).next).toBe('use --pve 8.4, 9.2 or 9.3');
+  });
+});

@@ -1,0 +1,214 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { stringify } from 'yaml';
+import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import { slackManifest } from '../../../../adapters/slack/manifest.ts';
+import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import { publicKeyOf } from '../../../../adapters/ssh/setup-text.ts';
+import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
+import { parseCommandText } from '../../../../src/commands/parse.ts';
+import { QUORUM_OK, RUN_IT } from '../../../../src/core/text/common-words.ts';
+import { read } from '../../../integration/manual/pages.ts';
+import { withRounds } from '../../../support/fakes/replication-rounds.ts';
+import { openTerminal } from '../../../support/fakes/terminal.ts';
+import { startDiscord } from '../../../support/platforms/discord.ts';
+import { githubPlatform } from '../../../support/platforms/github.ts';
+import { ed25519 } from '../../../support/platforms/github-keys.ts';
+import { startSlack } from '../../../support/platforms/slack.ts';
+import { standInForSystemd } from '../systemd/systemd-stand-ins.ts';
+import { standInForOwnLogin } from './own-login.ts';
+
+/** Somebody follows docs/getting-started.md in one terminal, and then types its lines in the chat. */
+
+const PAGE = read('docs/getting-started.md');
+const COMMANDS = [...PAGE.matchAll(/```sh\n([^`]+)\n```/g)].flatMap(([, lines]) => lines!.split('\n'));
+
+type Who = 'alice' | 'oscar';
+
+interface SeenMessage {
+  readonly text: string;
+  /** This is the emoji on Slack, and the colour on Discord. */
+  readonly tone: unknown;
+  press(label: string): void;
+}
+
+interface Workplace {
+  /** This leads the bot to the stand-in. */
+  readonly config: object;
+  readonly questions: readonly (readonly [question: string, answer: string, before?: () => void])[];
+  types(line: string): void;
+  /** These are the messages in #ops. */
+  seenBy(who: Who): readonly SeenMessage[];
+}
+
+async function openSlack(): Promise<Workplace> {
+  const slack = await startSlack();
+  onTestFinished(() => slack.stop());
+  slack.clock.freeze();
+  slack.world.listed.set('C000OPS', { name: 'ops' });
+  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
+  const people = {
+    alice: slack.user('U000ALICE', { name: 'alice' }),
+    oscar: slack.user('U000OSCAR', { name: 'oscar' }),
+  };
+  return {
+    config: { slack: { apiUrl: slack.apiUrl } },
+    questions: [
+      ['Where do you want to talk to the bot?', 'Slack'],
+      ['App-level token', slack.appToken],
+      ['Bot token', slack.botToken],
+      ['Which channel should get the alerts?', 'ops'],
+      ['What is your name in Slack?', 'alice'],
+    ],
+    types: (line) => void people.alice.says(line, { channel: 'C000OPS' }),
+    seenBy: (who) =>
+      slack.messages('C000OPS', { as: people[who].id }).map((message) => ({
+        text: slack.visibleText(message),
+        tone: slack.visibleText(message).split(' ', 1)[0],
+        press: (label) => void people[who].clicks(message, label),
+      })),
+  };
+}
+
+async function openDiscord(): Promise<Workplace> {
+  const discord = await startDiscord();
+  onTestFinished(() => discord.stop());
+  discord.world.invited = false;
+  const channel = discord.channel('ops');
+  const people = { alice: discord.user('alice'), oscar: discord.user('oscar') };
+  return {
+    config: { discord: { apiUrl: discord.apiUrl } },
+    questions: [
+      ['Where do you want to talk to the bot?', 'Discord'],
+      ['Bot token', discord.token],
+      ['Is the bot on your server?', '', () => Object.assign(discord.world, { invited: true })],
+      ['Which channel should get the alerts?', 'ops'],
+      ['What is your name on Discord?', 'alice'],
+    ],
+    types(line) {
+      // The page says to put each value into its field.
+      const registry = commandRegistryFor({ clusters: {} });
+      const { command, options } = parseCommandText(line.replace('/pve ', ''), registry, () => undefined, '/pve ');
+      people.alice.uses(command.name, options, { channel });
+    },
+    seenBy: (who) =>
+      discord.messages(channel, { as: people[who].id }).map((message) => ({
+        text: discord.visibleText(message),
+        tone: message.embeds[0]?.['color'],
+        press: (label) => void people[who].clicks(message, label),
+      })),
+  };
+}
+
+let simulator: Simulator;
+let place: string;
+beforeEach(async () => {
+  place = mkdtempSync(join(tmpdir(), 'bascule-first-day-'));
+  const ssh = { programSha256: nodeProgramSha256() };
+  simulator = await startSimulator({ pve: '9.2', taskMs: 20, ownAddresses: true, ssh });
+});
+afterEach(async () => {
+  await simulator.close();
+  rmSync(place, { recursive: true });
+});
+
+const PATIENCE = { timeout: 30_000 };
+
+test.each([
+  ['Slack', openSlack],
+  ['Discord', openDiscord],
+])(
+  'on %s, three commands and at most 15 answers lead from an empty folder to the five jobs',
+  async (_, open) => {
+    const chat = await open();
+    const github = await githubPlatform(() => Date.now());
+    onTestFinished(() => github.close());
+    github.person('alice', ed25519('alice'));
+    // The folder holds only what the stand-ins need: their addresses, and the one key that the simulator accepts.
+    const folder = join(place, 'bot');
+    mkdirSync(folder);
+    const { apiUrl, webUrl } = github;
+    writeFileSync(join(folder, 'bascule.yaml'), stringify({ ...chat.config, github: { apiUrl, webUrl } }));
+    writeFileSync(join(folder, 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
+    const login = standInForOwnLogin(join(place, 'login'), simulator);
+    const machine = standInForSystemd(join(place, 'machine'));
+
+    // test/system/package.test.ts runs the first two.
+    expect(COMMANDS).toEqual(['npm ci', 'npm install --global --install-links .', 'bascule init']);
+    const terminal = openTerminal(['init'], folder, { ...machine, PATH: `${login.bin}:${machine.PATH}` });
+    onTestFinished(() => void terminal.kill());
+    const questions: Workplace['questions'] = [
+      ['Address of any Proxmox node', simulator.urls[0]!],
+      ['How much may the bot do?', 'everything'],
+      ['Run it as root on', 'yes', () => expect(login.calls()).toEqual([])],
+      ['Your SSH login', ''],
+      ['Take these?', ''],
+      ...chat.questions,
+      ['Chat wakes nobody at night.', ''],
+      ['Who else may approve changes?', 'oscar'],
+      ['Through which node do people log in to containers?', ''],
+      ['Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes', () => expect(login.calls()).toHaveLength(1)],
+      ['Set up a second factor for', 'n'],
+      ['Install the bot as a systemd service', 'n'],
+    ];
+    for (const [question, answer, before] of questions) {
+      await terminal.sees(question);
+      before?.();
+      await terminal.answers('', answer);
+    }
+    await terminal.sees('bascule is ready');
+    expect(questions.length).toBeLessThanOrEqual(16);
+    expect(PAGE).toContain(`about ${questions.length} questions`);
+    expect(terminal.said()).not.toContain(simulator.token('bascule@pve!operate').split('=')[1]);
+    expect(login.calls()).toEqual(['ovh1', ...simulator.nodes].map((node) => `-l root -- ${login.addressOf(node)} sh`));
+    expect(login.scriptOn('ovh4')).toBe(readFileSync(join(folder, 'bascule-node.sh'), 'utf8'));
+    expect(login.scriptOn('ovh4')).toContain(publicKeyOf(simulator.sshKey));
+
+    const screen = () => chat.seenBy('alice').map(({ text }) => text);
+    const lineOf = (command: string) => new RegExp(`^/pve ${command}.*`, 'm').exec(PAGE)![0];
+    const buttonFor = (who: Who, label: string) => chat.seenBy(who).findLast(({ text }) => text.includes(`[${label}]`));
+    const green = () => chat.seenBy('alice').find(({ text }) => text.includes(QUORUM_OK))?.tone;
+    const results = () => chat.seenBy('alice').filter(({ tone }) => tone === green()).length;
+    /** The colleague approves, unless the plan needs only a confirmation. */
+    async function carryOut(ask: () => void) {
+      const before = results();
+      ask();
+      const isAsked = () => ((buttonFor('oscar', 'Approve') ?? buttonFor('alice', RUN_IT)) ? 'asked' : screen());
+      await expect.poll(isAsked, PATIENCE).toBe('asked');
+      const approval = buttonFor('oscar', 'Approve');
+      if (approval) approval.press('Approve');
+      else buttonFor('alice', RUN_IT)!.press(RUN_IT);
+      const hasEnded = () => (results() > before && isAsked() !== 'asked' ? 'ended' : screen());
+      await withRounds(simulator, expect.poll(hasEnded, PATIENCE).toBe('ended'));
+    }
+
+    chat.types(lineOf('quorum'));
+    await expect.poll(() => screen().join(), PATIENCE).toContain(QUORUM_OK);
+
+    await carryOut(() => chat.types(lineOf('ct create')));
+    const { guests, jobs } = simulator.world.state;
+    const notes = [...guests.values()].find(({ config }) => config['hostname'] === 'notes')!;
+    expect(notes.running).toBe(true);
+    const inside = (path: string) => join(simulator.disks.root(notes).change(), path);
+
+    await carryOut(() => chat.types(lineOf('ssh grant')));
+    expect(readFileSync(inside('home/alice/.ssh/authorized_keys'), 'utf8')).toContain(ed25519('alice'));
+
+    const targets = () => [...jobs.values()].filter(({ guest }) => guest === notes.vmid).map(({ target }) => target);
+    const target = simulator.nodes.find((node) => ![notes.node, ...targets()].includes(node))!;
+    await carryOut(() => chat.types(lineOf('replication add').replace('pve2', target)));
+    expect(targets()).toContain(target);
+
+    writeFileSync(inside('home/alice/hello.txt'), 'hello\n');
+    await carryOut(() => chat.types(lineOf('snapshot create')));
+    rmSync(inside('home/alice/hello.txt'));
+    await carryOut(() => chat.types(lineOf('file restore')));
+    expect(readFileSync(inside('home/alice/hello.txt'), 'utf8')).toBe('hello\n');
+
+    terminal.press('\u0003');
+    expect(await terminal.ended).toBe(0);
+  },
+  300_000,
+);

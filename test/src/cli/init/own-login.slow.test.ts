@@ -1,0 +1,109 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import { slackManifest } from '../../../../adapters/slack/manifest.ts';
+import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
+import { openTerminal } from '../../../support/fakes/terminal.ts';
+import { type FakeSlack, startSlack } from '../../../support/platforms/slack.ts';
+import { standInForOwnLogin } from './own-login.ts';
+
+/** `bascule init` runs its scripts through the admin's own login, and not everything goes well. */
+
+let simulator: Simulator;
+let slack: FakeSlack;
+let folder: string;
+beforeAll(async () => {
+  simulator = await startSimulator({ pve: '9.2', ownAddresses: true, ssh: { programSha256: nodeProgramSha256() } });
+  slack = await startSlack();
+  slack.world.listed.set('C000OPS', { name: 'ops' });
+  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
+});
+afterAll(() => Promise.all([slack.stop(), simulator.close()]));
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'bascule-own-login-'));
+  const config = {
+    slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
+    people: { alice: { slack: 'U000ALICE', roles: ['admin'] } },
+    github: { apiUrl: `${simulator.urls[0]}/api/v3` },
+  };
+  writeFileSync(join(folder, 'bascule.yaml'), stringify(config), { mode: 0o600 });
+  writeFileSync(join(folder, 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function init({ bin }: { bin: string }, ...more: string[]) {
+  const words = ['init', '--no-start', '--no-wake', '--slack-channel', 'ops', '--pve-address', simulator.urls[0]!];
+  const person = openTerminal([...words, ...more], folder, { PATH: `${bin}:${process.env['PATH']}` });
+  onTestFinished(() => void person.kill());
+  return person;
+}
+const cluster = () => parse(readFileSync(join(folder, 'bascule.yaml'), 'utf8')).clusters?.off;
+
+test('a failed login is tried again, one token is made, a stop asks anew, and a node that is down is skipped', async () => {
+  const login = standInForOwnLogin(join(folder, 'login'), simulator);
+  login.refuses('ovh1');
+  login.refuses('ovh3');
+  const first = init(login, '--login', 'alice', '--via', 'alice@gate.invalid');
+  await first.answers('How much may the bot do?', 'everything');
+  await first.sees('pveum user token add');
+  await first.answers('Run it as root on', 'yes');
+  await first.sees('No route to host');
+  login.accepts('ovh1');
+  await first.answers('Run it as root on', 'yes');
+  await first.answers('Your SSH login (Enter for alice via alice@gate.invalid)', '');
+  await first.answers('Take these?', 'back');
+  await first.answers('Run it as root on', '');
+  await first.answers('Take these?', '');
+  const call = `-J alice@gate.invalid -l alice -- ${login.addressOf('ovh1')} sudo sh`;
+  expect(login.calls()).toEqual([call, call]);
+  await first.answers('Who else may approve changes?', 'nobody');
+  await first.answers('Through which node do people log in', '');
+  await first.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes');
+  await first.sees('It FAILED on ovh3.');
+  await first.sees('or skip to go on with the other nodes.');
+  await first.sees('Run it as root on');
+  await first.sees(': ');
+  first.press('\u0003');
+  expect(await first.ended).toBe(130);
+  expect(first.said()).toContain('--login alice --via alice@gate.invalid');
+
+  const second = init(login);
+  await second.answers('Keep these answers?', '');
+  await second.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes');
+  await second.answers('Run it as root on', 'skip');
+  await second.sees('Skipped: ovh3.');
+  expect(await second.ended, second.said()).toBe(0);
+  expect(cluster().admin).toEqual({ login: 'alice', via: 'alice@gate.invalid' });
+  expect(login.calls().at(-1)).toContain('-J alice@gate.invalid -l alice');
+  expect(Object.keys(cluster().shell.nodes)).toEqual(['ovh1', 'ovh2', 'ovh4']);
+});
+
+test('no token goes to a certificate that the node does not confirm, and an earlier yes runs nothing', async () => {
+  const other = simulator.fingerprint.replace(/^../, (pair) => (pair === '00' ? '01' : '00'));
+  const login = standInForOwnLogin(join(folder, 'login'), simulator, other);
+  const asked = simulator.requests.length;
+  const first = init(login);
+  await first.answers('How much may the bot do?', '');
+  await first.answers('Run it as root on', 'yes');
+  await first.answers('Your SSH login', 'back');
+  await first.answers('Run it as root on', 'yes');
+  await first.answers('Your SSH login', '-oProxyCommand=x');
+  await first.answers('Your SSH login', '');
+  await first.sees('CAUTION: the node itself prints another certificate');
+  await first.sees('Does the node print the same?');
+  await first.sees(': ');
+  first.press('\u0003');
+  expect(await first.ended).toBe(130);
+  expect(simulator.requests.slice(asked).filter(({ path }) => path !== '/access/domains')).toEqual([]);
+
+  const second = init(login);
+  await second.answers('Keep these answers?', '');
+  await second.answers('Run it as root on', 'no');
+  await second.sees('Does the node print the same?');
+  expect(login.calls()).toHaveLength(1);
+  expect(cluster()).toBeUndefined();
+});

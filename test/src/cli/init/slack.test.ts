@@ -1,0 +1,242 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { slackManifest } from '../../../../adapters/slack/manifest.ts';
+import { newAppLink } from '../../../../adapters/slack/new-app.ts';
+import { chatStep } from '../../../../src/cli/init/chat.ts';
+import { approverStep } from '../../../../src/cli/init/people.ts';
+import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
+import { manifestProblems, manifestSchemaPresent } from '../../../support/oracles/manifest.ts';
+import { type FakeSlack, startSlack } from '../../../support/platforms/slack.ts';
+import { openConversation, type Typed } from './conversation.ts';
+
+let slack: FakeSlack;
+let terminal: ReturnType<typeof openConversation>;
+
+beforeEach(async () => {
+  slack = await startSlack();
+  terminal = openConversation();
+  const draft = terminal.draft();
+  draft.set(['slack', 'apiUrl'], slack.apiUrl);
+  draft.set(['clusters', 'home'], { urls: ['https://192.0.2.11:8006'], token: 'a@b!c=d' });
+  draft.save();
+  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
+  slack.world.listed.set('C00PUBLIC', { name: 'servers' });
+  slack.world.listed.set('C0PRIVATE', { name: 'night-shift', isPrivate: true });
+  slack.user('U00ALICE', { name: 'Alice Martin' });
+  slack.user('U0ALICIA', { name: 'Alicia Jones' });
+});
+afterEach(async () => {
+  terminal.end();
+  await slack.stop();
+});
+
+const answers = (more: Typed = {}): Typed => ({
+  chat: 'Slack',
+  'slack-app-token': [slack.appToken],
+  'slack-bot-token': [slack.botToken],
+  'slack-channel': ['#servers'],
+  'slack-person': ['alice.martin'],
+  wake: false,
+  ...more,
+});
+
+/** The manifest inside the link, as Slack reads it. */
+const manifestIn = (text: string) =>
+  JSON.parse(new URL(/https:\/\/api\.slack\.com\/apps\?\S+/.exec(text)![0]).searchParams.get('manifest_json')!);
+
+test('two tokens and two names are all it takes, and no id is copied', async () => {
+  expect(chatStep.isDone(terminal.draft())).toBe(false);
+  const shown = await terminal.runs(chatStep, answers());
+  expect(shown).toContain('Connected to Stand-in as @bascule.');
+  expect(shown).toContain('Alerts go to #servers, and Alice Martin is an admin of the bot.');
+  const draft = terminal.draft();
+  expect(draft.get(['slack'])).toEqual({
+    apiUrl: slack.apiUrl,
+    botToken: '${env:SLACK_BOT_TOKEN}',
+    appToken: '${env:SLACK_APP_TOKEN}',
+  });
+  expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C00PUBLIC', mentionAdmins: true }]);
+  expect(draft.get(['clusters', 'home', 'approvals'])).toEqual({ remind: '0min' });
+  expect(draft.get(['people'])).toEqual({
+    'alice.martin': { name: 'Alice Martin', slack: 'U00ALICE', roles: ['admin'] },
+  });
+  expect(terminal.config() + shown).not.toContain(slack.botToken);
+  expect(terminal.secrets()).toContain(`SLACK_BOT_TOKEN=${slack.botToken}`);
+  // It went into the public channel by itself.
+  expect(slack.world.channels).toContain('C00PUBLIC');
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
+});
+
+test('tokens that nobody has any more are asked for, and all else stays', async () => {
+  await terminal.runs(chatStep, answers());
+  const draft = terminal.draft();
+  draft.set(['slack', 'botToken'], '${env:OUR_BOT}');
+  draft.set(['slack', 'appToken'], '${env:OUR_APP}');
+  draft.save();
+  const before = terminal.config();
+  expect(chatStep.isDone(draft)).toBe(false);
+  // What is still in the environment under the usual names is not theirs.
+  const shown = await terminal.runs(chatStep, { 'slack-app-token': slack.appToken, 'slack-bot-token': slack.botToken });
+  expect(shown).toContain('Open https://api.slack.com/apps and choose its app.');
+  expect(terminal.config()).toBe(before);
+  expect(terminal.secrets()).toContain(`OUR_BOT=${slack.botToken}\nOUR_APP=${slack.appToken}\n`);
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
+});
+
+test('who lets the bot change things names somebody who approves, or works alone', async () => {
+  await terminal.runs(chatStep, answers());
+  const config = terminal.draft();
+  const step = approverStep(false);
+  expect(step.isDone(config)).toBe(false);
+  const shown = await terminal.runs(step, { alone: false, approver: ['alice.martin', 'alicia.jones'] });
+  expect(shown).toContain('Alice Martin is listed already. Name somebody else.');
+  expect(shown).toContain('Alicia Jones may now ask for changes and approve yours.');
+  const draft = terminal.draft();
+  expect(draft.get(['people', 'alicia.jones'])).toEqual({
+    name: 'Alicia Jones',
+    slack: 'U0ALICIA',
+    roles: ['operator'],
+  });
+  expect(step.isDone(draft)).toBe(true);
+  await terminal.runs(step, { alone: true }, config);
+  expect(config.get(['policy'])).toEqual({ preset: 'solo' });
+  config.set(['policy', 'preset'], 'team');
+  config.set(['readonly'], true);
+  expect(step.isDone(config)).toBe(true);
+});
+
+test('a config that has its people gets only what it lacks, and nobody becomes an admin', async () => {
+  const draft = terminal.draft();
+  draft.set(['people', 'bob'], { slack: 'U000BOB', roles: ['viewer'] });
+  draft.save();
+  const shown = await terminal.runs(chatStep, answers({ 'slack-person': [] }));
+  expect(shown).toContain('Alerts go to #servers.');
+  expect(terminal.draft().get(['people'])).toEqual({ bob: { slack: 'U000BOB', roles: ['viewer'] } });
+});
+
+test.skipIf(!manifestSchemaPresent)('the link holds the manifest, and Slack takes it', async () => {
+  const manifest = manifestIn(await terminal.runs(chatStep, answers()));
+  expect(manifestProblems(manifest)).toEqual([]);
+  expect(manifest.settings.socket_mode_enabled).toBe(true);
+  expect(manifest.features.slash_commands[0].command).toBe('/pve');
+});
+
+test('a manifest that is too long for a link is to be pasted instead', () => {
+  const [first] = commandRegistryFor({ clusters: {} }).menu;
+  const menu = Array.from({ length: 400 }, (_, n) => ({
+    ...first!,
+    name: `${'é'.repeat(20)}-${n} do`,
+  }));
+  expect(newAppLink(slackManifest(menu, '/pve', { socket: true }))).toBeUndefined();
+});
+
+test('each token is told what it is when it is another one', async () => {
+  const shown = await terminal.runs(
+    chatStep,
+    answers({
+      'slack-app-token': [
+        slack.botToken,
+        slack.signingSecret.replace(/[^0-9a-f]/g, '0'),
+        'A000000001',
+        'xapp-1-A000000001-9-x',
+        slack.appToken,
+      ],
+      'slack-bot-token': [slack.appToken, 'xoxp-1-2-3', 'hello', 'xoxb-1-2-old', slack.botToken],
+    }),
+  );
+  expect(shown).toContain('This is the bot token. Here the app-level token is needed, which begins with xapp-');
+  expect(shown).toContain('This is the client secret or the signing secret.');
+  expect(shown).toContain('This is the id of the app.');
+  expect(shown).toContain(
+    'Slack does not know this token. Copy it again: https://api.slack.com/apps/A000000001/general',
+  );
+  expect(shown).toContain('This is the app-level token. Here the bot token is needed, which begins with xoxb-');
+  expect(shown).toContain('This is a user token, which acts as a person.');
+  expect(shown).toContain('This is not a whole token.');
+  expect(shown).toContain('Install the app and copy it again: https://api.slack.com/apps/A000000001/install-on-team');
+});
+
+test('a missing scope is named with the page to add it', async () => {
+  const all = slack.world.scopes;
+  slack.world.scopes = new Set([...all].filter((scope) => scope !== 'usergroups:read'));
+  const reinstalled = () => {
+    slack.world.scopes = all;
+    return slack.botToken;
+  };
+  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, reinstalled] }));
+  expect(shown).toContain(
+    'The app lacks usergroups:read. Add this under Bot Token Scopes, press Reinstall, and copy the token again: https://api.slack.com/apps/A000000001/oauth',
+  );
+});
+
+test('tokens of two different apps are noticed: commands would never arrive', async () => {
+  const own = slack.world.appId;
+  slack.world.appId = 'A0ANOTHER1';
+  const right = () => {
+    slack.world.appId = own;
+    return slack.botToken;
+  };
+  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, right] }));
+  expect(shown).toContain('This token belongs to another app than the first one.');
+});
+
+test('whoever waits for an admin to approve the app goes on with the second token', async () => {
+  const waits = terminal.runs(chatStep, answers({ 'slack-bot-token': [] }));
+  await expect(waits).rejects.toThrow(/Request to Install, an admin of the workspace must approve it first/);
+  // A bot that runs with this config still finds a valid one.
+  expect(terminal.draft().get(['slack'])).toEqual({ apiUrl: slack.apiUrl });
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': [] }));
+  expect(shown).not.toContain('Make the app');
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
+});
+
+test('a private channel is found once the bot is invited, and a part of a name is taken after a yes', async () => {
+  const invited = () => {
+    slack.channel('C0PRIVATE');
+    return 'night';
+  };
+  const shown = await terminal.runs(
+    chatStep,
+    answers({ 'slack-channel': ['#night-shift', invited, 'yes'], 'slack-person': ['ali', 'Alicia', 'yes'] }),
+  );
+  expect(shown).toContain('There is no #night-shift. If it is private, type /invite @bascule there');
+  expect(shown).toContain(
+    '2 have this name or a part of it: Alice Martin (@alice.martin), Alicia Jones (@alicia.jones).',
+  );
+  expect(shown).toContain('Alerts go to #night-shift, and Alicia Jones is an admin of the bot.');
+});
+
+test('the bot does not join a channel that matches only in part', async () => {
+  slack.world.listed.set('C000OPS', { name: 'general' }).set('C0DEVOPS', { name: 'devops' });
+  const shown = await terminal.runs(chatStep, answers({ 'slack-channel': ['#ops', 'no', 'servers'] }));
+  expect(shown).toContain('If you mean #devops, type yes.');
+  expect(slack.world.channels).not.toContain('C0DEVOPS');
+});
+
+test('the manifest of the link is printed for pasting when somebody asks for it', async () => {
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': ['manifest', slack.appToken] }));
+  expect(shown).toContain('If Slack shows an empty form, type manifest');
+  expect(JSON.parse(/^\{$.*^\}$/ms.exec(shown)![0])).toEqual(manifestIn(shown));
+});
+
+test('where apps may not join a channel, somebody is told how to invite the bot', async () => {
+  slack.world.scopes = new Set([...slack.world.scopes].filter((scope) => scope !== 'channels:join'));
+  const invited = () => {
+    slack.channel('C00PUBLIC');
+    return 'servers';
+  };
+  const shown = await terminal.runs(chatStep, answers({ 'slack-channel': ['servers', invited] }));
+  expect(shown).toContain('The bot may not join #servers by itself. Type /invite @bascule there');
+});
+
+test('of 5,000 channels the last one is found by its name', async () => {
+  for (let n = 0; n < 5000; n++) slack.world.listed.set(`C1${n}`, { name: `team-${n}` });
+  slack.world.enforceTiers = false;
+  await terminal.runs(chatStep, answers({ 'slack-channel': ['team-4999'] }));
+  expect(terminal.draft().get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C14999', mentionAdmins: true }]);
+});
+
+test('a Slack that cannot be reached is a sentence, and the question stays', async () => {
+  slack.failNext('apps.connections.open', { kind: 'reset', stored: false });
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': [slack.appToken, slack.appToken] }));
+  expect(shown).toMatch(/The answer of Slack was lost .* Next: check the network/);
+});

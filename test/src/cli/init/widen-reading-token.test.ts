@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
+import { startSimulator } from '../../../../adapters/simulator/index.ts';
+import type { Prompter } from '../../../../src/cli/init/types.ts';
+import { findUnlistedStorages, offerBackupRights } from '../../../../src/cli/init/widen-reading-token.ts';
+import { systemClock } from '../../../../src/core/clock.ts';
+
+test('where a Backup Server is, init offers the wider rights, says what they allow, and prints them after a yes', async () => {
+  const simulator = await startSimulator({ pve: '9.2', speed: 0, pbs: true });
+  const tls = { fingerprints: [simulator.fingerprint] };
+  const token = simulator.token('bascule@pve!watch');
+  const connection = connectProxmox({ name: 'off', urls: simulator.urls, token, tls, clock: systemClock });
+  const unlisted = await findUnlistedStorages(connection).finally(() => connection.close());
+  await simulator.close();
+
+  const offer = async (answer: boolean, storages = unlisted.storages) => {
+    const screen: string[] = [];
+    const prompter: Pick<Prompter, 'say' | 'confirm'> = {
+      say: (text) => screen.push(text),
+      async confirm({ asks, initial, onlyByFlag }) {
+        expect(initial).toBe(false);
+        if (!onlyByFlag) screen.push(asks);
+        return answer;
+      },
+    };
+    await offerBackupRights(prompter as Prompter, { ...unlisted, storages });
+    return screen.join('\n');
+  };
+  expect(await offer(false)).toContain('could then make backups, delete any backup');
+  expect(await offer(false)).not.toContain('pveum');
+  expect(await offer(true)).toContain(
+    "pveum acl modify /storage/pbs --roles BasculeBackupStorage --users 'bascule@pve' --tokens 'bascule@pve!watch'",
+  );
+  const withoutServer = unlisted.storages.filter(({ type }) => type !== 'pbs');
+  expect(await offer(false, withoutServer)).toBe('');
+});

@@ -1,0 +1,44 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { readSiteTemplate } from '../../../src/config/site-template.ts';
+
+/** The template of web sites: what would fail only once somebody publishes one is refused when the bot starts. */
+const folder = mkdtempSync(join(tmpdir(), 'bascule-template-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function read(text: string) {
+  const file = join(folder, 'site.conf');
+  writeFileSync(file, text);
+  return readSiteTemplate(file);
+}
+const plain = 'server { server_name {domain}; location / { proxy_pass http://{address}:{port}; } }\n';
+const secure = 'server { ssl_certificate {certificate}; ssl_certificate_key {key}; }\n';
+
+test('with a certificate it needs the challenge, and the part that waits for it', () => {
+  expect(read(plain)).toMatchObject({ text: plain, https: false });
+  expect(read(`${plain}{challenge}\n# HTTPS\n${secure}`)).toMatchObject({ https: true });
+  expect(() => read(plain + secure)).toThrow('has no line "# https" before the part that needs it');
+  expect(() => read(`${secure}# https\n${plain}`)).toThrow('before the line "# https"');
+  expect(() => read(`${plain}# https\n${secure}`)).toThrow('needs {challenge} in its server for port 80');
+});
+
+test.each([
+  [plain.replace('{port}', '80'), 'does not use {port}'],
+  [`${plain}{user}`, 'has an unknown placeholder {user}: there are {domain}, {address}'],
+  [`${plain}\u0007`, 'has control characters'],
+  ['', 'is empty'],
+  [plain.repeat(300), 'a template may have 16000'],
+])('%j is refused', (text, why) => {
+  expect(() => read(text)).toThrow(why);
+});
+
+test('variables of nginx are no placeholders', () => {
+  expect(read(`${plain}set $a $\{host};\n`).https).toBe(false);
+});
+
+test('the manual gives the template that the demo and the tests with nginx use', () => {
+  const read = (path: string) => readFileSync(join(import.meta.dirname, '../../..', path), 'utf8');
+  expect(read('docs/maintenance.md').replaceAll(/^ {3}/gm, '')).toContain(read('adapters/simulator/demo-site.conf'));
+});

@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { nextStep, worded } from '../../../../src/core/alerts/advice.ts';
+import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../../../src/core/alerts/keep-off.ts';
+import { readStoredNews } from '../../../../src/core/alerts/stored-news.ts';
+import type { Advice, Card } from '../../../../src/core/chat/card.ts';
+import { cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { nodePart } from '../../../../src/core/text/parts.ts';
+
+/** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
+
+const ORDER =
+  'do not start or reconnect backup. When it rejoins the cluster, the lost changes that only it has can be deleted (alert k3f9w).';
+const orders = (more: Partial<NodeOrders> = {}): NodeOrders => ({
+  keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: false }],
+  away: [],
+  hasNoQuorum: false,
+  ...more,
+});
+const apply = (advice: Omit<Advice, 'id'>, given = orders()) =>
+  applyOrdersToNews(worded('Trouble', [], { id: 'act', ...advice }), given);
+const stepOf = (...given: Parameters<typeof apply>) => apply(...given).text.replace('Trouble\nNext: ', '');
+const linesOf = (card: Partial<Card>) => applyOrdersToCard({ title: 'T', tone: 'bad', ...card }, orders()).lines!;
+
+test('advice that needs the node gives way to the order, with its further lines, shell and button', () => {
+  const command = { label: 'Return', command: 'node return', options: {} };
+  const advice = { says: 'wait a minute, then start it.', further: ['Then log in.'], shell: ['wakeonlan'], command };
+  expect(apply({ ...advice, needs: ['backup'] })).toMatchObject({ text: `Trouble\nNext: ${ORDER}`, offers: [] });
+  expect(stepOf({ ...advice, needs: 'any' })).toBe(ORDER);
+});
+
+test('advice that does not need it stays, whatever its words', () => {
+  expect(stepOf({ says: 'start the backup again.', needs: ['pve'] })).toBe('start the backup again.');
+});
+
+test('what advice says of other nodes, or offers instead, still holds', () => {
+  const needs = ['backup', 'pve'];
+  expect(stepOf({ says: cardText`start ${nodePart(needs)}.`, needs })).toBe(
+    `${ORDER} For other nodes only: start pve.`,
+  );
+  expect(stepOf({ says: 'start both.', needs })).toBe(ORDER);
+  const any = { says: 'bring a node back.', needs: 'any', otherwise: 'You can add a QDevice.' } as const;
+  expect(stepOf(any)).toBe(`${ORDER} You can add a QDevice.`);
+  expect(stepOf(any, orders({ hasNoQuorum: true }))).toBe(`${ORDER} For other nodes only: bring a node back.`);
+});
+
+test('before HA has taken its guests, nobody is sent to start the node or to repair its network', () => {
+  const soon = orders({ keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: true }] });
+  const advice = { says: 'go there.', needs: ['backup'] };
+  expect(stepOf(advice, soon)).toMatch(/^do not start or reconnect backup yet\..*will delete their newest changes/);
+});
+
+test('a card of trouble about the node says the order once, and leads to its alert', () => {
+  expect(linesOf({ lines: ['The backup failed.'] })).toHaveLength(1);
+  expect(linesOf({ lines: [[nodePart('backup')]] })[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
+  expect(linesOf({ nodes: 'any' }).map(cardTextAsString)).toEqual([ORDER.replace('do', 'Do')]);
+  const step = cardText`It hangs. ${nextStep({ id: 'reset', says: 'reset it.', needs: ['backup'] }, 'Then: ')}`;
+  expect(linesOf({ nodes: ['backup'], lines: [step] }).map(cardTextAsString)).toEqual([`It hangs. Then: ${ORDER}`]);
+});
+
+test.each([
+  ['wait a minute, then start backup.', 'pve', ORDER],
+  ['plug it in.', 'backup', ORDER],
+  ['bring a node back.', 'pve', ORDER],
+  ['free space.', 'pve', 'free space.'],
+])('advice that an earlier release stored gives way in doubt: %s', (says, node, shown) => {
+  const stored = readStoredNews({ text: `Trouble\nNext: ${says}`, node });
+  expect(applyOrdersToNews(stored, orders()).text).toBe(`Trouble\nNext: ${shown}`);
+});

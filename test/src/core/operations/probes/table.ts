@@ -1,0 +1,217 @@
+import { describe, expect, test } from 'vitest';
+import type { ClusterReader, ProbeAnswer, TaskResult } from '../../../../../src/core/cluster/cluster.ts';
+import type { GuestLocation } from '../../../../../src/core/cluster/guest-lookup.ts';
+import { Failed, type FailureKind } from '../../../../../src/core/failure.ts';
+import { definitionOf } from '../../../../../src/core/operations/index.ts';
+import type { ProbedCluster } from '../../../../../src/core/operations/operation.ts';
+import type { Probe, TimedTrace } from '../../../../../src/core/plans/probe.ts';
+import type { ApiRead } from '../../../../../src/core/pve/api-reads.ts';
+import { failure, type Scene, sceneWith } from '../../../../handlers/checks/tables/given.ts';
+import { textWith } from '../../../../handlers/checks/tables/table.ts';
+import { planContext } from '../../../../support/views/call-command.ts';
+import { NOW } from '../../../../support/views/fake-cluster-reader.ts';
+
+/**
+ * A row calls one probe on the four nodes of `fourNodes`, a minute after its step began. The answers are worked out from
+ * the rule: none is copied from a run. ../../adapters/proxmox/probes.test.ts asks some of them over HTTP.
+ */
+export type Row = readonly [says: string, probe: Probe, answer: object, ...given: readonly Given[]];
+
+export type Given = (scene: ProbeScene) => void;
+
+interface Task {
+  readonly type: string;
+  /** It is undefined while the task runs. */
+  readonly exit: string | undefined;
+  readonly secondsAgo: number;
+  readonly node: string;
+  readonly vmid: number;
+  readonly who: string;
+  readonly end?: Partial<TaskResult>;
+}
+
+interface ProbeScene extends Scene {
+  readonly tasks: Task[];
+  /** What the API answers, by path. */
+  readonly answers: Record<string, (query: ApiRead['query']) => unknown>;
+  /** By vmid: what the configuration and the status of a guest have, wherever it is. */
+  readonly configs: Record<number, object>;
+  readonly statuses: Record<number, object>;
+  reader: Partial<ClusterReader>;
+  trace: TimedTrace;
+  /** It is called where the probe waits. */
+  onWait?: (ms: number) => void;
+}
+
+export const CT = { node: 'ovh1', type: 'lxc', vmid: 103 } as const;
+export const VM = { node: 'ovh3', type: 'qemu', vmid: 200 } as const;
+export const OUR_MARK = 'bascule:r-1';
+export const OK = 'OK';
+export const FAILED = 'it failed';
+export const KILLED = 'unexpected status';
+export const RUNS = undefined;
+const TOKEN = 'bascule@pve!bot';
+
+type Extras = Partial<Pick<ProbeAnswer, 'underWay' | 'locked' | 'again' | 'neverBegan' | 'result' | 'taskError'>> & {
+  readonly gaveUp?: true;
+  readonly warning?: true;
+};
+
+/** `words` are found in the evidence, or in the advice after it. What `extras` leaves out, the answer must not have. */
+export const is = (state: ProbeAnswer['state'], words: string | RegExp = '', extras: Extras = {}) => ({
+  state,
+  text: textWith([words]),
+  ...extras,
+});
+/** The answer names a task too. */
+export const byTask = (...answer: Parameters<typeof is>) => ({ ...is(...answer), hasTask: true });
+/** The probe throws Failed, which the adapter reports as unknown. */
+export const UNANSWERED = { state: 'unanswered' };
+
+const upidOf = ({ node, secondsAgo, type, vmid, who }: Task) =>
+  `UPID:${node}:00000001:00000001:${(NOW / 1000 - secondsAgo).toString(16).toUpperCase()}:${type}:${vmid}:${who}:`;
+
+/** Unless it says otherwise, our token began it 30 seconds ago: for VM 200 if its type is one of VMs, else for CT 103. */
+export const task =
+  (type: string, exit: string | undefined, parts: Partial<Task> = {}): Given =>
+  ({ tasks }) => {
+    const { node, vmid } = type.startsWith('qm') ? VM : CT;
+    tasks.push({ exit, node, vmid, secondsAgo: 30, who: TOKEN, ...parts, type });
+  };
+
+/** Proxmox has named the last of these tasks in its answer to the call. */
+export const named: Given = (scene) => {
+  scene.trace = { ...scene.trace, upid: upidOf(scene.tasks.at(-1)!) };
+};
+
+export const waited =
+  (ms: number): Given =>
+  (scene) => {
+    scene.trace = { ...scene.trace, intentAt: NOW - ms };
+  };
+
+export const api =
+  (path: string, answer: unknown): Given =>
+  ({ answers }) => {
+    answers[path] = typeof answer === 'function' ? (answer as () => unknown) : () => answer;
+  };
+
+export const apiFails = (path: string, kind?: FailureKind): Given => api(path, () => failure(kind));
+
+export const config =
+  (vmid: number, settings: object): Given =>
+  ({ configs }) => {
+    configs[vmid] = settings;
+  };
+
+export const status =
+  (vmid: number, parts: object): Given =>
+  ({ statuses }) => {
+    statuses[vmid] = parts;
+  };
+
+export const reads =
+  (answers: Partial<ClusterReader>): Given =>
+  (scene) => {
+    scene.reader = { ...scene.reader, ...answers };
+  };
+
+export const gone =
+  (vmid: number): Given =>
+  ({ world }) => {
+    world.guests = world.guests.filter((guest) => guest.vmid !== vmid);
+  };
+
+function assertUp({ world }: ProbeScene, node: string): void {
+  if (!world.nodes.some(({ name, online }) => name === node && online)) failure('unavailable');
+}
+
+function guestAt(scene: ProbeScene, { node, type, vmid }: GuestLocation) {
+  assertUp(scene, node);
+  const found = scene.world.guests.find((guest) => guest.vmid === vmid && guest.node === node);
+  return found && (found.type ?? 'lxc') === type ? found : failure('not-found');
+}
+
+function answerTo({ path, query }: ApiRead, scene: ProbeScene): unknown {
+  const { answers, configs, statuses, tasks, world } = scene;
+  const [, root, node = '', type, vmid, part] = path.split('/');
+  if (root === 'nodes') assertUp(scene, node);
+  const given = answers[decodeURIComponent(path)];
+  if (given) return given(query);
+  if (path === '/cluster/resources') return world.guests.map((guest) => ({ type: 'lxc', ...guest, tags: undefined }));
+  if (type === 'time') return { time: (NOW + (world.ahead ?? 0)) / 1000 };
+  if (type === 'tasks') {
+    const listed = tasks.filter((one) => one.node === node && NOW / 1000 - one.secondsAgo >= Number(query['since']));
+    return listed.map((one) => ({ upid: upidOf(one) }));
+  }
+  if (type !== 'lxc' && type !== 'qemu') return failure('not-found');
+  const guest = guestAt(scene, { node, type, vmid: Number(vmid) });
+  if (part === 'status') return { status: guest.status ?? 'stopped', ...statuses[guest.vmid] };
+  return part === 'config' ? { ...configs[guest.vmid] } : [];
+}
+
+function clusterOf(scene: ProbeScene): ProbedCluster {
+  const { everything } = scene.context(planContext(scene.world));
+  const taskOf = (upid: string) => scene.tasks.find((one) => upidOf(one) === upid) ?? failure('not-found');
+  async function settings(spot: GuestLocation) {
+    const { vmid } = guestAt(scene, spot);
+    return new Map(Object.entries(scene.world.settings?.[vmid] ?? {}));
+  }
+  return {
+    tokenId: TOKEN,
+    read: async (read, schema) => schema.parse(answerTo(read, scene)),
+    freshReader: () => ({ ...everything, settings, ...scene.reader }),
+    async guestTasks(node, vmid, types, sinceMs, who) {
+      assertUp(scene, node);
+      return scene.tasks
+        .filter((one) => one.node === node && one.vmid === vmid && types.includes(one.type))
+        .filter((one) => NOW - one.secondsAgo * 1000 >= sinceMs && (who === undefined || one.who === who))
+        .toSorted((a, b) => a.secondsAgo - b.secondsAgo)
+        .map(upidOf);
+    },
+    async taskState(upid, node) {
+      assertUp(scene, node);
+      const { exit } = taskOf(upid).node === node ? taskOf(upid) : failure('not-found');
+      return { running: exit === undefined, exit: exit ?? '' };
+    },
+    taskEnd: async (upid, exit) => ({
+      ok: exit === OK,
+      warnings: 0,
+      exit,
+      killed: false,
+      log: [],
+      ...taskOf(upid).end,
+    }),
+    wait: async (ms) => scene.onWait?.(ms),
+  };
+}
+
+export function outlineOf({ evidence, next, upid, gaveUp, warning, ...rest }: ProbeAnswer): object {
+  const text = [evidence, next, gaveUp, warning].filter((part) => part !== undefined).join(' | ');
+  const has = (value: string | undefined) => (value === undefined ? undefined : true);
+  return { ...rest, text, hasTask: has(upid), gaveUp: has(gaveUp), warning: has(warning) };
+}
+
+export const TRACE: TimedTrace = { run: 'r-1', intentAt: NOW - 60_000, now: NOW };
+
+async function ask(probe: Probe, given: readonly Given[]): Promise<object> {
+  const scene: ProbeScene = {
+    ...sceneWith(),
+    ...{ tasks: [], answers: {}, configs: {}, statuses: {}, reader: {}, trace: TRACE },
+  };
+  for (const arrange of given) arrange(scene);
+  try {
+    return outlineOf(await definitionOf(probe).probe!(clusterOf(scene), probe, scene.trace));
+  } catch (error) {
+    if (error instanceof Failed) return UNANSWERED;
+    throw error;
+  }
+}
+
+/** `common` is arranged before what each row arranges itself. */
+export function table(rows: readonly Row[], ...common: readonly Given[]): void {
+  describe(`the probe ${rows[0]?.[1].kind}`, () => {
+    for (const [says, probe, answer, ...given] of rows)
+      test(says, async () => expect(await ask(probe, [...common, ...given])).toEqual(answer));
+  });
+}

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { readConfigDuration, readDuration } from '../../../../src/core/text/read-duration.ts';
+
+type Seconds = number | undefined;
+const NO = undefined;
+
+// The values come from the two readers of release 0.2.0. In the marked rows, its config refused what commands took.
+// biome-ignore format: this is a table
+const AWKWARD: [text: string, inCommand: Seconds, inSetting: Seconds, inLongSetting: Seconds][] = [
+  ['1,5h',                   5400,     5400,     5400], // new in the config
+  ['2h 2h',                  NO,       14400,    14400],
+  ['30m 2h',                 NO,       9000,     77767200],
+  ['90',                     NO,       NO,       NO],
+  ['2m',                     120,      120,      5184000],
+  ['10M',                    600,      NO,       25920000],
+  ['1y2m',                   31536120, 36720000, 36720000],
+  ['2m 3m',                  NO,       300,      5184180],
+  ['2h5',                    NO,       7500,     7500],
+  ['2h30',                   9000,     9000,     9000],
+  ['2h 60',                  NO,       NO,       NO],
+  ['2h 103',                 NO,       NO,       NO],
+  ['2 hours 30',             9000,     9000,     9000], // new in the config
+  ['an hour',                3600,     NO,       NO],
+  ['for 2h',                 7200,     NO,       NO],
+  ['2 hours and 30 minutes', 9000,     NO,       NO],
+  ['1d, 2h',                 93600,    NO,       NO],
+  ['1 000 s',                1000,     NO,       NO],
+  ['1,000d',                 86400,    NO,       NO],
+  ['0h',                     0,        NO,       NO],
+  ['0.001s',                 0,        NO,       NO],
+  ['100000s',                100000,   100000,   100000], // new in the config
+  [' 8H ',                   28800,    28800,    28800],
+];
+
+test.each(AWKWARD)('%j keeps its released meaning', (text, inCommand, inSetting, inLongSetting) => {
+  expect(readDuration(text)).toBe(inCommand);
+  expect(readConfigDuration(text, 'minutes')).toBe(inSetting);
+  expect(readConfigDuration(text, 'months')).toBe(inLongSetting);
+});
+
+test('a number alone is seconds where the unit goes without saying', () => {
+  expect(['90', '0', '2m', '1.5'].map((text) => readDuration(text, 's'))).toEqual([90, 0, 120, NO]);
+});

@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import type { Incident } from '../../../../src/core/alerts/incident.ts';
+import { NO_ORDERS, type NodeOrders } from '../../../../src/core/alerts/keep-off.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import type { Advice } from '../../../../src/core/chat/card.ts';
+import { incidentCard } from '../../../../src/incidents/cards/card.ts';
+import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
+import { fitMessage } from '../../../../src/incidents/pagers/services/text.ts';
+import { drawnCard } from '../../../support/fakes/wording.ts';
+import { news, of, scene } from '../failover/failover-samples.ts';
+
+/** What a card of several problems tells people to do. */
+
+const down = (vmid: number, node: string, advice?: Partial<Advice>): News => ({
+  ...news({ kind: 'guest-down', phase: 'opens', incident: `guest/${vmid}`, guest: { vmid }, node }),
+  ...worded(`Guest DOWN: ${vmid}`, [], advice && { id: 'start-guest', says: 'start it.', needs: [node], ...advice }),
+});
+const away = (storage: string, node: string): News => ({
+  ...news({ kind: 'storage-offline', phase: 'opens', incident: `storage/${storage}`, node, facts: { storage } }),
+  ...worded(`Storage NOT AVAILABLE: ${storage}`, [], { id: 'check-disks', says: `check ${node}.`, needs: [node] }),
+});
+const group = (first: News, ...others: News[]): Incident => ({ ...of(first), news: [first, ...others] });
+const linesOf = (alert: Incident, orders?: NodeOrders) => drawnCard(alert, { ...scene, orders }).lines;
+
+test('members that ask for the same step share it', () => {
+  expect(linesOf(group(down(404, 'pve', {}), down(502, 'backup', {})))).toEqual(['Next: start it.']);
+});
+
+test('members that ask for different steps each get theirs, with the lines that go with it', () => {
+  const unlock = { id: 'unlock', says: 'unlock it:', further: ['It may be half done.'], shell: ['qm unlock 502'] };
+  const card = drawnCard(group(down(404, 'pve', {}), down(502, 'pve', unlock), down(117, 'pve', {})), scene);
+  expect(card.lines).toEqual(['Next for 404, 117: start it.', 'Next for 502: unlock it:', 'It may be half done.']);
+  expect(card.code).toEqual(['qm unlock 502']);
+});
+
+test('the step for one guest is not given as the step for all', () => {
+  const [first, second] = [down(404, 'pve', { says: 'ct start 404' }), down(502, 'pve', { says: 'vm start 502' })];
+  expect(linesOf(group(first, second))).toEqual(['Next for 404: ct start 404', 'Next for 502: vm start 502']);
+  expect(linesOf(group(down(117, 'pve'), first))).toEqual(['Next for 404: ct start 404']);
+});
+
+test('of many steps of one sort the first three are shown, and the other members are counted', () => {
+  const many = [101, 102, 103, 104, 105].map((vmid) => down(vmid, 'pve', { says: `ct start ${vmid}` }));
+  expect(linesOf(group(down(502, 'pve', { id: 'unlock', says: 'unlock it.' }), ...many))).toEqual([
+    'Next for 502: unlock it.',
+    'Next for 101: ct start 101',
+    'Next for 102: ct start 102',
+    'Next for 103: ct start 103',
+    'The steps for 104, 105 follow here when these are OK.',
+  ]);
+});
+
+test('each of two causes has its step, and what follows from them has none', () => {
+  expect(linesOf(group(away('tank', 'pve'), away('fast', 'backup'), down(404, 'pve', {})))).toEqual([
+    'Next for tank on pve: check pve.',
+    'Next for fast on backup: check backup.',
+  ]);
+});
+
+test('an order to keep a node off replaces only the steps that need it, comes first, and reaches a pager whole', () => {
+  const orders = { ...NO_ORDERS, keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: false }] };
+  const incident = group(down(404, 'pve', {}), down(502, 'backup', {}));
+  const card = incidentCard(incident, { ...scene, orders });
+  const call = { state: 'alerting', round: 0, count: 1 } as const;
+  const crowded = { ...card, lines: [...Array.from({ length: 5 }, () => 'x'.repeat(590)), ...card.lines!] };
+  const paged = (shown: typeof card) =>
+    fitMessage(buildPagerMessage({ pager: 'phone', incident, call, card: shown, root: '/pve ' })).lines;
+  const order = expect.stringMatching(/^Next for 502: do not start or reconnect backup\./);
+  expect(paged(card)).toEqual([order, 'Next for 404: start it.']);
+  expect(paged(crowded)).toContainEqual(order);
+});

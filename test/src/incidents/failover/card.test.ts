@@ -1,0 +1,170 @@
+import { expect, test } from 'vitest';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { bold } from '../../../../src/core/text/parts.ts';
+import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
+import { drawnCard } from '../../../support/fakes/wording.ts';
+import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
+
+/** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
+
+test('a failover says who is down, who runs where, what was lost, and what the return of the node deletes', () => {
+  const { title, lines, details, tone } = drawnCard(failover, scene);
+  expect(tone).toBe('bad');
+  expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
+  expect(lines).toEqual([
+    '117 wiki is down (no HA). Start it elsewhere, or wait for ovh2.',
+    '103 robotoff lost up to 3 min 46 s of changes.',
+    '110 metabase lost up to 3 min 41 s of changes.',
+    'Only ovh2 may still have the lost changes of 103, 110. When ovh2 rejoins, replication will delete them.',
+    ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' until the changes are kept.'],
+    'To keep them: {root}replication keep node:ovh2',
+  ]);
+  expect(details).toEqual([
+    '103 robotoff was down at most 2 min 3 s',
+    '110 metabase was down at most 2 min 3 s',
+    'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
+    'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
+  ]);
+  expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
+    'Keep lost changes',
+    'Acknowledge',
+    'Snooze 1 h…',
+    'Snooze until morning…',
+    'This is expected…',
+  ]);
+});
+
+test('a node that is up again before its guests run elsewhere is not told to be kept off', () => {
+  const up = { ...unreachable, phase: 'goes-on' as const, facts: { stillDown: [], up: T + 90 } };
+  const { lines = [], title } = drawnCard(of(...failover.news, up), scene);
+  expect(lines.slice(-2)).toEqual([
+    'Only ovh2 may still have the lost changes of 103, 110. The node has rejoined, so replication can delete them at any moment.',
+    ['Next: if you need the lost changes, ', bold('keep them now'), ': {root}replication keep node:ovh2'],
+  ]);
+  expect(`${title}${lines.map(cardTextAsString).join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
+});
+
+test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
+  const button = (...all: Parameters<typeof of>) =>
+    incidentOffers(of(...all), scene, () => true).find(({ command }) => command === 'ct recover');
+  const down = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }] };
+  const fenced = news({ startedAt: T, facts: { ...down, state: 'fenced', fencedAt: T + 120 } });
+  expect(button(fenced)).toMatchObject({ label: 'Start 117 elsewhere', options: { vmid: '117' } });
+  const back = news({ kind: 'node-back', startedAt: T, endedAt: T + 300, facts: { up: T + 300 } });
+  const again = news({ startedAt: T + 400, facts: { ...down, state: 'lost' } });
+  expect(button(fenced, back, again)).toMatchObject({
+    label: 'Start 117 elsewhere…',
+    options: { vmid: '117', seen: '' },
+  });
+});
+
+test('while the node is back and guests on it do not run, the card names them and starts them', () => {
+  const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
+  const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
+  expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but these guests are not running yet: 117 wiki.');
+  const offers = incidentOffers(up, scene, () => true);
+  expect(offers[1]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
+});
+
+test('what is not known, what failed and what was not lost is said as it is', () => {
+  const unknown = { basis: 'no replica on ovh3', seconds: null } as const;
+  const none = { basis: 'shared storage', seconds: [0, 0] as const };
+  const { title, lines } = drawnCard(
+    of(
+      moved(103, 'a', T, { dataLoss: unknown }),
+      moved(104, 'b', T, { dataLoss: none }),
+      moved(105, 'c', T, { kind: 'ha-failover-failed', node: 'ovh3' }),
+    ),
+    scene,
+  );
+  expect(title).toBe('Failover from ovh2: 105 c DOWN, 103 a and 104 b run on ovh3');
+  expect(lines?.slice(0, 3)).toEqual([
+    '105 c did not start on ovh3: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
+    '103 a: data loss unknown (no replica on ovh3).',
+    '104 b lost only what was not yet written to shared storage.',
+  ]);
+});
+
+test('a replica that may be newer than the one that was seen is called so', () => {
+  const dataLoss = {
+    basis: 'replication job 103-0 -> ovh3',
+    lastSync: T - 307,
+    orNewer: true,
+    seconds: [0, 317],
+  } as const;
+  const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
+  expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
+  expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
+});
+
+test('a replica from another day is named with its date', () => {
+  const dataLoss = { basis: 'job', lastSync: T - 3 * 86_400, lastAlive: T, seconds: [0, 3 * 86_400] } as const;
+  const { details } = drawnCard(of(moved(103, 'robotoff', T, { dataLoss })), scene);
+  expect(details).toContainEqual(expect.stringMatching(/^Started from replica: 103 as of Mon 9 Nov 13:41/));
+});
+
+test('a guest for which HA finds no node counts as down until it has one, and no age of that stays on the card', () => {
+  const waits = news({
+    kind: 'recovery-stalled',
+    phase: 'goes-on',
+    guest: { vmid: 110, name: 'db' },
+    text: 'for 40 s',
+  });
+  const cardAfter = (...more: (typeof waits)[]) => drawnCard(of(moved(103, 'robotoff', T - 60), waits, ...more), scene);
+  expect(cardAfter().title).toBe('Failover from ovh2: 110 db DOWN, 103 robotoff runs on ovh3');
+  expect(cardAfter().lines?.[0]).toBe('HA cannot start 110 db until a node is up that its rules allow.');
+  expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
+});
+
+test('the title follows a guest that has moved on, but not a list that still shows it on the failed node', () => {
+  const titleWith = (node: string) =>
+    drawnCard(of(moved(103, 'robotoff', T - 60)), { ...scene, nodeOfGuest: () => node }).title;
+  expect(titleWith('ovh4')).toBe('Failover from ovh2: 103 robotoff is now on ovh4');
+  expect(titleWith('ovh2')).toBe('Failover from ovh2: 103 robotoff runs on ovh3');
+});
+
+test('sixty guests are a table and one line', () => {
+  const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), scene);
+  expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
+  expect(card.lines?.[0]).toBe('Each guest lost up to 1 min 10 s of changes.');
+  expect(card.table?.rows).toHaveLength(60);
+  expect(card.table?.rows[0]).toEqual(['100 g0', 'ovh3', 'at most 2 min 3 s', 'lost up to 1 min 10 s of changes']);
+});
+
+test('of a node that somebody shut down it says what that cost, and calls nobody down who was stopped with it', () => {
+  const facts = { cause: 'node was shut down in order', rescue: [{ job: '103-0', returns: 'ovh2' }] };
+  const text = 'Node shut down in order: ovh2\nDown until ovh2 is back: 117 wiki';
+  const off = news({
+    kind: 'node-shutdown',
+    severity: 'notice',
+    text,
+    facts: { stillDown: [{ vmid: 117, name: 'wiki' }] },
+  });
+  const { title, lines, details } = drawnCard(of(off, moved(103, 'robotoff', T - 216, { facts })), scene);
+  expect(title).toBe('ovh2 was shut down: 103 robotoff runs on ovh3');
+  expect(lines).toContain('Down until ovh2 is back: 117 wiki');
+  expect(lines?.join()).not.toContain('shut down in order');
+  expect(details?.join()).toContain('ovh2: off since');
+});
+
+test('a guest that was restarted says since when it was down in the zone of the reader, or names the zone', () => {
+  const text = '103 robotoff was restarted';
+  const restarted = of(news({ kind: 'guest-restarted', phase: 'opens', startedAt: T, endedAt: T + 60, text }));
+  const line = drawnCard(restarted, scene).lines?.find((one) => cardTextAsString(one).startsWith('Down from about'));
+  expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
+  expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
+});
+
+test.each([
+  ['shared storage ceph', [0, 0], 'Each guest lost only what was not yet written to shared storage.'],
+  ['its own disks', [0, 0], 'Each guest lost no changes.'],
+  ['no replica on ovh3', null, 'How much data was lost is unknown.'],
+] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
+  const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
+  expect(drawnCard(of(...moves), scene).lines?.[0]).toBe(line);
+});
+
+test('a card that quotes only some errors of starts says how many there are', () => {
+  const failed = [...'abcdef'].map((name, n) => moved(103 + n, name, T - 60, { facts: { error: `no ${name}` } }));
+  expect(JSON.stringify(drawnCard(of(unreachable, ...failed), scene))).toContain('6 starts failed');
+});

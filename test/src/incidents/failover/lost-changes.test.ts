@@ -1,0 +1,312 @@
+import { expect, test } from 'vitest';
+import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
+import { incidentCard } from '../../../../src/incidents/cards/card.ts';
+import { threadLineHash } from '../../../../src/incidents/cards/thread-cards.ts';
+import { ordersOfAlerts } from '../../../../src/incidents/keep-off-orders.ts';
+import { visibleIncident } from '../../../../src/incidents/visible-incident.ts';
+import type { HaMemory } from '../../../../src/monitoring/detectors/ha/memory.ts';
+import { blankDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
+import { die, recover } from '../../monitoring/node-timelines.ts';
+import { OutageCards } from '../outage-cards.ts';
+
+/** What the cards say of the changes that only a failed node has, from Proxmox's answers to the buttons. */
+
+const KEEP = 'Keep lost changes';
+const RESTORE = 'Restore a file of 103…';
+const ENABLE = 'Enable replication 103-0';
+const HOME = 'Move 103 home to ovh2';
+const LOG = 'Log of ovh2 before the outage';
+const PREFERS_HOME = { rule: { nodes: 'ovh2:2,ovh3:1' } };
+const BALANCES = { crs: { ha: 'dynamic', 'ha-auto-rebalance': 1 } };
+const DISABLED = { disable: 1 };
+
+const afterFailover = (setup: object = {}) => Object.assign(new OutageCards(), setup).failsOver();
+
+// biome-ignore format: this is a table
+test.each<[string, object, object, object, string, string[]]>([
+  ['an enabled job', {}, {}, {}, 'to-be-overwritten', [KEEP]],
+  ['a disabled job and equal priorities', {}, DISABLED, {}, 'kept', []],
+  ['a disabled job and a preferred node', PREFERS_HOME, DISABLED, {}, 'to-be-overwritten', [KEEP]],
+  ['failback switched off as well', PREFERS_HOME, DISABLED, { failback: 0 }, 'kept', []],
+  ['only failback switched off', PREFERS_HOME, {}, { failback: 0 }, 'to-be-overwritten', [KEEP]],
+  ['the load balancer', BALANCES, DISABLED, { failback: 0 }, 'unknown', [KEEP]],
+  ['the balancer switched off for the guest', BALANCES, DISABLED, { 'auto-rebalance': 0 }, 'kept', []],
+  ['a balancer without that switch', { ...BALANCES, settings: { failback: 1 } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
+  ['a rule of an unknown kind', { rule: { type: 'rack-affinity' } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
+  ['a disabled job that is being removed', {}, { ...DISABLED, remove_job: 'full' }, {}, 'to-be-overwritten', []],
+])('the node may rejoin only if the changes are kept: %s', (_, setup, job, settings, state, buttons) => {
+  const card = afterFailover(setup).sets(job, settings).card();
+  expect(card).toMatchObject({ state, buttons, mayRejoin: state === 'kept' });
+});
+
+test('a job that failed while the node was away leaves five minutes, and only its run ends the hope', () => {
+  const outage = afterFailover();
+  const triedAt = outage.at;
+  outage.sets({ fail_count: 1, last_try: triedAt, error: 'pvesr prepare-local-job failed: exit code 255' }).rejoins();
+  for (const key of ['node/ovh2', 'failover/ovh2']) {
+    expect(outage.card(key)).toMatchObject({
+      tone: 'warning',
+      state: 'to-be-overwritten',
+      until: triedAt + 300,
+      buttons: [KEEP],
+    });
+    expect(outage.card(key).text).toContain('due at 11:15:40 UTC');
+  }
+  expect(outage.minutes(12).card()).toMatchObject({ state: 'to-be-overwritten', until: undefined });
+  expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
+  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
+});
+
+test('a job that is enabled and disabled again before it runs has deleted nothing', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().sets({ disable: 0 });
+  expect(outage.card()).toMatchObject({ state: 'to-be-overwritten', buttons: [KEEP] });
+  expect(outage.sets(DISABLED).card('failover/ovh2')).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test.each([
+  ['is still running', { pid: 7 }],
+  ['broke off its transfer', { fail_count: 2, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" }],
+])('a disabled job that %s is not said to have kept anything', (_, job) => {
+  const outage = afterFailover().rejoins();
+  expect(outage.sets({ ...DISABLED, ...job, last_try: outage.at }).card().state).toBe('unknown');
+});
+
+test('after the return the card leads to the files, and then undoes all that was switched off', () => {
+  const outage = afterFailover({ ...PREFERS_HOME, ...BALANCES });
+  outage.sets(DISABLED, { failback: 0, 'auto-rebalance': 0 }).rejoins();
+  expect(outage.card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.replicates().card().buttons).toEqual(['Allow failback of 103', 'Allow rebalancing of 103']);
+  expect(outage.sets({}, { failback: 1, 'auto-rebalance': 1 }).card()).toMatchObject({ tone: 'good', buttons: [] });
+});
+
+test('the thread of the cleanup gets a line only when something else is left to do', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
+  const lineOf = ({ alerts }: OutageCards) =>
+    threadLineHash([...alerts.values()].find(({ key }) => key === 'failover/ovh2')!.news.at(-1)!);
+  const [disabled, enabled] = [lineOf(outage), lineOf(outage.sets({ disable: 0 }))];
+  expect(enabled).not.toBe(disabled);
+  expect([lineOf(outage.sets({ pid: 7 })), lineOf(outage.replicates())]).toEqual([enabled, enabled]);
+});
+
+test('a move home is offered only once its plan is known to stand', () => {
+  const outage = afterFailover().rejoins().replicates();
+  const alert = [...outage.alerts.values()].find(({ key }) => key === 'node/ovh2')!;
+  const buttons = (verdict: 'stands' | 'pending') =>
+    incidentOffers(alert, { now: outage.at * 1000 }, Boolean, () => verdict).map(({ label }) => label);
+  expect([buttons('pending'), buttons('stands')]).toEqual([[LOG], [HOME, LOG]]);
+});
+
+test('nobody is asked to allow a failback that was off before the outage', () => {
+  const outage = afterFailover({ ...PREFERS_HOME, settings: { failback: 0 } });
+  expect(outage.sets(DISABLED).rejoins().replicates().card()).toMatchObject({ tone: 'good', buttons: [HOME] });
+});
+
+test('a move home overwrites the changes although the job is disabled', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED).rejoins();
+  expect(outage.card().buttons).toEqual([KEEP, RESTORE, ENABLE]);
+  outage.service('ct:103', { node: 'ovh2' }).minutes();
+  expect(outage.card()).toMatchObject({ state: 'overwritten', buttons: [ENABLE] });
+});
+
+test('what is done in a later outage leaves the card of the first as it is', () => {
+  const outage = afterFailover().rejoins().replicates();
+  const first = outage.card();
+  outage.failsOver('ovh3', 'ovh2').sets(DISABLED);
+  expect(outage.card()).toEqual(first);
+  expect(outage.card('node/ovh3').state).toBe('kept');
+});
+
+test('a second failover onto the kept disks overwrites nothing, and their job now protects the other node', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().failsOver('ovh3', 'ovh2');
+  expect(outage.card().text).toContain('are used again by 103 shop');
+  expect([outage.card().buttons, outage.card('failover/ovh2').buttons]).toEqual([[], []]);
+  expect(outage.card('node/ovh3').state).toBe('kept');
+});
+
+test('a node that fails again before the job has run must not rejoin either', () => {
+  const outage = afterFailover().rejoins();
+  die(outage, 'ovh2');
+  expect(outage.minutes(2).card('node/ovh2', 1).mayRejoin).toBe(false);
+  expect(outage.sets(DISABLED).card('node/ovh2', 1)).toMatchObject({ state: undefined, mayRejoin: undefined });
+  expect(outage.card().state).toBe('kept');
+});
+
+test.each([
+  ['is kept off if the job is enabled', {}, {}, false],
+  ['is kept off if the job is disabled, but HA would move the guest back', PREFERS_HOME, DISABLED, false],
+  ['is not kept off if the job is disabled and HA leaves the guest away', {}, DISABLED, undefined],
+])('before its failover, a node %s', (_, setup, job, mayRejoin) => {
+  const outage = Object.assign(new OutageCards(), setup).minutes().sets(job);
+  die(outage, 'ovh2');
+  expect(outage.minutes(2).card().mayRejoin).toBe(mayRejoin);
+});
+
+test('a node may not rejoin while a run from before the job was disabled still tries to reach it', () => {
+  const outage = afterFailover().sets({ ...DISABLED, pid: 4711 });
+  expect(outage.card()).toMatchObject({ state: 'to-be-overwritten', mayRejoin: false });
+  expect(outage.sets({ pid: undefined }).card()).toMatchObject({ state: 'kept', mayRejoin: true });
+});
+
+test.each(['Trying to fence', 'Successfully fenced'])(
+  'the webhook "%s" leaves the order to keep the node off',
+  (words) => {
+    const outage = new OutageCards().minutes();
+    die(outage, 'ovh2');
+    const fields = { type: 'fencing', hostname: 'ovh2' };
+    outage.minutes(2);
+    const notice = { fields, title: `${words} node 'ovh2'`, message: '', severity: 'error', timestamp: outage.at };
+    outage.see('ovh1', '/hooks/pve/off', 200, notice);
+    expect(outage.card()).toMatchObject({
+      text: expect.stringMatching(/^[^\n]*(is fencing it|FENCED)/),
+      mayRejoin: false,
+    });
+  },
+);
+
+test('the card of an earlier outage does not read as if it were about the present one', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins().replicates();
+  die(outage, 'ovh2');
+  expect(outage.minutes(2).card().text).toMatch(/^After an earlier outage of ovh2.*an earlier outage cost 103/s);
+});
+
+test('the absence of a node that failed while monitoring saw nothing is given as a bound', () => {
+  const outage = new OutageCards({ ha: false }).minutes();
+  die(outage, 'ovh2');
+  outage.at += 300;
+  expect(outage.minutes(2).rejoins().card().text).toContain('ovh2 is back, after at most');
+});
+
+test('a replicated guest for which HA finds no node is to get its own node back first', () => {
+  const outage = Object.assign(new OutageCards(), { rule: { nodes: 'ovh2', strict: 1 } }).minutes();
+  die(outage, 'ovh2');
+  const { text } = outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2).card();
+  expect(text).toMatch(/Failover WAITS.*Only ovh2 has its newest changes.*Next: bring ovh2 back before any other/s);
+});
+
+test('no start is promised of a guest for which HA finds no node, whatever its rules say', () => {
+  const outage = new OutageCards().minutes();
+  die(outage, 'ovh2');
+  outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
+  expect(outage.card().text).not.toContain('HA will start');
+});
+
+test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
+  const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
+  outage.poll('ovh2');
+  const { text, mayRejoin } = outage.until(80).card();
+  expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
+  expect(mayRejoin).toBe(false);
+});
+
+test('a guest that was moved by hand before its node was missed is on the cards, with its disabled job', () => {
+  const outage = new OutageCards({ ha: false }).minutes();
+  outage.guests[103]!.node = 'ovh3';
+  Object.assign(outage.jobs['103-0']!, { source: 'ovh3', target: 'ovh2', lastSync: 0 });
+  outage.see('ovh1', '/cluster/resources', 200, outage.resources());
+  die(outage, 'ovh2');
+  expect(outage.sets(DISABLED).minutes().card().text).toContain('started elsewhere: 103 shop on ovh3');
+  expect(outage.rejoins().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test('a bot that starts after the failover finds the lost changes by the reversed job', () => {
+  const outage = afterFailover();
+  outage.memory = blankDetectorMemory('off');
+  outage.alerts.clear();
+  expect(outage.minutes().card()).toMatchObject({ state: 'to-be-overwritten', mayRejoin: false, buttons: [KEEP] });
+  expect(outage.sets(DISABLED).card().mayRejoin).toBe(true);
+  expect(outage.rejoins().card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test.each([
+  ['after', 10, 'to-be-overwritten'],
+  ['long before', 3600, undefined],
+])('HA moves a guest that was shut down %s its last replication', (_, secondsAgo, state) => {
+  const outage = new OutageCards();
+  const stopped = { crm: 'stopped', state: 'stopped', request: 'stopped' };
+  const stoppedAt = outage.at - secondsAgo;
+  outage.task('vzshutdown', 'ovh2', 103, 'root@pam', 'OK', stoppedAt).service('ct:103', stopped);
+  const upid = `UPID:ovh2:00000001:00000001:${stoppedAt.toString(16).toUpperCase()}:vzshutdown:103:root@pam:`;
+  Object.assign(outage.tasks[0]!, { upid });
+  die(outage.minutes(), 'ovh2');
+  recover(outage.minutes(2), 'ovh2', 'ovh3');
+  expect(outage.service('ct:103', stopped).minutes().card().state).toBe(state);
+});
+
+test('somebody who may not see the guest still reads the order, and nothing of the guest', () => {
+  const alerts = [...afterFailover().alerts.values()];
+  const sight = { isLimited: true, hides: (vmid: number) => vmid === 103, hidden: new Map([[103, 'shop']]) };
+  const alert = visibleIncident(alerts.find(({ key }) => key === 'node/ovh2')!, sight)!;
+  const scene = { zone: 'UTC', nameOf: String, now: 0, orders: ordersOfAlerts(alerts) };
+  const shown = JSON.stringify([incidentCard(alert, scene), incidentOffers(alert, scene, () => true)]);
+  expect(shown).toContain('do not start or reconnect');
+  expect(shown).not.toMatch(/\b103\b|shop/);
+});
+
+test('what an earlier release stored promises nothing, until the first poll brings the state', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
+  for (const [id, alert] of outage.alerts) {
+    const news = alert.news.map((item) => ({ ...item, facts: { ...item.facts, oldCopies: undefined } }));
+    outage.alerts.set(id, { ...alert, news });
+  }
+  const memory = outage.memory.parts['ha'] as HaMemory;
+  const { since, backAt } = memory.aftermath!['ovh2']!.jobs['103-0']!;
+  const job = { vmid: 103, since, backAt, failback: true, disabled: true, wasLeftDisabled: true } as const;
+  memory.aftermath = { ovh2: { jobs: { '103-0': job }, saidCleanup: 'Left to do after the outage of ovh2' } };
+  delete memory.config;
+  expect(outage.card()).toMatchObject({ state: 'unknown', buttons: [] });
+  expect(outage.minutes().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
+});
+
+test('a node is not cleared to start once the node to which its guest moved is away too', () => {
+  const outage = afterFailover({ rule: { nodes: 'ovh2,ovh3', strict: 1 } }).sets(DISABLED);
+  expect(outage.card().mayRejoin).toBe(true);
+  die(outage, 'ovh3');
+  const { text, mayRejoin } = outage.minutes().card();
+  expect(mayRejoin).toBeUndefined();
+  expect(text).toMatch(/^Failover from ovh2: 103 shop UNREACHABLE on ovh3\n/);
+  expect(text).toMatch(
+    /A failover waits for ovh3. If ovh2 returns first, HA may start.*\nNext: bring ovh3 back before/,
+  );
+  outage.minutes().service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
+  expect(outage.card().text).toContain('A failover waits for ovh3');
+  expect(outage.rejoins('ovh3').card().mayRejoin).toBe(true);
+});
+
+test('the return of a node need not wait for a guest that HA may not run there', () => {
+  const outage = afterFailover({ rule: { nodes: 'ovh3', strict: 1 } }).sets(DISABLED);
+  die(outage, 'ovh3');
+  expect(outage.minutes().card().mayRejoin).toBe(true);
+});
+
+test('without quorum, no card says that a guest runs or that a node may be started', () => {
+  const outage = afterFailover().sets(DISABLED);
+  die(outage, 'ovh3');
+  const { text, mayRejoin } = outage.node('ovh1', { quorate: false }).minutes(2).card();
+  expect(mayRejoin).toBeUndefined();
+  expect(text).toMatch(/103 shop was started on ovh3.*has no quorum.*bring it back before ovh2/s);
+});
+
+test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
+  // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
+  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 11 min 10 s of changes');
+});
+
+test('a transfer that failed before the outage casts no doubt on its lost changes', () => {
+  const outage = new OutageCards();
+  const failed = { fail_count: 1, last_try: outage.at - 600, error: "command 'pvesm export local-zfs:x' failed" };
+  expect(
+    outage
+      .failsOver()
+      .sets({ ...DISABLED, ...failed })
+      .card().state,
+  ).toBe('kept');
+});
+
+test('after the return, the steps stand on the card of the cleanup, to which that of the node links', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins();
+  expect(outage.card('failover/ovh2').text).toContain('Next: copy what you need from ovh2');
+  expect(outage.card().text).toContain('What is left to do is in alert');
+  expect(outage.card().text).not.toMatch(/Next:|are kept/);
+});

@@ -1,0 +1,54 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import { NO_ORDERS } from '../../../../src/core/alerts/keep-off.ts';
+import { summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
+import { startCard } from '../../../../src/incidents/first-card/card.ts';
+import { openNight } from '../alerts-without-chat.ts';
+
+test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
+  const titles = {
+    'backup-failed': 'Backup FAILED',
+    'backup-not-covered': '5 guests have no backup job',
+    'backup-sync-failed': 'Sync FAILED',
+    'backup-too-old': 'Backup TOO OLD',
+  };
+  const news = Object.entries(titles).map(([kind, title]) => ({
+    kind,
+    incident: kind,
+    phase: 'begins',
+    severity: 'error',
+    at: 0,
+    ...worded(title, []),
+  }));
+  const existing = [{ id: 'abcde', severity: 'error', state: 'open', news }] as never;
+  const outcomes = summarizeOutcomes([], { now: 0, zone: 'UTC' });
+  const card = startCard({
+    cluster: 'off',
+    since: 0,
+    existing,
+    outcomes,
+    accepted: [],
+    hasGap: false,
+    hasNewAlerts: false,
+    size: undefined,
+    orders: NO_ORDERS,
+  });
+  expect(card.table?.rows).toEqual(Object.values(titles).map((title) => ['abcde', 'error', title]));
+});
+
+test.each([
+  ['store-outdated', 'at', 1, 1],
+  ['bot-trouble', 'at', 1, 1],
+  ['not-monitored', 'at', 1, 1],
+  ['cluster-blind', 'at', 40, 1],
+  ['quorum-lost', 'at', 1, 1],
+  ['service-error', 'at', 600, 0],
+  ['backup-failed', 'endedAt', 1, 0],
+] as const)('the very first news, %s with %s %i s ago, gets %i cards of its own', async (kind, time, ago, cards) => {
+  const night = await openNight({ isNew: true });
+  onTestFinished(night.close);
+  const news = { kind, cluster: 'off', incident: kind, phase: 'opens', severity: 'critical' } as const;
+  await night.hears({ ...news, [time]: night.seconds() - ago, ...worded('Trouble') });
+  await night.passes(1);
+  expect(night.told().chat).toHaveLength(cards);
+});

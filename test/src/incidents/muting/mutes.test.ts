@@ -1,0 +1,237 @@
+import { describe, expect, test } from 'vitest';
+import { type Incident, SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { readStoredAlert } from '../../../../src/core/alerts/stored-news.ts';
+import { makeLog } from '../../../../src/core/log.ts';
+import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
+import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
+import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
+import { ALL, CLUSTERS, openClusters } from '../several-clusters.ts';
+
+type Site = Awaited<ReturnType<typeof openClusters>>;
+const NODE = { kind: 'node-lost', incident: 'node/n1', text: 'Node lost' } as const;
+const guest = (name: string) => ({ kind: 'guest-down', incident: name, cause: 'pool', text: `${name} down` }) as const;
+
+const fail = (site: Site, news: Partial<News>, clusters = ['a']) =>
+  site.report(clusters, () => ({ severity: 'critical', startedAt: site.seconds(), ...news }));
+const recover = (site: Site, news: Partial<News>, clusters = ['a']) =>
+  site.report(clusters, () => ({ ...news, severity: 'info', phase: 'ends', endedAt: site.seconds(), text: 'OK' }));
+const heard = (site: Site) => site.notified.splice(0).map(({ by, text }) => `${by}: ${text.split('\n')[0] ?? ''}`);
+const everywhere = (title: string) => [`chat: ${title}`, `pager: ${title}`];
+
+function taskRow(type: string, starttime: number, status = 'OK') {
+  const upid = `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:102:root@pam:`;
+  return { upid, node: 'n1', type, starttime, status };
+}
+
+async function expectOnceAfter(site: Site, minutes: number, title: string) {
+  await site.pass(0);
+  await site.pass(minutes - 1);
+  expect(heard(site)).toEqual([]);
+  await site.restart();
+  await site.pass(1);
+  expect(heard(site)).toEqual(everywhere(title));
+  await site.pass(10);
+  expect(heard(site)).toEqual([]);
+}
+
+describe('a node that comes and goes', () => {
+  async function afterFlaps(minutes: number) {
+    const site = await openClusters();
+    for (let flap = 0; flap < 6; flap += 1) {
+      await fail(site, NODE);
+      await site.pass(minutes);
+      await site.acknowledge();
+      await recover(site, NODE);
+      await site.pass(4);
+    }
+    expect(heard(site)).toEqual(Array(3).fill(everywhere('Node lost')).flat());
+    expect(site.pages.at(-1)).toMatch(/^phone ok/);
+    return site;
+  }
+
+  test.each([
+    [1, 5],
+    [4, 8],
+    [12, 15],
+  ])('for %i min at a time is posted three times, and again when it stays for %i', async (minutes, wait) => {
+    const site = await afterFlaps(minutes);
+    await fail(site, NODE);
+    await expectOnceAfter(site, wait, 'Node lost');
+  });
+
+  test.each([
+    ['with something new', 0, { parts: ['disk'] }],
+    ['after a calm hour', 60, {}],
+  ])('is posted at once when it fails %s', async (_, calm, more) => {
+    const site = await afterFlaps(4);
+    await site.pass(calm);
+    await fail(site, { ...NODE, ...more });
+    expect(heard(site)).toEqual(everywhere('Node lost'));
+  });
+});
+
+test.each([
+  [NODE, ['a']],
+  [{ kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const, CLUSTERS],
+])('the last card of $text is green only between the episodes that are held back', async (news, clusters) => {
+  const site = await openClusters();
+  const notGreen = () => site.cards().flatMap(({ tone, title }) => (tone === 'good' ? [] : title));
+  for (let flap = 0; flap < 5; flap += 1) {
+    await fail(site, news, clusters);
+    await site.pass(1);
+    await recover(site, news, clusters.slice(0, -1));
+    if (flap >= 3) expect([notGreen(), heard(site)]).toEqual([[`AGAIN: ${news.text}`], []]);
+    if (flap === 4) await site.restart();
+    await recover(site, news, clusters.slice(-1));
+    await site.pass(1);
+    expect(notGreen()).toEqual([]);
+    heard(site);
+  }
+});
+
+test('the log says once why a card or a reminder waits, and when it is posted', async () => {
+  const lines: Record<string, string>[] = [];
+  const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
+  const alerts = () => [{ slack: ALL, quiet: { from: '09:20', to: '09:10' } }];
+  const site = await openClusters({ parts: { log }, alerts });
+  await fail(site, NODE);
+  for (const minutes of [1, 10, 15, 1, 24 * 60 - 15]) await site.pass(minutes);
+  const decisions = lines
+    .filter(({ msg }) => msg === 'message judged')
+    .map(({ message, decision, reason }) =>
+      [message?.includes('reminder') ? 'reminder' : 'card', decision, reason].join(' '),
+    );
+  expect(decisions).toEqual([
+    'card hold quiet-hours',
+    'card post due',
+    'reminder hold quiet-hours',
+    'reminder post due',
+  ]);
+});
+
+test('a part that has come back notifies when it stays', async () => {
+  const site = await openClusters();
+  for (const parts of [[], ['disk'], [], ['disk']]) {
+    heard(site);
+    await fail(site, { ...NODE, parts });
+    await site.pass(0.25);
+  }
+  await expectOnceAfter(site, 14.75, 'STILL OPEN: Node lost');
+});
+
+test('what outlasts the posted victim of a storm notifies as itself, and the log has each decision', async () => {
+  const lines: Record<string, string>[] = [];
+  const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
+  const site = await openClusters({ parts: { log } });
+  for (const name of ['web', 'db']) await fail(site, guest(name));
+  await site.acknowledge();
+  await site.pass(60);
+  expect(heard(site)).toEqual(everywhere('web down'));
+  await recover(site, guest('web'));
+  await expectOnceAfter(site, 5, 'STILL OPEN: db down');
+  const decisions = lines
+    .filter(({ msg }) => msg === 'alert judged')
+    .map(({ decision, reason }) => [decision, reason].join(' '));
+  expect(decisions).toEqual(['post opened', 'hold same-cause', 'edit nothing-new', 'hold same-cause', 'post stays']);
+});
+
+test.each(['before', 'after'])(
+  'a victim that has come back notifies once if the posted one recovers %s the acknowledgement',
+  async (when) => {
+    const site = await openClusters();
+    for (const name of ['web', 'db']) await fail(site, guest(name));
+    await site.pass(1);
+    await recover(site, { ...guest('db'), startedAt: site.seconds() - 60 });
+    await site.pass(20);
+    await fail(site, guest('db'));
+    heard(site);
+    if (when === 'after') {
+      await site.acknowledge();
+      await site.pass(60);
+    }
+    await recover(site, guest('web'));
+    if (when === 'before') await site.acknowledge();
+    await expectOnceAfter(site, 5, 'STILL OPEN: db down');
+  },
+);
+
+test.each([
+  [['a', 'b'], 'NO ANSWER (1 of 3 clusters)'],
+  [['b', 'c'], 'NO ANSWER (1 of 3 clusters)'],
+  [['a'], 'NO ANSWER from 2 clusters: b, c'],
+])('when %j answer again, the rest of an acknowledged card notifies once', async (back, title) => {
+  const site = await openClusters();
+  const blind = { kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const;
+  await fail(site, blind, CLUSTERS);
+  await site.acknowledge();
+  await site.pass(7);
+  heard(site);
+  await recover(site, blind, back);
+  await expectOnceAfter(site, 5, `STILL OPEN: ${title}`);
+});
+
+describe('an alert that an earlier release stored', () => {
+  test.each([
+    ['as found at the first look', 'existing'],
+    ['existed when monitoring started', 'existing'],
+    ['silenced: node n1, “planned work”', 'silenced'],
+    ['planned: n1 is being updated by run k3f9', 'planned'],
+    ['comes and goes: 3 drops within a day', 'recurring'],
+    [undefined, undefined],
+  ])('as "%s" is held as %s', (held, reason) => {
+    expect(readStoredAlert({ held, news: [] } as unknown as Incident).heldFor).toBe(reason);
+  });
+
+  test.each([
+    ['notifies once if it is down', [0, 1, 0], everywhere('STILL OPEN: Node lost'), 'open'],
+    ['ends if it is OK', [0, 1], [], 'resolved'],
+  ])('as flapping and acknowledged %s', async (_, order, expected, state) => {
+    const site = await openClusters();
+    await fail(site, NODE);
+    await site.acknowledge();
+    await recover(site, NODE);
+    const [alert] = await site.store.incidents({});
+    const news = order.map((index) => alert!.news[index]!);
+    await site.store.saveIncident({ ...alert!, state: 'open', flaps: 3, muted: undefined, news });
+    heard(site);
+    for (const minutes of [1, 5]) await site.pass(minutes);
+    expect([heard(site), (await site.store.incident(alert!.id))?.state]).toEqual([expected, state]);
+  });
+});
+
+test.each([
+  { when: 'is no longer listed', isListed: false, left: 0 },
+  { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
+  { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
+  { when: 'is replaced while the bot is down', task: { after: 90, status: 'OK' }, isBuried: true, left: 0 },
+  { when: 'is still there', left: 1 },
+  { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
+  { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
+  { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
+])('a silenced guest that $when leaves $left silences', async (row) => {
+  const { isListed = true, hasHeir, isBuried, task, rights, left } = row;
+  let memory = blankDetectorMemory('a');
+  const site = await openClusters({
+    parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
+  });
+  const start = site.seconds();
+  function see(endpoint: string, data: unknown, at = start + 60) {
+    memory = detectNews(memory, { cluster: 'a', at, via: 'n1', endpoint, status: 200, data }).memory;
+  }
+  const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
+  const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
+  await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
+  memory.world.rights = rights;
+  for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
+  const later = start + 30 * 86_400;
+  see('/cluster/tasks', []);
+  if (isBuried) see('/cluster/tasks', Array(25).fill(taskRow('vncproxy', later)), later);
+  const [asked = 'nothing'] = followUpEndpoints(memory.parts, later).filter((path) => path.includes('vzdestroy'));
+  expect(asked !== 'nothing').toBe(isBuried === true);
+  if (task) see(isBuried ? asked : '/cluster/tasks', [taskRow('vzdestroy', start + task.after, task.status)]);
+  expect(followUpEndpoints(memory.parts, later)).not.toContain(asked);
+  if (hasHeir) see('/cluster/resources', rows);
+  await site.pass(1);
+  expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
+});

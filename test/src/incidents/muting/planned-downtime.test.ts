@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { configSchema } from '../../../../src/config/schema.ts';
+import type { Incident } from '../../../../src/core/alerts/incident.ts';
+import { MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
+import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import type { Store, StoredStep } from '../../../../src/core/store/store.ts';
+import { readPlannedDowntimes } from '../../../../src/incidents/muting/planned-downtime.ts';
+import { CatchUp } from '../../../../src/incidents/notifying/catch-up.ts';
+import { planOf } from '../../../support/views/call-command.ts';
+import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
+import { allowReboots, nodesWithUpdates } from '../../../support/views/fake-updates.ts';
+
+test('a guest that is home again may alarm while the update still waits for the cluster', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
+  const done = { request: 'run', state: 'done', note: '', sent: 1, ours: true, startedAt: 0, endedAt: 0 } as const;
+  const rows = plan.steps.slice(0, -1).map(({ name, says }, n): StoredStep => ({ ...done, n, name, says }));
+  const store = { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+  const excusedAfter = async (minutes: number) =>
+    (await readPlannedDowntimes(store, plan.cluster, [], toMs(minutes * MINUTE))).map(({ vmids }) => vmids);
+
+  expect(await excusedAfter(4)).toEqual([expect.arrayContaining([103])]);
+  expect(await excusedAfter(6)).toEqual([[]]);
+});
+
+test('a run that has just ended still excuses an alert that is held for it, whatever the words of the reason', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
+  const done = { request: 'run', state: 'done', note: '', sent: 1, ours: true, startedAt: 0, endedAt: 0 } as const;
+  const store: Pick<Store, 'requests' | 'steps'> = {
+    requests: async (filter) => (filter?.states?.includes('done') ? [{ id: 'run', plan } as RequestRecord] : []),
+    steps: async () => plan.steps.map(({ name, says }, n) => ({ ...done, n, name, says })),
+  };
+  const downtimesWith = (heldFor: Incident['heldFor']) =>
+    readPlannedDowntimes(
+      store,
+      plan.cluster,
+      [{ state: 'open', heldFor, held: 'lorem ipsum' } as Incident],
+      toMs(MINUTE),
+    );
+
+  expect(await downtimesWith('planned')).toMatchObject([{ node: 'ovh1' }]);
+  expect(await downtimesWith('existing')).toEqual([]);
+  expect(await downtimesWith(undefined)).toEqual([]);
+});
+
+test('after a start, a node that monitoring sees online is not overdue while its run has yet to look', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
+  const sent = { request: 'run', state: 'intent', note: '', sent: 1, ours: true, startedAt: 0 } as const;
+  const upToReboot = plan.steps.slice(0, plan.steps.findIndex(({ name }) => name === 'reboot-ovh1') + 1);
+  const rows = upToReboot.map(({ name, says }, n): StoredStep => ({ ...sent, n, name, says }));
+  const store = { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+  const config = configSchema.parse({ clusters: { off: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c' } } });
+  let now = toMs(20 * MINUTE);
+  let up: string[] = [];
+  const catchUp = new CatchUp({ config, clock: { now: () => now }, nodesUp: () => up });
+  const isOverdue = async () =>
+    (await readPlannedDowntimes(store, 'off', [], now, (node) => catchUp.mayBeBack('off', node)))[0]?.isOverdue;
+
+  catchUp.begin([]);
+  expect(await isOverdue()).toBe(false);
+  catchUp.noteCheck('off');
+  expect(await isOverdue()).toBe(true);
+  up = ['ovh1'];
+  expect(await isOverdue()).toBe(false);
+  // A node that hangs while it shuts down is online, too.
+  now += toMs(2 * MINUTE);
+  expect(await isOverdue()).toBe(true);
+});

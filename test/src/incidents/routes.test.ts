@@ -1,0 +1,61 @@
+import { describe, expect, test } from 'vitest';
+import type { Incident } from '../../../src/core/alerts/incident.ts';
+import { expectedReason } from '../../../src/incidents/muting/stages.ts';
+import { isReminderDue } from '../../../src/incidents/notifying/reminders.ts';
+import { type AlertRoute, routesForIncident } from '../../../src/incidents/routes.ts';
+import { failover, news, of, T } from './failover/failover-samples.ts';
+
+/** Where an incident is posted, and when somebody is reminded of it. */
+
+describe('routes', () => {
+  const route = (more: Partial<AlertRoute>): AlertRoute => ({
+    place: { platform: 'slack', channel: 'C1' },
+    severity: 'warning',
+    kinds: [],
+    tags: [],
+    pools: [],
+    mentions: [],
+    digest: true,
+    ...more,
+  });
+  const backup = of(news({ kind: 'backup-failed', severity: 'error', incident: 'backup/1', guest: { vmid: 103 } }));
+  const to = (routes: AlertRoute[], incident = backup, tags: string[] | undefined = ['prod']) =>
+    routesForIncident(routes, incident, () => (tags ? { tags, pool: 'web' } : undefined)).map(
+      ({ place }) => place.channel,
+    );
+  const at = (channel: string) => ({ place: { platform: 'slack', channel } as const });
+
+  test('by severity, kind, tag and pool', () => {
+    expect(to([route(at('all')), route({ ...at('grave'), severity: 'critical' })])).toEqual(['all']);
+    expect(to([route({ ...at('b'), kinds: ['backup-*'] }), route({ ...at('r'), kinds: ['replication-*'] })])).toEqual([
+      'b',
+    ]);
+    expect(to([route({ ...at('prod'), tags: ['prod'] }), route({ ...at('dev'), tags: ['dev'] })])).toEqual(['prod']);
+    expect(to([route({ ...at('web'), pools: ['web'] }), route({ ...at('db'), pools: ['db'] })])).toEqual(['web']);
+  });
+
+  test('a share that hangs reaches the channel, and meets the silence, of storages that are offline', () => {
+    const hangs = news({ kind: 'share-trouble', severity: 'warning', incident: 'storage/share/nas' });
+    expect(to([route({ ...at('s'), kinds: ['storage-*'] })], of(hangs))).toEqual(['s']);
+    expect(expectedReason(of(hangs), [{ source: 'silence', kind: 'storage-offline', reason: '' }])).toBeDefined();
+  });
+
+  test('an error that no rule takes is told all the same, and a warning is not', () => {
+    const rules = [route({ ...at('r'), kinds: ['replication-*'] })];
+    expect(to(rules)).toEqual(['r']);
+    expect(to(rules, of(news({ kind: 'storage-full', severity: 'warning', incident: 'storage/a' })))).toEqual([]);
+  });
+
+  test('a guest nobody can look up just now is told to all who ask for tags', () => {
+    expect(routesForIncident([route({ ...at('dev'), tags: ['dev'] })], backup, () => undefined)).toHaveLength(1);
+  });
+});
+
+test('reminders wait for 15 minutes, an hour and four, and end there', () => {
+  const due = (incident: Incident, minutes: number) => isReminderDue(incident, T * 1000 + minutes * 60_000);
+  expect([14, 15].map((minutes) => due(failover, minutes))).toEqual([false, true]);
+  expect(due({ ...failover, heldFor: 'silenced' }, 60)).toBe(false);
+  expect(due({ ...failover, acknowledged: { by: 'x', at: 0 } }, 60)).toBe(false);
+  expect(due({ ...failover, severity: 'error' }, 60)).toBe(false);
+  expect(due({ ...failover, reminders: 3, remindedAt: T * 1000 }, 6000)).toBe(false);
+});

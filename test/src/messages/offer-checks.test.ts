@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { nextStep } from '../../../src/core/alerts/advice.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Log } from '../../../src/core/log.ts';
+import { cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { OfferChecks, withoutRefusedOffers } from '../../../src/messages/offer-checks.ts';
+import { commandNamed } from '../../support/views/call-command.ts';
+
+const offer = { label: 'Start 103', command: 'ct start', options: { vmid: '103' } };
+const step = nextStep({ id: 'start', says: commandText(offer.command, offer.options), needs: [] });
+const card = { title: 'Guest DOWN', tone: 'bad' as const, lines: [step], offers: [offer] };
+const locked = { what: 'not started', why: 'The guest is locked', next: 'wait' };
+
+function checksWith(plan: () => Promise<unknown>, now = () => 0) {
+  const commands = new Map([[offer.command, commandNamed(offer.command)]]);
+  const setups = { obstacle: async () => undefined };
+  const checks = new OfferChecks({ commands, setups, plan, clock: { now }, log: {} as Log });
+  return { checks, draw: () => withoutRefusedOffers(card, checks.judgeFor('off', 'a1')) };
+}
+
+test('an alert is drawn at once, loses a command that would be refused, and gets it back', async () => {
+  let now = 0;
+  const { checks, draw } = checksWith(
+    async () => now > 0 || fail('conflict', locked),
+    () => now,
+  );
+  expect(draw()).toBe(card);
+  await checks.settled();
+  expect(draw().offers).toEqual([]);
+  expect(draw().lines.map(cardTextAsString)).toEqual(['Next: (ct start 103 is not possible now: The guest is locked)']);
+  now = 15_000;
+  draw();
+  await checks.settled();
+  expect(draw()).toBe(card);
+});
+
+test('an answer loses a button only to a refusal that lasts', async () => {
+  const { checks } = checksWith(async () => undefined);
+  const offersAfter = async (more: object) =>
+    (await checks.screenAnswer('off', card, async () => fail('conflict', { ...locked, ...more }))).offers;
+  expect(await offersAfter({})).toEqual([]);
+  expect(await offersAfter({ passesWithin: 60 })).toEqual([offer]);
+  expect(await offersAfter({ sent: 'unknown' })).toEqual([offer]);
+});
+
+test('a cluster that does not answer neither takes a button away nor brings one back', async () => {
+  const silent = async () => fail('conflict', { ...locked, sent: 'no' });
+  const refuses = async () => fail('conflict', locked);
+  const plans = [silent, refuses, silent, async () => undefined, silent];
+  let turn = 0;
+  const { checks, draw } = checksWith(
+    () => plans[turn]!(),
+    () => turn * 15_000,
+  );
+  const buttonCounts: number[] = [];
+  for (; turn < plans.length; turn++) {
+    draw();
+    await checks.settled();
+    buttonCounts.push(draw().offers.length);
+  }
+  expect(buttonCounts).toEqual([1, 0, 0, 1, 1]);
+});
+
+test('a button is back within seconds of the quorum, however long that was lost', async () => {
+  let seconds = 0;
+  const { checks, draw } = checksWith(
+    async () => seconds < 700 && fail('no-quorum', { what: 'Not done', why: 'There is no quorum', next: '' }),
+    () => seconds * 1000,
+  );
+  for (; seconds <= 700; seconds += 10) {
+    draw();
+    await checks.settled();
+    expect(draw().offers).toHaveLength(seconds < 700 ? 0 : 1);
+  }
+});

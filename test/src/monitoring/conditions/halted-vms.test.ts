@@ -1,0 +1,73 @@
+import { describe, expect, test } from 'vitest';
+import { guestStatusFrom } from '../../../../src/core/pve/guest-status.ts';
+import { gistOf, Living } from '../detector-driver.ts';
+
+const NOW = 1_795_221_000;
+const seen = (watch: Living, status: string, after: number) =>
+  watch.sees(
+    '/cluster/resources',
+    [
+      { type: 'node', node: 'ovh1', status: 'online' },
+      { type: 'qemu', vmid: 200, name: 'win', node: 'ovh1', status, hastate: 'started' },
+    ],
+    NOW + after,
+  );
+
+describe('a VM that QEMU has halted', () => {
+  test('for a full storage is told once, with what to do, and when it runs again', () => {
+    const watch = new Living();
+    seen(watch, 'running', 0);
+    expect(seen(watch, 'io-error', 30)).toEqual([]);
+    const [told, ...more] = seen(watch, 'io-error', 90);
+    expect(more).toEqual([]);
+    expect(told!.text).toBe(
+      [
+        'VM HALTED: 200 win on ovh1, a disk could not be written',
+        'The VM is paused until it is resumed. The usual cause is a full storage.',
+        'Next: free space on the storage of its disks, then resume it.',
+      ].join('\n'),
+    );
+    expect(told!.offers).toEqual([{ label: 'Resume 200', command: 'vm start', options: { vmid: '200' } }]);
+    expect(seen(watch, 'io-error', 120)).toEqual([]);
+    expect(seen(watch, 'unknown', 150)).toEqual([]);
+    expect(gistOf(seen(watch, 'running', 180))).toEqual(['guest-up info ends']);
+  });
+
+  test('that has crashed leads to a forced reboot, and is posted although its node reports only now and then', () => {
+    const watch = new Living();
+    const news = ['internal-error', 'unknown', 'internal-error'].flatMap((state, n) => seen(watch, state, n * 30));
+    expect(news).toMatchObject([
+      { kind: 'guest-down', offers: [{ command: 'vm reboot', options: { vmid: '200', force: 'yes' } }] },
+    ]);
+  });
+
+  test('still stands after a reset, so its alert stays open', () => {
+    const watch = new Living();
+    const states = ['guest-panicked', 'guest-panicked', 'prelaunch', 'running'];
+    expect(states.map((state, n) => gistOf(seen(watch, state, n * 60)))).toEqual([
+      [],
+      ['guest-down error opens'],
+      [],
+      ['guest-up info ends'],
+    ]);
+  });
+
+  test('for a moment, or by a person, is no news', () => {
+    const watch = new Living();
+    const states = ['running', 'io-error', 'running', 'paused', 'paused', 'prelaunch', 'running'];
+    expect(states.flatMap((state, n) => seen(watch, state, n * 60))).toEqual([]);
+  });
+});
+
+test.each([
+  ['running', 'running', 'running'],
+  ['running', undefined, 'running'],
+  ['running', 'io-error', 'paused'],
+  ['running', 'paused', 'paused'],
+  ['io-error', undefined, 'paused'],
+  ['stopped', 'stopped', 'stopped'],
+  ['unknown', undefined, 'unknown'],
+  [undefined, undefined, 'unknown'],
+] as const)('status %s with %s of QEMU is %s', (status, qmp, meant) =>
+  expect(guestStatusFrom(status, qmp)).toBe(meant),
+);

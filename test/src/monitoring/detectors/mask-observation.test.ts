@@ -1,0 +1,134 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readNodeResult } from '../../../../adapters/ssh/answer.ts';
+import { openStore } from '../../../../adapters/store/index.ts';
+import { configSchema } from '../../../../src/config/schema.ts';
+import { systemClock } from '../../../../src/core/clock.ts';
+import { makeLog } from '../../../../src/core/log.ts';
+import { runInOneGo } from '../../../../src/core/waiting/give-way.ts';
+import { readDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
+import { maskObservation } from '../../../../src/monitoring/detectors/mask-observation.ts';
+import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
+import { Living } from '../detector-driver.ts';
+
+const NOW = 1_800_000_000;
+const SAID = 'cannot reach https://bob:hunter2@example.org/';
+const KEY_LINE = 'hunter2A'.repeat(8);
+const UPID = `UPID:ovh1:00000001:00000001:${NOW.toString(16).toUpperCase()}:vzdump::root@pam:`;
+const MAIL = JSON.stringify({
+  title: `Cron failed: ${SAID}`,
+  message: `error\nDB_PASSWORD="hunter2"\n-----BEGIN PRIVATE KEY-----\n${KEY_LINE}\n`,
+  severity: 'error',
+  fields: { type: 'system-mail', hostname: 'ovh1' },
+});
+
+async function storeOnDisk() {
+  const folder = mkdtempSync(join(tmpdir(), 'bascule-secrets-'));
+  const store = await openStore({ file: join(folder, 'store.db') });
+  onTestFinished(async () => {
+    await store.close();
+    rmSync(folder, { recursive: true });
+  });
+  await store.lead(() => undefined);
+  const expectOnlyMasked = () => {
+    const bytes = readdirSync(folder)
+      .map((name) => readFileSync(join(folder, name), 'latin1'))
+      .join();
+    expect(bytes.match(/.{0,60}hunter2/)?.[0]).toBeUndefined();
+    expect(bytes.includes('***secret-')).toBe(true);
+  };
+  return { store, expectOnlyMasked };
+}
+
+function seeLogInTwoPages(watch: Living): void {
+  watch.sees('/cluster/tasks', [{ upid: UPID, starttime: NOW, type: 'vzdump' }], NOW);
+  const printed = [SAID, 'password: two hunter2', '-----BEGIN PRIVATE KEY-----', KEY_LINE, KEY_LINE, KEY_LINE];
+  const rows = printed.map((text, index) => ({ n: index + 1, t: `INFO: ${text}` }));
+  for (const start of [0, 5])
+    watch.sees(
+      `/nodes/ovh1/tasks/${encodeURIComponent(UPID)}/log?start=${start}&limit=5`,
+      rows.slice(start, start + 5),
+      NOW,
+    );
+}
+
+const failedJob = {
+  id: '103-0',
+  guest: 103,
+  source: 'ovh1',
+  target: 'ovh2',
+  fail_count: 3,
+  last_try: NOW,
+  error: SAID,
+};
+
+test.each<[string, (watch: Living) => unknown]>([
+  ['the log of a running backup', seeLogInTwoPages],
+  [
+    'the status of a task',
+    (watch) =>
+      watch.sees('/cluster/tasks', [{ upid: UPID, starttime: NOW, endtime: NOW, type: 'vzdump', status: SAID }], NOW),
+  ],
+  [
+    'a log that an earlier version has kept',
+    (watch) => {
+      const backups = { tasks: { [UPID]: { lines: { 7: SAID } } } };
+      watch.memory = readDetectorMemory({ ...watch.memory, parts: { backups } }, 'off');
+    },
+  ],
+  ['a mail', (watch) => watch.sees('/hooks/pve/off', MAIL, NOW)],
+  ['the error of a replication', (watch) => watch.sees('/nodes/ovh1/replication', [failedJob], NOW)],
+  ['an error of Proxmox', (watch) => watch.sees('/cluster/status', undefined, NOW, { status: 500, error: SAID })],
+  ['an error of a node', (watch) => watch.sees('ssh:ovh1/units', undefined, NOW, { status: 500, error: SAID })],
+])('monitoring stores no secret from %s', async (_, see) => {
+  const { store, expectOnlyMasked } = await storeOnDisk();
+  const watch = new Living();
+  see(watch);
+  await store.saveMonitoring('off', { at: NOW, memory: watch.memory, untaken: watch.news });
+  expectOnlyMasked();
+});
+
+test('a bot on standby stores no secret of a webhook, whole or cut off', async () => {
+  const { store, expectOnlyMasked } = await storeOnDisk();
+  const hookSecret = 'correct-horse-battery';
+  const hooks = await serveWebhooks({
+    config: configSchema.parse({
+      clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'x', watch: { hookSecret } } },
+    }),
+    where: { host: '127.0.0.1', port: 0 },
+    hear: async () => undefined,
+    leading: () => false,
+    store,
+    clock: systemClock,
+    log: makeLog('silent'),
+  });
+  for (const body of [MAIL, MAIL.slice(0, -20)])
+    await fetch(`${hooks.url}/hooks/pve/off`, {
+      method: 'POST',
+      body,
+      headers: { authorization: `Bearer ${hookSecret}` },
+    });
+  await hooks.stop();
+  expectOnlyMasked();
+});
+
+test('what a node quotes is masked, and the file that it sends is not', () => {
+  const read = (answer: object, code: number) => {
+    const stdout = Buffer.from(JSON.stringify({ v: 1, id: 'r', ok: code === 0, ...answer }));
+    return readNodeResult(
+      { stdout, stderr: '', end: 'closed', code },
+      { node: 'ovh1', verb: 'file.show', id: 'r', changes: false },
+    );
+  };
+  const masked = SAID.replace('hunter2', '***secret-1***');
+  expect(read({ result: { text: SAID, evidence: SAID } }, 0)).toEqual({ text: SAID, evidence: masked });
+  expect(() => read({ error: { kind: 'refused', what: '', why: SAID, next: '' } }, 7)).toThrow(masked);
+});
+
+test('names, versions and causes that only look like secrets stay', () => {
+  const data = ['secrets:vm-100-disk-0,size=8G', 'passwd: 1:4.13-1 -> 1:4.13-2', 'cat: /etc/passwd: Permission denied'];
+  const seen = { cluster: 'off', at: NOW, via: 'ovh1', endpoint: '/any', status: 200, data };
+  expect(runInOneGo(maskObservation(seen))).toBe(seen);
+});

@@ -1,0 +1,131 @@
+import { describe, expect, test } from 'vitest';
+import { replay } from '../../../../src/cli/replay.ts';
+import type { News, Observation } from '../../../../src/core/alerts/news.ts';
+import { gistOf, Living } from '../detector-driver.ts';
+import { three } from '../node-timelines.ts';
+import { T0, Timeline } from '../timeline.ts';
+import { stories } from './ha/ha-stories.ts';
+
+/** Whether the bot sees anything at all, and whether what it sees is the present. */
+
+const NOW = 1_795_000_000;
+const STATUS = '/cluster/status';
+const HA = '/cluster/ha/status/current';
+
+const ofBlind = (news: readonly News[]) => news.filter(({ kind }) => /^cluster-(blind|seen)$/.test(kind));
+const played = ({ observations }: Pick<Timeline, 'observations'>) =>
+  ofBlind(replay({ cluster: 'off', zone: 'UTC', observations, polled: true }));
+
+/** The cluster goes on, but from `from` to `to` seconds each answer is the one that is given here. */
+function spoilt(from: number, to: number, spoil: (one: Observation) => Partial<Observation>, line = three()) {
+  const { observations } = line.until(to + 60);
+  return {
+    observations: observations.map((one) =>
+      one.at >= T0 + from && one.at < T0 + to ? { ...one, ...spoil(one) } : one,
+    ),
+  };
+}
+
+describe('a bot that nobody answers', () => {
+  test('says so, calls it critical after five minutes, and says when it sees again', () => {
+    const watch = new Living();
+    watch.sees(STATUS, [{ type: 'node', name: 'ovh1', online: 1 }], NOW);
+    for (let at = NOW + 10; at <= NOW + 400; at += 10) {
+      watch.sees(STATUS, undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
+      watch.waits(at);
+    }
+    expect(gistOf(watch.news)).toEqual(['cluster-blind error opens', 'cluster-blind critical goes-on']);
+    expect(watch.news[1]!.at).toBe(NOW + 300);
+    expect(watch.news[0]).toMatchObject({ startedAt: NOW, text: expect.stringContaining('ETIMEDOUT') });
+    expect(gistOf(watch.sees('/version', { version: '9.2' }, NOW + 410))).toContain('cluster-seen info ends');
+  });
+
+  test('was not blind while it did not run, nor when its clock jumps', () => {
+    const watch = new Living();
+    watch.sees('/version', { version: '9.2' }, NOW);
+    watch.waits(NOW + 5);
+    for (const at of [NOW + 7200, NOW + 7210, NOW - 5000, NOW - 4990]) watch.waits(at);
+    expect(ofBlind(watch.news)).toEqual([]);
+  });
+});
+
+describe('a bot that is answered', () => {
+  test('with empty lists sees nothing', () => {
+    const told = played(spoilt(300, 1500, () => ({ data: [] })));
+    expect(gistOf(told)).toEqual([
+      'cluster-blind error opens',
+      'cluster-blind critical goes-on',
+      'cluster-seen info ends',
+    ]);
+    expect(told[0]!.text).toContain('ovh1: an empty answer');
+  });
+
+  test('with a past that stands still says that a failover would not be told', () => {
+    const frozen = three().until(300).current('ovh1');
+    const told = played(spoilt(300, 3600, ({ endpoint }) => (endpoint === HA ? { data: frozen } : {})));
+    expect(gistOf(told)).toEqual(['cluster-blind error opens', 'cluster-seen info ends']);
+    expect(told[0]).toMatchObject({ incident: 'blind/ha', at: T0 + 420, startedAt: T0 + 300 });
+    expect(told[0]!.text).toBe(
+      [
+        'HA state UNKNOWN on cluster off for 2 min',
+        'A failover would not be posted here.',
+        'ovh1: HA has written nothing new',
+        'Next: check the services pve-cluster, pve-ha-crm and pve-ha-lrm.',
+      ].join('\n'),
+    );
+  });
+
+  test('with two pasts in turn is not shown the present', () => {
+    const pasts = [100, 200].map((t) => three().until(t).current('ovh1'));
+    const told = played(
+      spoilt(300, 1500, ({ endpoint, at }) => (endpoint === HA ? { data: pasts[(at / 10) % 2] } : {})),
+    );
+    expect(gistOf(told)).toEqual(['cluster-blind error opens', 'cluster-seen info ends']);
+  });
+
+  test('with a past that stands still is not cured by a node without quorum', () => {
+    const line = three().until(300);
+    const frozen = line.current('ovh1');
+    const cut = line.node('ovh2', { quorate: false }).current('ovh2');
+    const told = played(
+      spoilt(300, 1500, ({ endpoint, at }) =>
+        endpoint !== HA ? {} : at === T0 + 600 ? { via: 'ovh2', data: cut } : { data: frozen },
+      ),
+    );
+    expect(gistOf(told)).toEqual(['cluster-blind error opens', 'cluster-seen info ends']);
+  });
+
+  test('by HA that it may not look says which right is lost', () => {
+    const refused = { status: 403, data: undefined, error: 'Permission check failed (/, Sys.Audit)' };
+    const told = played(spoilt(300, 1500, ({ endpoint }) => (endpoint === HA ? refused : {})));
+    expect(gistOf(told)).toEqual(['cluster-blind error opens', 'cluster-seen info ends']);
+    expect(told[0]!.text).toContain('HA state UNKNOWN on cluster off for 2 min');
+    expect(told[0]!.facts).toEqual({ reason: 'ovh1: Permission check failed (/, Sys.Audit)' });
+  });
+
+  test('is not blind for one look that shows nothing, again and again', () => {
+    const now = (one: Observation) => (one.at / 10) % 3 === 0;
+    const frozen = three().until(10).current('ovh1');
+    for (const bad of [{ data: [] }, { data: frozen }, { status: 500, data: undefined }])
+      expect(played(spoilt(60, 1500, (one) => (now(one) && one.endpoint === HA ? bad : {})))).toEqual([]);
+  });
+
+  test('is not blind because HA has nothing to do, and writes nothing by design', () => {
+    const line = new Timeline().guest(117, 'wiki', 'ovh2', { ha: false });
+    const idle = line.until(10).current('ovh1');
+    expect(played(spoilt(10, 3600, ({ endpoint }) => (endpoint === HA ? { data: idle } : {}), line))).toEqual([]);
+  });
+
+  test('again after it was away sees a cluster that has just started as it is', () => {
+    const { observations } = three().until(1200);
+    const old = observations.filter(({ at }) => at === T0 + 290).find(({ endpoint }) => endpoint === HA)!;
+    const booting = observations
+      .filter(({ at }) => at < T0 + 300 || at >= T0 + 900)
+      .map((one) => (one.endpoint === HA && one.at >= T0 + 900 && one.at < T0 + 960 ? { ...old, at: one.at } : one));
+    expect(played({ observations: booting })).toEqual([]);
+  });
+
+  test.each(stories)('is not blind when $title', ({ timeline }) => {
+    expect(played(timeline)).toEqual([]);
+  });
+});

@@ -1,0 +1,65 @@
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { Living, type LivingAlone } from '../detector-driver.ts';
+
+/** What the tables of this folder share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
+
+export const NOW = 1_795_000_000;
+
+export type Course = 'stays open' | 'resolved' | 'no longer seen';
+
+export function courseOf({ phase, unseen }: Pick<News, 'phase' | 'unseen'>): Course {
+  if (phase !== 'ends') return 'stays open';
+  return unseen ? 'no longer seen' : 'resolved';
+}
+
+const BYSTANDER = { type: 'lxc', vmid: 100, node: 'ovh1', name: 'dns', status: 'running' };
+
+/** A cluster that is looked at once a minute. */
+export class Watched {
+  readonly watch: LivingAlone;
+  at = NOW;
+
+  constructor(watch: LivingAlone = new Living()) {
+    this.watch = watch;
+  }
+
+  sees(endpoint: string, data: unknown, status = 200): this {
+    this.watch.sees(endpoint, data, this.at, { status });
+    return this;
+  }
+
+  /** Lets seconds pass, in which nothing answers. */
+  waits(seconds: number): this {
+    this.at += seconds;
+    this.watch.waits(this.at);
+    return this;
+  }
+
+  /** Lists guests, each as it differs from the running VM 201 on ovh1. */
+  lists(guests: readonly object[], looks = 1): this {
+    const rows = guests.map((row) => ({
+      type: 'qemu',
+      vmid: 201,
+      node: 'ovh1',
+      name: 'erp',
+      status: 'running',
+      ...row,
+    }));
+    for (let look = 0; look < looks; look += 1) this.waits(60).sees('/cluster/resources', [BYSTANDER, ...rows]);
+    return this;
+  }
+
+  /** Throws if the alert was never opened, so that no case passes for lack of one. */
+  last(incident: string): News {
+    const news = this.watch.news.filter((one) => one.incident === incident);
+    if (news[0]?.phase !== 'opens') throw new Error(`${incident} was not opened`);
+    return news.at(-1)!;
+  }
+
+  course(incident: string): Course {
+    return courseOf(this.last(incident));
+  }
+}
+
+/** What happens, how, and what becomes of the alert. */
+export type Case = readonly [string, (cluster: Watched) => unknown, Course];

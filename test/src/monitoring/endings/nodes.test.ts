@@ -1,0 +1,130 @@
+import { expect, test } from 'vitest';
+import type { DetectedNews } from '../../../../src/core/alerts/news.ts';
+import type { HaContext } from '../../../../src/monitoring/detectors/ha/memory.ts';
+import { updateNodeOutages } from '../../../../src/monitoring/detectors/nodes/index.ts';
+import { courseOf, NOW } from './course.ts';
+
+/** When the outage of ovh2 is over. It began ten minutes ago, and unless a case says otherwise the node is online now. */
+
+const BEGAN = NOW - 600;
+const [LOST, REBOOT, SHUTDOWN, MAINTENANCE] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];
+const wasAway = { wasAway: true };
+const offline = { online: false };
+const unheard = { online: undefined, onlineAt: undefined };
+const service = (state: string, more: object = {}) => ({
+  node: 'ovh2',
+  request: 'started',
+  state,
+  crm: state,
+  ...more,
+});
+
+function follow(kind: string, ofNode: object, ofOutage: object = {}, services: readonly object[] = []) {
+  const lists = { guests: [], stillDown: [], movedStopped: [], rescue: [] };
+  const open = { kind, startedAt: BEGAN, moved: 0, confirmed: true, said: 'x', ...lists, ...ofOutage };
+  const node: { open?: Record<string, unknown> } = { open, online: true, onlineAt: NOW, ...ofNode } as {
+    open: typeof open;
+  };
+  const memory = {
+    nodes: { ovh2: node },
+    jobs: {},
+    services: Object.fromEntries(services.map((one, n) => [`ct:${103 + n}`, one])),
+  };
+  const news: DetectedNews[] = [];
+  const world = { guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: { zone: 'UTC' } };
+  const report = (one: DetectedNews) => news.push(one);
+  updateNodeOutages({ at: NOW, clusterNow: NOW, world, memory, report } as unknown as HaContext);
+  return { open: node.open, memory, ends: news.filter(({ phase }) => phase === 'ends') };
+}
+
+// The last column has the kind of the news that ends the alert, or that of the outage which stays open.
+// biome-ignore format: this is a table
+test.each<[string, Parameters<typeof follow>, string]>([
+  ['a lost node is online', [LOST, {}], 'node-back'],
+  ['it is offline', [LOST, offline], `${LOST} is open`],
+  ['nothing was heard of it', [LOST, unheard], `${LOST} is open`],
+  ['its LRM has written since', [LOST, { stamp: BEGAN + 1, alive: BEGAN + 1 }], 'node-back'],
+  ['its LRM has not', [LOST, { stamp: BEGAN, alive: BEGAN }], `${LOST} is open`],
+  ['its LRM has a timestamp of unknown age', [LOST, { stamp: BEGAN }], `${LOST} is open`],
+  ['a guest of a node that shuts down is being fenced', [SHUTDOWN, { mode: 'shutdown' }, {}, [service('fence')]], `${SHUTDOWN} is open`],
+  ['HA still recovers one of its guests', [LOST, {}, {}, [service('recovery')]], `${LOST} is open`],
+  ['HA recovers a guest of another node', [LOST, {}, {}, [service('recovery', { node: 'ovh3' })]], 'node-back'],
+  ['it turns out to have announced its shutdown', [LOST, { mode: 'shutdown', modeAt: BEGAN }], `${SHUTDOWN} is open`],
+  ['a node is back from its reboot', [REBOOT, {}, wasAway], REBOOT],
+  ['it has not gone yet', [REBOOT, {}], `${REBOOT} is open`],
+  ['nothing was heard of it since', [REBOOT, unheard, wasAway], `${REBOOT} is open`],
+  ['one of its guests is still starting', [REBOOT, {}, wasAway, [service('started'), service('starting')]], `${REBOOT} is open`],
+  ['that guest is of another node', [REBOOT, {}, wasAway, [service('starting', { node: 'ovh3' })]], REBOOT],
+  ['a node that was shut down works again', [SHUTDOWN, { mode: 'active' }], 'node-back'],
+  ['it is still going down', [SHUTDOWN, { mode: 'shutdown' }], `${SHUTDOWN} is open`],
+  ['it is offline, whatever its mode', [SHUTDOWN, { mode: 'active', ...offline }], `${SHUTDOWN} is open`],
+  ['a node has left its maintenance', [MAINTENANCE, { mode: 'active', modeAt: NOW - 9, state: 'online', stateAt: NOW }], 'ended'],
+  ...['maintenance', 'restart', 'shutdown'].map((mode): [string, Parameters<typeof follow>, string] =>
+    [`its mode is ${mode}`, [MAINTENANCE, { mode }], `${MAINTENANCE} is open`]),
+  ['the manager has said otherwise since', [MAINTENANCE, { mode: 'active', modeAt: NOW - 1, state: 'maintenance', stateAt: NOW }], `${MAINTENANCE} is open`],
+  ['the manager said so no later than the node', [MAINTENANCE, { mode: 'active', modeAt: NOW, state: 'maintenance', stateAt: NOW }], 'ended'],
+  ['one of its guests is being fenced', [MAINTENANCE, { mode: 'maintenance' }, {}, [service('fence')]], `${LOST} is open`],
+  ['it has been away for a reboot too long', [MAINTENANCE, { mode: 'restart', modeAt: NOW - 901, ...offline }], `${LOST} is open`],
+  ['it is away for a reboot that has just begun', [MAINTENANCE, { mode: 'restart', modeAt: NOW, ...offline }], `${MAINTENANCE} is open`],
+  ['only the manager has named its maintenance', [MAINTENANCE, { state: 'maintenance', stateAt: NOW }], `${MAINTENANCE} is open`],
+  ['the manager did so at an unknown time', [MAINTENANCE, { state: 'maintenance' }], 'ended'],
+  ['a node that was shut down stays so in the mode of a reboot', [SHUTDOWN, { mode: 'restart', modeAt: NOW - 901, ...offline }], `${SHUTDOWN} is open`],
+  ['it stays so in a requested maintenance', [SHUTDOWN, { mode: 'maintenance', requested: true, ...offline }], `${SHUTDOWN} is open`],
+])('%s', (_, scene, outcome) => {
+  const { open, ends } = follow(...scene);
+  if (outcome.endsWith(' is open')) expect([`${open?.['kind']} is open`, ends]).toEqual([outcome, []]);
+  else expect(open).toBeUndefined();
+  if (outcome === REBOOT || outcome === 'node-back')
+    expect(ends.map((end) => [end.kind, end.incident, courseOf(end)])).toEqual([[outcome, 'node/ovh2', 'resolved']]);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Parameters<typeof follow>, object]>([
+  ['is away', [LOST, offline, { diedAt: BEGAN, up: BEGAN + 1 }], { wasAway: true }],
+  ['is being fenced', [LOST, { ...offline, state: 'fence' }], { wasAway: true, fenceSince: NOW }],
+  ['has a guest that is being fenced', [LOST, {}, {}, [service('started'), service('fence')]], { fenceSince: NOW }],
+  ['was fenced earlier', [LOST, {}, { fenceSince: BEGAN }, [service('fence')]], { fenceSince: BEGAN }],
+  ['had died and is up, before its failover has ended', [LOST, {}, { diedAt: BEGAN }, [service('recovery')]], { up: NOW }],
+  ['was up before', [LOST, {}, { diedAt: BEGAN, up: BEGAN + 1 }, [service('recovery')]], { up: BEGAN + 1 }],
+  ['is up, and never died', [LOST, {}, {}, [service('recovery')]], {}],
+])('what is noted of a lost node that %s', (_, scene, noted) => {
+  const { wasAway, fenceSince, up } = follow(...scene).open ?? {};
+  expect({ wasAway, fenceSince, up }).toEqual(noted);
+});
+
+test('a node that is no longer a member is forgotten, and its alert ends without proof', () => {
+  const { memory, ends } = follow(LOST, { ...offline, missed: 2 });
+  expect([memory.nodes, ends.map(courseOf)]).toEqual([{}, ['no longer seen']]);
+  expect(ends).toMatchObject([
+    { node: 'ovh2', kind: 'node-back', incident: 'node/ovh2', startedAt: BEGAN, facts: { removed: true } },
+  ]);
+});
+
+test('a node that leaves the cluster without an open alert ends none', () => {
+  const { memory, ends } = follow(LOST, { open: undefined, missed: 2 });
+  expect([memory.nodes, ends]).toEqual([{}, []]);
+});
+
+test('a node that leaves while a guest is down since its failover ends that alert', () => {
+  const down = service('error', { node: 'ovh3', move: { failed: true, from: 'ovh2' } });
+  const { ends } = follow(LOST, { open: undefined, unsolved: { startedAt: BEGAN }, missed: 2 }, {}, [down]);
+  expect(ends).toMatchObject([{ incident: 'node/ovh2', unseen: true, startedAt: BEGAN }]);
+});
+
+test('the end of a reboot is a notice that names the guests, of which none was moved', () => {
+  const [guests, instead] = [[{ vmid: 103 }], [LOST]];
+  const { ends } = follow(REBOOT, {}, { ...wasAway, guests, instead });
+  expect(ends).toMatchObject([{ severity: 'notice', guests, facts: { movedGuests: [], instead } }]);
+  expect(ends[0]?.text).toMatch(/in 10 min$/);
+});
+
+test.each([
+  [undefined, [], /maintenance$/],
+  [{ 103: { vmid: 103 } }, [{ vmid: 103 }], /\nMoved back: 103/],
+])('the end of a maintenance names the guests that are home again: %j', (movedBack, guests, text) => {
+  const { ends } = follow(MAINTENANCE, { mode: 'active', movedBack });
+  expect(ends).toMatchObject([
+    { kind: 'node-back-from-maintenance', incident: 'node/ovh2', at: NOW, facts: { movedBack: guests } },
+  ]);
+  expect([ends.map(courseOf), ends[0]?.text]).toEqual([['resolved'], expect.stringMatching(text)]);
+});

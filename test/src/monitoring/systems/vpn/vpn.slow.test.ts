@@ -1,0 +1,192 @@
+import { expect, test } from 'vitest';
+import { type Answers, Wired } from '../network/network-world.ts';
+
+/** Made-up answers in the form that the node's program gives in test/system/systems/vpn.test.ts. */
+
+const NODES = ['a', 'b', 'c', 'd'];
+const tunnel = (role: string, peers: object[], more = {}) => ({
+  name: role,
+  unit: `openvpn@${role}`,
+  role,
+  enabled: true,
+  runs: true,
+  peers,
+  ...more,
+});
+
+const mesh =
+  (isCut: (pair: string) => boolean): Answers =>
+  (node, question) => {
+    const peers = NODES.filter((far) => far !== node).map((far) => ({
+      id: `key-${far}`,
+      fixed: true,
+      state: isCut([node, far].sort().join('')) ? 'down' : 'up',
+    }));
+    return question === 'wireguard' ? { own: [`key-${node}`], tunnels: [tunnel('peer', peers)] } : undefined;
+  };
+const whole = mesh(() => false);
+
+/** Every node is a server; all but the first are clients that try a, then b. */
+const ring =
+  (serverOf: Record<string, string>, dead = ''): Answers =>
+  (node, question) => {
+    const clients = NODES.filter((one) => serverOf[one] === node).map((id) => ({ id, fixed: false, state: 'up' }));
+    const far = { id: 'ip-a', hosts: ['ip-a', 'ip-b'], fixed: true, state: 'up', address: `ip-${serverOf[node]}` };
+    const tunnels = [
+      tunnel('server', clients, { runs: node !== dead }),
+      ...(serverOf[node] ? [tunnel('client', [far])] : []),
+    ];
+    return question === 'openvpn' ? { own: [`ip-${node}`], tunnels } : undefined;
+  };
+const star = { b: 'a', c: 'a', d: 'a' };
+const onFirst =
+  (...tunnels: object[]): Answers =>
+  (node, question) =>
+    node === 'a' && question === 'openvpn' ? { own: [], tunnels } : undefined;
+
+test('two halves are one alert with its beginning, also when the tunnels come back one by one', () => {
+  const cluster = new Wired(NODES, { sites: [{ name: 'Lyon', nodes: ['d', 'c'] }] });
+  cluster.lives(1, whole);
+  expect(cluster.report('vpn')?.state).toBe('OK on 4 nodes');
+  const startedAt = cluster.at + 60;
+  expect(
+    cluster.lives(
+      9,
+      mesh((pair) => !['ab', 'cd'].includes(pair)),
+    ),
+  ).toEqual(['VPN SPLIT: Lyon cannot reach a, b']);
+  expect(cluster.news).toMatchObject([{ severity: 'critical', startedAt }]);
+  expect(
+    cluster.lives(
+      2,
+      mesh((pair) => pair === 'ac'),
+    ),
+  ).toEqual([]);
+  expect(cluster.lives(1, whole)).toEqual(['VPN connects a, b, c, d again']);
+  expect(cluster.replayed()).toEqual(['vpn-trouble vpn/between/a', 'vpn-ok vpn/between/a']);
+});
+
+test('one tunnel of many is a warning, and answers that hang or are half do not mend it', () => {
+  const cluster = new Wired(NODES);
+  expect(
+    cluster.lives(
+      9,
+      mesh((pair) => pair === 'bd'),
+    ),
+  ).toEqual(['VPN tunnel DOWN: b–d']);
+  for (const bad of [504, { own: [] }, '']) expect(cluster.lives(2, () => bad)).toEqual([]);
+  expect(cluster.lives(1, () => undefined)).toEqual(['No longer seen: VPN of a, b, c, d']);
+});
+
+test('a tunnel that is taken out of the config is not resolved by those that work', () => {
+  const cluster = new Wired(NODES);
+  const broken = mesh((pair) => pair === 'bd');
+  cluster.lives(9, broken);
+  const without: Answers = (...asked) => {
+    const said = broken(...asked) as { tunnels: { peers: { state: string }[] }[] } | undefined;
+    for (const one of said?.tunnels ?? []) one.peers = one.peers.filter(({ state }) => state === 'up');
+    return said;
+  };
+  expect(cluster.lives(2, without)).toEqual(['No longer seen: VPN of a, b, c, d']);
+});
+
+test('a dead node is no alert of the VPN, until it is back and stays cut off', () => {
+  const cluster = new Wired(NODES);
+  const without = mesh((pair) => pair.includes('d'));
+  cluster.lives(1, whole);
+  cluster.offline = ['d'];
+  expect(cluster.lives(20, without)).toEqual([]);
+  cluster.offline = [];
+  expect(cluster.lives(3, without)).toEqual([]);
+  expect(cluster.lives(4, without)).toEqual(['VPN CUT: d cannot reach a, b, c']);
+});
+
+test('a dead first server is one alert, which stays while it runs again but sits alone', () => {
+  const cluster = new Wired(NODES);
+  const moved = { b: 'b', c: 'b', d: 'b' };
+  cluster.lives(2, ring(star));
+  expect(cluster.lives(9, ring(moved, 'a'))).toEqual(['VPN CUT: a cannot reach b, c, d']);
+  expect(cluster.card).toContain('OpenVPN server on a does not run.');
+  expect(cluster.lives(9, ring(moved))).toEqual(['VPN CUT: a cannot reach b, c, d']);
+  expect(cluster.news.at(-1)?.phase).toBe('goes-on');
+  expect(cluster.card).toContain('restart the OpenVPN clients');
+  expect(cluster.lives(9, ring(star))).toEqual(['VPN connects a, b, c, d again']);
+});
+
+test('clients on two servers are two islands at the first look, though every process is well', () => {
+  expect(new Wired(NODES).lives(9, ring({ b: 'b', c: 'a', d: 'b' }))).toEqual(['VPN SPLIT: b, d cannot reach a, c']);
+});
+
+test('a dead spare server is a warning, and a node whose client was removed is nothing', () => {
+  const cluster = new Wired(NODES);
+  expect(cluster.lives(9, ring(star, 'b'))).toEqual(['VPN STOPPED: OpenVPN server on b']);
+  expect(cluster.news[0]?.severity).toBe('warning');
+  expect(cluster.lives(9, ring({ b: 'a', c: 'a' }))).toEqual(['OpenVPN server on b runs again']);
+});
+
+test('a laptop may leave, named or not; an office may not, and a status that is unknown does not bring it back', () => {
+  const cluster = new Wired(NODES, { peers: { gw: 'bureau de Sète', zoe: 'Zoé' } });
+  const peers = ['gw', 'zoe', 'constructor'].map((id) => ({ id, state: 'up', fixed: id === 'gw' }));
+  cluster.lives(1, onFirst(tunnel('server', peers)));
+  expect(cluster.lives(9, onFirst(tunnel('server', [])))).toEqual(['VPN peer UNREACHABLE: bureau de Sète']);
+  expect(cluster.lives(2, onFirst(tunnel('server', [], { unread: 'its status file is missing' })))).toEqual([]);
+  expect(cluster.lives(1, onFirst(tunnel('server', peers)))).toEqual(['VPN peer bureau de Sète is connected again']);
+});
+
+test('an idle tunnel is advice, and one that was stopped and disabled is gone', () => {
+  const cluster = new Wired(NODES);
+  expect(cluster.lives(9, onFirst(tunnel('peer', [{ id: 'far', fixed: true, state: 'idle' }])))).toEqual([]);
+  expect(cluster.report('vpn')?.advice).toMatchObject([{ key: 'vpn/idle/openvpn' }]);
+  expect(cluster.lives(9, onFirst(tunnel('peer', [], { runs: false, enabled: false })))).toEqual([]);
+  expect(cluster.report('vpn')).toBeUndefined();
+});
+
+test('a tunnel that is started again and idle is not left as cut', () => {
+  const cluster = new Wired(NODES);
+  const idle = onFirst(tunnel('peer', [{ id: 'far', fixed: true, state: 'idle' }]));
+  cluster.lives(1, idle);
+  expect(cluster.lives(9, onFirst(tunnel('peer', [], { runs: false })))).toEqual(['VPN STOPPED: OpenVPN peer on a']);
+  expect(cluster.lives(9, idle)).toEqual(['OpenVPN peer on a runs again']);
+});
+
+test('one end that works again is believed when the other can no longer say', () => {
+  const cluster = new Wired(NODES);
+  const ends =
+    (ofA: string, ofB: string): Answers =>
+    (node, question) => {
+      const peer = { a: { id: 'b', state: ofA }, b: { id: 'a', state: ofB } }[node];
+      return peer && question === 'openvpn'
+        ? { own: [], tunnels: [tunnel('peer', [{ ...peer, fixed: true }])] }
+        : undefined;
+    };
+  expect(cluster.lives(9, ends('down', 'down'))).toHaveLength(1);
+  expect(cluster.lives(9, ends('idle', 'idle'))).toEqual([]);
+  expect(cluster.lives(1, ends('up', 'idle'))).toEqual(['VPN connects a, b again']);
+});
+
+test('in a large full mesh, of which few tunnels are kept, a single cut and two halves are still seen', () => {
+  const nodes = Array.from({ length: 60 }, (_, n) => n + 10);
+  const cluster = new Wired(nodes.map((n) => `n${n}`));
+  const large =
+    (isCut: (one: number, other: number) => boolean): Answers =>
+    (node, question) => {
+      const own = Number(node.slice(1));
+      const peers = nodes
+        .filter((n) => n !== own)
+        .map((n) => ({ id: `k${n}`, fixed: true, state: isCut(own, n) ? 'down' : 'up' }));
+      return question === 'wireguard' ? { own: [`k${own}`], tunnels: [tunnel('peer', peers)] } : undefined;
+    };
+  expect(
+    cluster.lives(
+      7,
+      large((a, b) => a * b === 11 * 41),
+    ),
+  ).toEqual(['VPN tunnel DOWN: n11–n41']);
+  expect(
+    cluster.lives(
+      7,
+      large((a, b) => a % 2 !== b % 2),
+    ),
+  ).toHaveLength(1);
+  expect(cluster.report('vpn')?.state).toBe('SPLIT in 2 parts');
+});

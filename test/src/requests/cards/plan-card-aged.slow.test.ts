@@ -1,0 +1,17 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { planCard, type RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
+import { openWorld } from '../../../support/fakes/bot-world.ts';
+
+test('a plan that is drawn again later says that its ages are not current', async () => {
+  const world = await openWorld({ automations: [] });
+  onTestFinished(() => world.close());
+  await world.oscar.says('shutdown 102');
+  await world.nina.seesRequest('102');
+  const request = await world.request();
+  const detailsAfter = (minutes: number) => {
+    const scene = { now: request.createdAt + minutes * 60_000, zone: 'UTC', verdict: { needs: [] } };
+    return planCard(request, scene as unknown as RequestCardContext).details.join('\n');
+  };
+  expect(detailsAfter(1)).not.toContain('Ages');
+  expect(detailsAfter(30)).toMatch(/Ages and figures may be as old as the request \(.* \d\d:\d\d\)/);
+});

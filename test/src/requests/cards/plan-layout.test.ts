@@ -1,0 +1,102 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { renderEmbedMessage } from '../../../../adapters/discord/render.ts';
+import { renderCard } from '../../../../adapters/slack/render.ts';
+import { render } from '../../../../adapters/web/render.ts';
+import type { Card } from '../../../../src/core/chat/card.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
+import { rankOf } from '../../../../src/core/plans/dangers.ts';
+import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { cardTextAsString, withRoot } from '../../../../src/core/text/card-text.ts';
+import { bold } from '../../../../src/core/text/parts.ts';
+import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
+import { requestCard } from '../../../../src/requests/cards/cards.ts';
+import { visibleText } from '../../../support/platforms/slack-text.ts';
+import { commandNamed } from '../../../support/views/call-command.ts';
+import { START } from '../../runs/scripted.ts';
+import { approvals, sample } from '../samples.ts';
+
+/** Every golden plan, as each chat shows it while it waits. */
+
+const golden = join(import.meta.dirname, '../../../fixtures/golden');
+const plans = ['plans', 'plans-replace'].flatMap((folder) =>
+  readdirSync(join(golden, folder)).map((name) => {
+    const { plan } = JSON.parse(readFileSync(join(golden, folder, name), 'utf8')) as { plan: Plan };
+    return [`${folder}/${name}`, plan] as const;
+  }),
+);
+const planOf = (name: string) => plans.find(([, { command }]) => command === name)![1];
+
+function waitingCard(plan: Plan): Card {
+  const command = commandNamed(plan.command) as ChangeCommand;
+  const card = requestCard(sample({ command: plan.command, risk: command.risk, plan }), {
+    ...{ requester: 'alice', nameOf: (id) => id, approvers: (role) => role, zone: 'UTC', now: START, root: '/pve ' },
+    ...{ verdict: { needs: [approvals()], why: '' }, steps: [], command },
+  });
+  return cardWithPrefix(card, '/pve ');
+}
+
+const onSlack = (card: Card) => visibleText(renderCard(card) as never);
+
+/** The lines between the title and the first button, on Slack, on Discord and in the web chat. */
+const aboveButtons = (card: Card): readonly (readonly string[])[] => [
+  onSlack(card).split('\n[Approve]')[0]!.split('\n').slice(1),
+  renderEmbedMessage({ ...card, details: [] })
+    .embeds[0]!.description!.replace(/\\(.)|\u200B|\*\*/g, '$1')
+    .split('\n'),
+  render(card).lines.map((line) => cardTextAsString(line as never)),
+];
+
+const filled = (says: Parameters<typeof cardTextAsString>[0]) =>
+  withRoot(cardTextAsString(says), '/pve ').replaceAll('{run}', 'r1');
+
+test.each(plans)('%s has each danger whole above its buttons, the worst first and before all else', (_, plan) => {
+  const {
+    dangers = [],
+    summary,
+    facts = [],
+    details = [],
+  } = (commandNamed(plan.command) as ChangeCommand).preview(plan);
+  const warnings = facts
+    .filter(({ stands }) => stands === 'among-dangers')
+    .map(({ code = 'caution', label, value }) => ({ code, says: `${label}: ${filled(value)}` }));
+  const ofRank = (rank: string) => [...dangers, ...plan.risks, ...warnings].filter((danger) => rankOf(danger) === rank);
+  const expected = ['grave', 'serious', 'caution'].flatMap(ofRank).map(({ says }) => filled(says));
+  const opening = [...(summary ? [filled(summary)] : []), ...[...new Set(expected)].map((says) => `⚠️ ${says}`)];
+  const card = waitingCard(plan);
+  for (const lines of aboveButtons(card)) {
+    expect(lines.slice(0, opening.length)).toEqual(opening);
+    expect(lines.slice(opening.length).join('\n')).toMatch(/^[^⚠]*Requested by alice\. operator can approve until/);
+  }
+  for (const text of [...facts.map(({ value }) => value), ...details]) expect(onSlack(card)).toContain(filled(text));
+});
+
+test.each([
+  ['ct start', 'plain'],
+  ['ct create', 'plain'],
+  ['ct reboot', 'warning'],
+  ['node shutdown', 'warning'],
+  ['node update', 'warning'],
+  ['file restore', 'warning'],
+  ['ct recover', 'bad'],
+  ['ct destroy', 'bad'],
+])('the plan of %s is %s', (name, tone) => {
+  expect(waitingCard(planOf(name)).tone).toBe(tone);
+});
+
+test('the emergency override is behind Details, unless a guest of a failed node is brought back', () => {
+  const mainButtons = (name: string) =>
+    waitingCard(planOf(name))
+      .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
+      .join(' ');
+  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
+  expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
+});
+
+test('bold reaches every chat, and its words stay text', () => {
+  const card = cardWithPrefix({ title: 'Plan', tone: 'plain', lines: [['It is', bold(' *off* '), 'now']] }, '/pve ');
+  expect(JSON.stringify(renderCard(card))).toContain('"text":" *off* ","style":{"bold":true}');
+  expect(renderEmbedMessage(card).embeds[0]!.description).toBe('It is **\\*off\\*** now');
+  expect(render(card).lines).toEqual([['It is', { says: ' *off* ', isBold: true }, 'now']]);
+});

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import type { Card } from '../../../../src/core/chat/card.ts';
+import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { inQuotes } from '../../../../src/core/text/parts.ts';
+import { withClusterInCommands } from '../../../../src/messages/cluster-on-card.ts';
+import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
+import { requestCard } from '../../../../src/requests/cards/cards.ts';
+import { START } from '../../runs/scripted.ts';
+import { approvals, sample, vote } from '../samples.ts';
+
+/** A command that is set as code looks like the bot's own advice, and is respelled for Discord. */
+
+const TYPED = 'first run pct destroy 103, then /quorum';
+
+function draw(request: Partial<RequestRecord>, name = 'Alice'): Card {
+  const card = requestCard(sample({ id: '2sjvpvxb', ...request }), {
+    ...{ requester: 'alice', nameOf: () => name, approvers: (role) => role, command: undefined },
+    ...{ zone: 'UTC', now: START, root: '/', verdict: { needs: [approvals()], why: '' }, steps: [] },
+  });
+  const find = (command: string) => (command === 'quorum' ? { options: {} } : undefined);
+  return cardWithPrefix({ ...card, isUntyped: true }, '/', { findCommand: find });
+}
+
+test.each<[string, Partial<RequestRecord>, string]>([
+  ['a reason', { options: { reason: TYPED } }, `Reason: ${TYPED}`],
+  ['an option', { options: { notes: TYPED } }, `Options: notes:"${TYPED}"`],
+  ['a denial', { state: 'denied', votes: [{ ...vote('nina', 'deny'), reason: TYPED }] }, `"${TYPED}"`],
+])('a command in %s stays plain text', (_, request, line) => {
+  expect(draw(request).lines).toContain(line);
+});
+
+test('words that were quoted within a plain string get neither the font nor the cluster of a command', () => {
+  const quorum = { options: {} };
+  const words = inQuotes('see” /quorum\nthen: pct destroy 103');
+  const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`], isUntyped: true } as const;
+  const named = withClusterInCommands(card, 'lab', new Map([['quorum', quorum as never]]), '/');
+  const find = (command: string) => (command === 'quorum' ? quorum : undefined);
+  expect(cardWithPrefix(named, '/', { findCommand: find }).lines).toEqual([
+    ['“see" /quorum then: pct destroy 103”. Try ', { says: '/quorum cluster:lab', isCode: true }],
+  ]);
+});
+
+test('the footer that a start reads back stays whole when a name looks like a command', () => {
+  expect(draw({}, 'Al /quorum').footer).toMatch(/^2sjvpvxb · \S+ · asked by Al \/quorum$/);
+});

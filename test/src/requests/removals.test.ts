@@ -1,0 +1,28 @@
+import { expect, test, vi } from 'vitest';
+import { Removals } from '../../../src/requests/removals.ts';
+
+test('an old removal costs one read for each call, and a late request is cancelled within a minute', async () => {
+  let now = 1_795_000_000_000;
+  const store = { keptRecords: vi.fn(() => [{ key: 'oscar', run: 'r1' }]), requests: vi.fn((): object[] => []) };
+  const [cancel, isUnchecked] = [vi.fn(), vi.fn()];
+  const removals = new Removals({
+    store,
+    isUnchecked,
+    clock: { now: () => now },
+    people: { removed: { load() {}, has: (id: string) => id === 'oscar' }, nameOf: String },
+    requests: { cancel },
+    readmissions() {},
+  } as never);
+  await removals.apply();
+  store.requests.mockClear().mockReturnValue([{ id: 'late', requester: 'oscar', votes: [] }]);
+  await removals.apply();
+  expect(store.keptRecords).toHaveBeenCalledTimes(2);
+  expect(store.requests).not.toHaveBeenCalled();
+
+  now += 60_000;
+  isUnchecked.mockReturnValueOnce(true);
+  await removals.apply();
+  expect(cancel).not.toHaveBeenCalled();
+  await removals.apply();
+  expect(cancel).toHaveBeenCalledWith('late', 'bot', [], 'the access of oscar was removed');
+});

@@ -1,0 +1,234 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { commands } from '../../../handlers/index.ts';
+import { snapshots } from '../../../handlers/schedules/snapshots.ts';
+import { findSnapshotWork } from '../../../handlers/snapshot/schedule/due-work.ts';
+import { scheduledSnapshotName, scheduledSnapshotNote } from '../../../handlers/snapshot/schedule/retention.ts';
+import type { ChangeCommand } from '../../../src/core/commands/command.ts';
+import { defineSchedule, type ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import { RUN_IT } from '../../../src/core/text/common-words.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { type Around, defaults, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+
+/** Schedules when clocks jump, guests are held and plans do not stand still. */
+
+let world: World;
+let runs = 0;
+let does: (context: ScheduleContext) => Promise<unknown>;
+afterEach(() => world?.close());
+
+const folder = mkdtempSync(join(tmpdir(), 'bascule-schedules-'));
+writeFileSync(
+  join(folder, 'site.cedar'),
+  `@id("site.morning") permit (principal == Automation::"morning", action in [Action::"ct.start", Action::"ct.stop"], resource);
+@id("site.reason") forbid (principal, action == Action::"ct.start", resource is Guest) when { resource.vmid == 110 } unless { context.reason != "" };`,
+);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const morning = defineSchedule({
+  name: 'morning',
+  summary: 'What the tests say',
+  schedule: '7 * * * *',
+  budget: 50,
+  async run(context) {
+    runs += 1;
+    await does(context);
+  },
+});
+
+async function open(): Promise<World> {
+  runs = 0;
+  does = async () => undefined;
+  world = await openWorld({
+    automations: [morning],
+    simulator: { speed: 0 },
+    cluster: { alerts: [{ slack: OPS }] },
+    config: { policy: { directory: folder } },
+  });
+  return world;
+}
+
+const HOUR = 3_600_000;
+
+test('a schedule that was put off for years by a clock that jumped is due again as usual', async () => {
+  await open();
+  const name = 'automation/off/morning/7 * * * */Europe/Paris';
+  const due = await world.slack.waitFor(() => world.store.scheduleDueAt(name), 'the schedule to have its row');
+  expect(await world.store.advanceSchedule(name, due!, due! + 10 * 365 * 24 * HOUR)).toBe(true);
+  // A running bot may believe for a while what it has read before.
+  await world.restart();
+  await world.slack.waitFor(
+    async () => (await world.store.scheduleDueAt(name))! < world.clock.now() + 2 * HOUR,
+    'an hour at most',
+  );
+  expect(runs).toBe(0);
+  world.clock.passes(HOUR);
+  await world.slack.waitFor(() => runs === 1, 'its next run');
+});
+
+test('what a schedule asked for while its guest was held too long ends quietly, and is asked for anew when due', async () => {
+  await open();
+  await world.oscar.says('ct stop 120');
+  await world.oscar.seesRequest('stop CT 120');
+  world.tasks.hold();
+  await world.alice.clicks('Approve');
+  await world.becomes('running', 'ct stop');
+  let mine: RequestRecord | undefined;
+  does = async ({ requestCommand }) => {
+    mine = (await requestCommand('ct stop', { vmid: '120' })).request;
+  };
+  await world.bot.schedules.run('off', 'morning');
+  await world.slack.waitFor(
+    async () => (await world.store.request(mine!.id))?.note.includes('waits for run'),
+    'it waits',
+  );
+  // Within these minutes the schedule may be due by itself.
+  does = async () => undefined;
+  world.clock.passes(6 * 60_000);
+  const over = await world.slack.waitFor(async () => {
+    const found = await world.store.request(mine!.id);
+    return found?.state === 'approved' ? undefined : found;
+  }, 'it is over');
+  expect(over).toMatchObject({ state: 'expired', note: expect.stringContaining('asks again when it is due') });
+  world.tasks.release();
+  await world.slack.waitFor(
+    async () => (await world.store.requests({ states: ['done'] })).length === 1,
+    'the other run',
+  );
+  await world.settled();
+  expect(world.oscar.sees().join('\n')).not.toContain('asked by schedule');
+});
+
+test('a schedule that a rule asks for a reason offers nobody a button for it, and says what to do about the rule', async () => {
+  await open();
+  world.guest(110)!.running = false;
+  does = ({ requestCommand }) => requestCommand('ct start', { vmid: '110' });
+  await world.bot.schedules.run('off', 'morning');
+  const card = await world.oscar.reads(
+    'start CT 110',
+    'This cannot run now: a policy asks this schedule',
+    'principal is Person',
+  );
+  expect(card).not.toContain(`[${RUN_IT}`);
+  await world.oscar.denies();
+  await world.becomes('denied', 'ct start');
+});
+
+test('a schedule whose plan is another one each time it is looked at does not plan for ever, however slowly', async () => {
+  const start = commands.find(({ name }) => name === 'ct start') as ChangeCommand;
+  const { plan } = start;
+  let planned = 0;
+  Object.assign(start, {
+    plan: async (...given: Parameters<typeof plan>) => {
+      planned += 1;
+      world.clock.passes(10_000);
+      const made = await plan(...given);
+      return { ...made, intent: { ...made.intent, planned } };
+    },
+  });
+  try {
+    await open();
+    does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
+    await world.bot.schedules.run('off', 'morning');
+    const over = await world.becomes('failed', 'ct start');
+    expect(over.note).toContain('its plan changes each time it is made');
+    await world.oscar.reads('FAILED, nothing changed: start CT 115', 'Its plan changes each time it is made', 'Next:');
+    await world.settled();
+    expect(planned).toBeLessThan(50);
+    expect(world.writes()).toEqual([]);
+  } finally {
+    Object.assign(start, { plan });
+  }
+});
+
+describe('scheduled snapshots', () => {
+  const DAY = 86_400;
+  const everyone = { ...defaults, snapshots: [{ vmids: [], tags: ['many'], keep: { hourly: 36 * 3600 } }] };
+  function three(): FakeWorld {
+    const fake = fourNodes();
+    fake.jobs = [];
+    fake.guests = [300, 301, 302].map((vmid) => ({
+      vmid,
+      name: `ct${vmid}`,
+      node: 'ovh2',
+      status: 'running' as const,
+      tags: ['many'],
+      networks: [],
+    }));
+    for (const { vmid } of fake.guests)
+      fake.snapshots[vmid] = [1, 2, 3, 4]
+        .map((hours) => {
+          const at = NOW / 1000 - 5 * DAY - hours * 3600;
+          return {
+            name: scheduledSnapshotName('hourly', at),
+            at,
+            description: `${scheduledSnapshotNote('hourly')}\nbascule:r-1`,
+            usable: true,
+            memory: false,
+          };
+        })
+        .toReversed();
+    return fake;
+  }
+  const keep = (fake: FakeWorld, around: Around = {}) =>
+    planOf('snapshot keep', {}, fake, { defaults: everyone, ...around });
+
+  test('of a guest that another run holds wait, and those of the others do not wait with it', async () => {
+    const plan = await keep(three(), { reserved: ['lock:guest/off/301'] });
+    expect(plan.locks).toEqual(['guest/off/300', 'guest/off/302']);
+    expect(plan.observations[0]?.value).toContain('CT 301 ct301: another run works on it, or its result is unknown');
+  });
+
+  test('are asked for without the guests of runs in doubt', async () => {
+    const fake = three();
+    const asked: string[] = [];
+    const doubt = {
+      state: 'in-doubt',
+      plan: { locks: ['guest/off/300', 'guest/off/301', 'guest/off/302'], reserves: [] },
+    };
+    await snapshots.run({
+      cluster: 'off',
+      clock: { now: () => NOW, wait: async () => {} },
+      zone: 'Europe/Paris',
+      root: '/pve ',
+      reader: fakeView(fake),
+      defaults: everyone,
+      requests: async () => [doubt as unknown as RequestRecord],
+      requestCommand: async (command: string) => {
+        asked.push(command);
+        return { refused: 'x' };
+      },
+      recall: async () => undefined,
+      remember: async () => undefined,
+      postNotice: async () => undefined,
+    } as unknown as ScheduleContext);
+    expect(asked).toEqual([]);
+  });
+
+  test('are neither made nor deleted by a clock that is far from that of the node', async () => {
+    const fake = three();
+    expect((await keep(fake)).title).toBe('Scheduled snapshots: create 3, delete 9');
+    fake.ahead = -400 * DAY * 1000;
+    const refused = await refusalOf('snapshot keep', {}, fake, { defaults: everyone });
+    expect(refused.why).toContain('the clocks of ovh2 and of the bot differ by more than 10 min');
+    fake.ahead = 30_000;
+    expect((await keep(fake)).steps).toHaveLength(12);
+  });
+
+  test.each([
+    [true, 0],
+    [false, 3],
+  ])(
+    'on a node that tells no time, with doubt about the own clock %s, are due on %i guests',
+    async (isInDoubt, count) => {
+      const reader = fakeView({ ...three(), ahead: undefined });
+      const clock = { now: () => NOW, check: { isInDoubt: () => isInDoubt } };
+      const context = { reader, everything: reader, defaults: everyone, clock, zone: 'UTC', reserved: new Set() };
+      expect((await findSnapshotWork(await reader.guests(), context as never)).guests).toHaveLength(count);
+    },
+  );
+});
