@@ -13,7 +13,7 @@ import type { Store } from '../store/store.ts';
 
 /**
  * All that Bascule knows of one way to change a cluster. `K` is the kind of its probe, by which a stored step finds its
- * operation again. CONTRIBUTING.md shows how to add one.
+ * operation again. docs/internals/recipes.md shows how to add one.
  */
 export type Operation<K extends keyof Probes> = Probing<K> & {
   /** These functions turn typed arguments into a step, with its call, probe and undo. */

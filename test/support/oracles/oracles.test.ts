@@ -117,6 +117,6 @@ describe('what the oracles accept and refuse', () => {
 });
 
 test('a checker without its data throws', () => {
-  expect(() => readDocument('chat/never-published.json')).toThrow('CONTRIBUTING.md says where to get it');
+  expect(() => readDocument('chat/never-published.json')).toThrow('testing.md says where to get it');
   expect(() => limit('button.colour', 'max_len')).toThrow('has no fact');
 });
