@@ -57,7 +57,8 @@ const crimes: Readonly<Record<string, readonly [says: string, ...changes: string
   ],
   'a record that is written in by hand fits nowhere': [
     'was changed',
-    "insert into audit (seq, at, id, kind, who, body_json, previous, hash, guest, action, seal) select seq + 1, at, id, kind, 'nina', body_json, previous, hash, guest, action, seal from audit order by seq desc limit 1",
+    'insert into audit (seq, at, id, kind, who, body_json, previous, hash, guest, action, seal) select seq + 1, ' +
+      "at, id, kind, 'nina', body_json, previous, hash, guest, action, seal from audit order by seq desc limit 1",
     'update audit_head set seq = seq + 1',
   ],
 };

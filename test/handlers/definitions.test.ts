@@ -106,7 +106,6 @@ test.each(['enable', 'disable'])('the way to %s a job by hand is pvesr with that
   expect(JSON.stringify(command.byHand?.(options as never, {}))).toMatch(new RegExp(`pvesr\\W+${verb}\\W+103-0`));
 });
 
-// biome-ignore format: this is a table
 test.each<[string, string, object]>([
   ['ssh grant', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],
   ['ssh extend', 'needs SSH', { needsSsh: { verbs: ['ct.keys.set'] } }],

@@ -42,6 +42,79 @@ const twice = (verb: string) => (world: FakeWorld) => {
 const create = { hostname: 'newbie', node: 'ovh1' };
 const ct = (change: object): Around => ({ defaults: { ...defaults, ct: { ...defaults.ct, ...change } } });
 
+const mayOnlyAllocate = (world: FakeWorld) => (world.permissions = { '/': ['Sys.Audit', 'Datastore.Allocate'] });
+const withoutDisksRow = (command: string): Row => [
+  `${command}: a container that HA moved to a node without its disks`,
+  command,
+  {
+    vmid: '110',
+    ...(command === 'snapshot create'
+      ? { snapshot: 'v1' }
+      : command === 'replication add'
+        ? { target: 'ovh4' }
+        : command === 'backup run'
+          ? { storage: 'backups' }
+          : {}),
+  },
+  withoutDisks,
+  'conflict',
+  /disk-0 of CT 110 metabase is not on ovh1, where only its configuration was moved\. ovh3 has a copy$/,
+];
+const disabledJob = (world: FakeWorld) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]);
+const jobInRemoval = (world: FakeWorld) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { removing: true })]);
+const bindMount = guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] });
+const skippedBindMount = guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: false }] });
+const mayOnlyAudit110 = (world: FakeWorld) => (world.permissions = { '/': ['VM.Replicate'], '/vms/110': ['VM.Audit'] });
+const mayAllocateOneStorageOn8 = (world: FakeWorld) => {
+  world.version = { major: 8, minor: 4, text: '8.4.21' };
+  world.permissions = { '/': ['VM.Replicate'], '/storage/local-zfs': ['Datastore.Allocate'] };
+};
+const backupOf110Runs = (world: FakeWorld) =>
+  (world.runningBackups = { ovh1: [{ upid: 'UPID', vmid: 110, ours: false }] });
+const secondCopyRow = (verb: string): Row => [
+  `replication ${verb} while a second copy runs on the target`,
+  `replication ${verb}`,
+  { job: '103-0' },
+  twice(verb),
+  'conflict',
+  /A second copy of CT 103 robotoff runs on ovh3\. Its data there would be overwritten, and may be newer/,
+];
+const unseenCopyRow = (verb: string): Row => [
+  `replication ${verb} of a guest whose second copy nobody could see`,
+  `replication ${verb}`,
+  { job: '103-0' },
+  (world) => {
+    twice(verb)(world);
+    delete world.copies;
+    guest(0, { networks: [] })(world);
+  },
+  'conflict',
+  /has no network card, and only by that Proxmox shows what runs on ovh3/,
+];
+const targetIsDead = (world: FakeWorld) => {
+  twice('enable')(world);
+  down('ovh3')(world);
+};
+const mayNotAudit = (world: FakeWorld) => {
+  world.broken.vmidsWithInterfacesOn = 'Sys.Audit is missing';
+};
+const COPY_UNCHECKED = /Whether a second copy of CT 103 robotoff runs on ovh3 cannot be checked: Sys\.Audit is missing/;
+const movesToTarget = (world: FakeWorld) => {
+  twice('run')(world);
+  guest(0, { lock: 'migrate' })(world);
+};
+const cannotSnapshotMount = (world: FakeWorld) => {
+  world.unable = [110];
+  guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] })(world);
+};
+const halfSnapshot = (world: FakeWorld) => world.snapshots[103]!.push(snapshot('v3', 1, { usable: false }));
+const HAS_NEWER = /only to the newest snapshot, and autodaily261114020001 has newer ones: before-upgrade/;
+const mayOnlyRollBack = (world: FakeWorld) => (world.permissions = { '/': ['VM.Snapshot.Rollback'] });
+const mayOnlySnapshot = (world: FakeWorld) =>
+  (world.permissions = { '/': ['VM.Snapshot.Rollback'], '/vms': ['VM.Snapshot'] });
+const snapshotWithMemory = (world: FakeWorld) => (world.snapshots[200] = [snapshot('golden', 3, { memory: true })]);
+const MOUNT_IS_LEFT_OUT = /mp0 \(\/mnt\/data\) is a bind or device mount.*A backup leaves such mounts out too/;
+
 // biome-ignore format: this is a table
 const table: readonly Row[] = [
   ['a name that is taken', 'ct create', { ...create, hostname: 'robotoff' }, nothing, 'conflict', /The name robotoff is taken by CT 103 on ovh1/],
@@ -73,7 +146,7 @@ const table: readonly Row[] = [
   ['a replica from a storage that is no ZFS', 'ct create', create, storage('ovh1', { type: 'dir' }), 'conflict', /of ovh1 is dir; only ZFS/],
   ['replicate:yes without a configured target', 'ct create', { ...create, replicate: 'yes' }, nothing, 'bad-input', /names no node/, ct({ replicateTo: [] })],
   ['a bad schedule in the house rules', 'ct create', create, nothing, 'bad-input', /minute 22 of every hour/, ct({ replicateSchedule: '22' })],
-  ['a token that may not replicate on 9', 'ct create', create, (world) => (world.permissions = { '/': ['Sys.Audit', 'Datastore.Allocate'] }), 'no-privilege', /lacks VM\.Replicate on \/vms\/100 \(PVE 9\)/],
+  ['a token that may not replicate on 9', 'ct create', create, mayOnlyAllocate, 'no-privilege', /lacks VM\.Replicate on \/vms\/100 \(PVE 9\)/],
 
   ['starting what runs', 'ct start', { vmid: '103' }, nothing, 'conflict', /The guest is already running/],
   ['stopping what is stopped', 'ct stop', { vmid: '110' }, nothing, 'conflict', /The guest is already stopped/],
@@ -85,7 +158,7 @@ const table: readonly Row[] = [
   ['shutting down a paused VM', 'vm shutdown', { vmid: '200' }, guest(3, { status: 'paused' }), 'conflict', /The guest is paused, and cannot shut down by itself/],
   ['rebooting a paused VM', 'vm reboot', { vmid: '200' }, guest(3, { status: 'paused' }), 'conflict', /The guest is paused/],
   ['starting without quorum', 'ct start', { vmid: '110' }, noQuorum, 'no-quorum', /The cluster has no quorum/],
-  ...(['ct start', 'ct destroy', 'snapshot create', 'replication add', 'backup run'] as const).map((command): Row => [`${command}: a container that HA moved to a node without its disks`, command, { vmid: '110', ...(command === 'snapshot create' ? { snapshot: 'v1' } : command === 'replication add' ? { target: 'ovh4' } : command === 'backup run' ? { storage: 'backups' } : {}) }, withoutDisks, 'conflict', /disk-0 of CT 110 metabase is not on ovh1, where only its configuration was moved\. ovh3 has a copy$/]),
+  ...(['ct start', 'ct destroy', 'snapshot create', 'replication add', 'backup run'] as const).map(withoutDisksRow),
   ['starting what HA gave up on', 'ct start', { vmid: '110' }, (world) => (world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }]), 'conflict', /HA gave up on it/],
   ['a VM as a container', 'ct start', { vmid: '200' }, nothing, 'not-found', /no such guest/],
   ['a container as a VM', 'vm stop', { vmid: '103' }, nothing, 'not-found', /no such guest/],
@@ -100,16 +173,16 @@ const table: readonly Row[] = [
   ['replicating to an unknown node', 'replication add', { vmid: '110', target: 'ovh9' }, nothing, 'not-found', /There is no node ovh9/],
   ['replicating to a dead node', 'replication add', { vmid: '110', target: 'ovh3' }, down('ovh3'), 'unavailable', /ovh3 is offline/],
   ['a second job to one target', 'replication add', { vmid: '103', target: 'ovh3' }, nothing, 'conflict', /Job 103-0 already copies the guest there/],
-  ['a second job where the first is disabled', 'replication add', { vmid: '103', target: 'ovh3' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]), 'conflict', /Job 103-0 to that node is disabled/],
-  ['a job to a target that is just being removed', 'replication add', { vmid: '103', target: 'ovh3' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { removing: true })]), 'conflict', /being removed/],
+  ['a second job where the first is disabled', 'replication add', { vmid: '103', target: 'ovh3' }, disabledJob, 'conflict', /Job 103-0 to that node is disabled/],
+  ['a job to a target that is just being removed', 'replication add', { vmid: '103', target: 'ovh3' }, jobInRemoval, 'conflict', /being removed/],
   ['replicating without the storage', 'replication add', { vmid: '110', target: 'ovh3' }, storage('ovh3', { id: 'tank' }), 'conflict', /no storage local-zfs; both sides/],
-  ['replicating a bind mount', 'replication add', { vmid: '110', target: 'ovh3' }, guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] }), 'conflict', /mp0 is a bind or device mount/],
-  ['replicating nothing', 'replication add', { vmid: '110', target: 'ovh3' }, guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: false }] }), 'conflict', /None of its disks needs a copy/],
-  ['replicating without the right on 9', 'replication add', { vmid: '110', target: 'ovh3' }, (world) => (world.permissions = { '/': ['VM.Replicate'], '/vms/110': ['VM.Audit'] }), 'no-privilege', /VM\.Replicate on \/vms\/110/],
-  ['replicating without the right on 8', 'replication add', { vmid: '110', target: 'ovh3' }, (world) => { world.version = { major: 8, minor: 4, text: '8.4.21' }; world.permissions = { '/': ['VM.Replicate'], '/storage/local-zfs': ['Datastore.Allocate'] }; }, 'no-privilege', /Datastore\.Allocate on \/storage \(PVE 8\)/],
+  ['replicating a bind mount', 'replication add', { vmid: '110', target: 'ovh3' }, bindMount, 'conflict', /mp0 is a bind or device mount/],
+  ['replicating nothing', 'replication add', { vmid: '110', target: 'ovh3' }, skippedBindMount, 'conflict', /None of its disks needs a copy/],
+  ['replicating without the right on 9', 'replication add', { vmid: '110', target: 'ovh3' }, mayOnlyAudit110, 'no-privilege', /VM\.Replicate on \/vms\/110/],
+  ['replicating without the right on 8', 'replication add', { vmid: '110', target: 'ovh3' }, mayAllocateOneStorageOn8, 'no-privilege', /Datastore\.Allocate on \/storage \(PVE 8\)/],
   ['an unknown job', 'replication remove', { job: '104-0' }, nothing, 'not-found', /No such replication job was found/],
   ['a guest with two jobs', 'replication disable', { job: '103' }, (world) => world.jobs.push(job('103-1', 'ovh1', 'ovh4')), 'bad-input', /103 has 2 jobs/],
-  ['removing twice', 'replication remove', { job: '103-0' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { removing: true })]), 'conflict', /already being removed/],
+  ['removing twice', 'replication remove', { job: '103-0' }, jobInRemoval, 'conflict', /already being removed/],
   ['a backup of a hidden guest', 'backup run', { vmid: '103' }, nothing, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
   ['a backup under a lock', 'backup run', { vmid: '103' }, guest(0, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
   ['a backup on a dead node', 'backup run', { vmid: '117' }, down('ovh2'), 'unavailable', /ovh2 is offline/],
@@ -121,22 +194,22 @@ const table: readonly Row[] = [
   ['a backup to a dead storage', 'backup run', { vmid: '103' }, backups({ active: false }), 'unavailable', /backups does not answer on ovh1/],
   ['a backup to a full storage', 'backup run', { vmid: '103' }, backups({ free: 300 * GIB }), 'conflict', /96 % full, 300 GiB are free/],
   ['a backup that would not fit', 'backup run', { vmid: '103' }, (world) => world.backups.push({ ...backup(103, 5), size: 6000 * GIB }), 'conflict', /The guest’s last backup takes 5.9 TiB/],
-  ['a backup beside another of the node', 'backup run', { vmid: '103' }, (world) => (world.runningBackups = { ovh1: [{ upid: 'UPID', vmid: 110, ours: false }] }), 'conflict', /A backup of 110 runs on ovh1/],
+  ['a backup beside another of the node', 'backup run', { vmid: '103' }, backupOf110Runs, 'conflict', /A backup of 110 runs on ovh1/],
   ['a backup beside a job of the node', 'backup run', { vmid: '103' }, (world) => (world.runningBackups = { ovh1: [{ upid: 'UPID', ours: false }] }), 'conflict', /A backup job runs on ovh1/],
-  ['running a disabled job', 'replication run', { job: '103-0' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]), 'conflict', /The job is disabled/],
+  ['running a disabled job', 'replication run', { job: '103-0' }, disabledJob, 'conflict', /The job is disabled/],
   ['running a job that runs', 'replication run', { job: '103-0' }, (world) => (world.states = world.states.map((state) => ({ ...state, running: true }))), 'conflict', /The job is copying right now/],
   ['running a job to a dead node', 'replication run', { job: '103-0' }, down('ovh3'), 'unavailable', /target ovh3 is offline/],
   ['running a job from a dead node', 'replication run', { job: '103-0' }, down('ovh1'), 'unavailable', /ovh1 is offline/],
-  ...(['run', 'enable', 'renew', 'remove'] as const).map((verb): Row => [`replication ${verb} while a second copy runs on the target`, `replication ${verb}`, { job: '103-0' }, twice(verb), 'conflict', /A second copy of CT 103 robotoff runs on ovh3\. Its data there would be overwritten, and may be newer/]),
-  ...(['run', 'enable', 'renew'] as const).map((verb): Row => [`replication ${verb} of a guest whose second copy nobody could see`, `replication ${verb}`, { job: '103-0' }, (world) => { twice(verb)(world); delete world.copies; guest(0, { networks: [] })(world); }, 'conflict', /has no network card, and only by that Proxmox shows what runs on ovh3/]),
-  ['enabling a job to a dead node', 'replication enable', { job: '103-0' }, (world) => { twice('enable')(world); down('ovh3')(world); }, 'unavailable', /ovh3 is unreachable, so it is unknown whether a second copy of CT 103 robotoff runs there/],
-  ['running a job without the right to see what runs', 'replication run', { job: '103-0' }, (world) => { world.broken.vmidsWithInterfacesOn = 'Sys.Audit is missing'; }, 'unavailable', /Whether a second copy of CT 103 robotoff runs on ovh3 cannot be checked: Sys\.Audit is missing/],
-  ['running a job while its guest moves there', 'replication run', { job: '103-0' }, (world) => { twice('run')(world); guest(0, { lock: 'migrate' })(world); }, 'conflict', /CT 103 robotoff is being moved/],
-  ['disabling twice', 'replication disable', { job: '103-0' }, (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]), 'conflict', /already disabled/],
+  ...(['run', 'enable', 'renew', 'remove'] as const).map(secondCopyRow),
+  ...(['run', 'enable', 'renew'] as const).map(unseenCopyRow),
+  ['enabling a job to a dead node', 'replication enable', { job: '103-0' }, targetIsDead, 'unavailable', /ovh3 is unreachable, so it is unknown whether a second copy of CT 103 robotoff runs there/],
+  ['running a job without the right to see what runs', 'replication run', { job: '103-0' }, mayNotAudit, 'unavailable', COPY_UNCHECKED],
+  ['running a job while its guest moves there', 'replication run', { job: '103-0' }, movesToTarget, 'conflict', /CT 103 robotoff is being moved/],
+  ['disabling twice', 'replication disable', { job: '103-0' }, disabledJob, 'conflict', /already disabled/],
   ['enabling twice', 'replication enable', { job: '103-0' }, nothing, 'conflict', /already enabled/],
   ['a snapshot name that is taken', 'snapshot create', { vmid: '103', snapshot: 'before-upgrade' }, nothing, 'conflict', /taken by a snapshot that is 5 h old/],
   ['a snapshot name that is reserved', 'snapshot create', { vmid: '103', snapshot: 'v3' }, nothing, 'conflict', /snapshot name v3 is reserved/, { reserved: ['snapshot/off/103/v3'] }],
-  ['a guest with a bind mount', 'snapshot create', { vmid: '110', snapshot: 'v3' }, (world) => { world.unable = [110]; guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] })(world); }, 'conflict', /mp0 \(\/mnt\/data\) is a bind or device mount.*A backup leaves such mounts out too/],
+  ['a guest with a bind mount', 'snapshot create', { vmid: '110', snapshot: 'v3' }, cannotSnapshotMount, 'conflict', MOUNT_IS_LEFT_OUT],
   ['a guest on a directory', 'snapshot create', { vmid: '110', snapshot: 'v3' }, (world) => (world.unable = [110]), 'conflict', /storage without snapshots \(rootfs local-zfs:subvol-110-disk-0\)/],
   ['a snapshot under a lock', 'snapshot create', { vmid: '103', snapshot: 'v3' }, guest(0, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
   ['a snapshot on a dead node', 'snapshot create', { vmid: '117', snapshot: 'v3' }, down('ovh2'), 'unavailable', /ovh2 is offline/],
@@ -145,13 +218,13 @@ const table: readonly Row[] = [
   ['an unknown snapshot', 'snapshot delete', { vmid: '103', snapshot: 'nosuch' }, nothing, 'not-found', /no snapshot nosuch/],
   ['the pseudo snapshot', 'snapshot delete', { vmid: '103', snapshot: 'current' }, nothing, 'not-found', /no snapshot current/],
   ['a name in another case', 'snapshot rollback', { vmid: '103', snapshot: 'Before-Upgrade' }, nothing, 'not-found', /no snapshot Before-Upgrade/],
-  ['half a snapshot', 'snapshot delete', { vmid: '103', snapshot: 'v3' }, (world) => world.snapshots[103]!.push(snapshot('v3', 1, { usable: false })), 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
-  ['half a snapshot', 'snapshot rollback', { vmid: '103', snapshot: 'v3' }, (world) => world.snapshots[103]!.push(snapshot('v3', 1, { usable: false })), 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
-  ['an older snapshot on ZFS', 'snapshot rollback', { vmid: '103', snapshot: 'autodaily261114020001' }, nothing, 'conflict', /only to the newest snapshot, and autodaily261114020001 has newer ones: before-upgrade/],
-  ['a token that may not start it after a rollback', 'snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, (world) => (world.permissions = { '/': ['VM.Snapshot.Rollback'] }), 'no-privilege', /lacks VM\.PowerMgmt on \/vms\/103/],
-  ['a token that may not roll back', 'snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, (world) => (world.permissions = { '/': ['VM.Snapshot.Rollback'], '/vms': ['VM.Snapshot'] }), 'no-privilege', /lacks VM\.Snapshot\.Rollback on \/vms\/103/],
+  ['half a snapshot', 'snapshot delete', { vmid: '103', snapshot: 'v3' }, halfSnapshot, 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
+  ['half a snapshot', 'snapshot rollback', { vmid: '103', snapshot: 'v3' }, halfSnapshot, 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
+  ['an older snapshot on ZFS', 'snapshot rollback', { vmid: '103', snapshot: 'autodaily261114020001' }, nothing, 'conflict', HAS_NEWER],
+  ['a token that may not start it after a rollback', 'snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, mayOnlyRollBack, 'no-privilege', /lacks VM\.PowerMgmt on \/vms\/103/],
+  ['a token that may not roll back', 'snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, mayOnlySnapshot, 'no-privilege', /lacks VM\.Snapshot\.Rollback on \/vms\/103/],
   ['a guest of unknown state', 'snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, guest(0, { status: 'unknown' }), 'unavailable', /does not report whether it runs/],
-  ['to keep a VM down whose memory comes back', 'snapshot rollback', { vmid: '200', snapshot: 'golden', start: 'no' }, (world) => (world.snapshots[200] = [snapshot('golden', 3, { memory: true })]), 'bad-input', /golden includes its memory/],
+  ['to keep a VM down whose memory comes back', 'snapshot rollback', { vmid: '200', snapshot: 'golden', start: 'no' }, snapshotWithMemory, 'bad-input', /golden includes its memory/],
   ['disabling without quorum', 'replication disable', { job: '103-0' }, noQuorum, 'no-quorum', /The cluster has no quorum/],
 ];
 
@@ -217,7 +290,6 @@ describe('options', () => {
     return 'accepted';
   };
 
-  // biome-ignore format: this is a table
   const wrong: readonly (readonly [string, Record<string, string>, RegExp])[] = [
     ['ct create', {}, /^hostname is missing, for example hostname:robotoff$/],
     ['ct create', { hostname: 'a/b' }, /"\/" cannot be in a hostname/],

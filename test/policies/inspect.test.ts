@@ -90,7 +90,6 @@ test('the values and entities that a policy names are found on either side, and 
   expect([entities('Person'), entities('Node')]).toEqual([['al', 'ben'], []]);
 });
 
-// biome-ignore format: this is a table
 test.each([
   ['resource in Cluster::"off" || principal == Person::"al" || resource.cluster == "off"', []],
   ['resource in Cluster::"lab" || resource.cluster == "lab"', [/cluster lab, but there is only off$/]],
@@ -129,7 +128,6 @@ const guest = (more: object = {}) =>
     ...more,
   }) as PolicyResource;
 
-// biome-ignore format: this is a table
 test.each<[string, Policy['json'], object, boolean]>([
   ['nothing', parse(), { node: 'ovh2', vmid: 104, tags: ['prod'] }, false],
   ['nothing', parse(), { cluster: 'lab' }, true],

@@ -39,6 +39,10 @@ const by = (person: Partial<PolicyQuestion['person']>) => ({ ...start(), person:
 const override = ask('ada', 'break-glass', request(), { risk: 'control' });
 const unknownProtection = ask('olga', 'ct.start', { ...robotoff, protected: 'unknown' });
 
+const needsNineOfEach = forbid(
+  'unless { context.approvals.viewer == 9 && context.approvals.sre == 9 && context.approvals.admin == 9 }',
+);
+
 // biome-ignore format: this is a table
 test.each<[string, Texts, PolicyQuestion, object]>([
   ['a permit', { all }, start(), allowed('all')],
@@ -52,7 +56,7 @@ test.each<[string, Texts, PolicyQuestion, object]>([
   ['a forbid that a click lifts, before there is a plan', { all, click }, start({ early: true }), allowed('all')],
   ['a forbid that a click lifts, and no permit', { click }, start(), unpermitted(/^No policy permits/)],
   ['a forbid that a click lifts, and one that nothing does', { all, click, f: forbid() }, start(), denied('Forbidden by policy f.', 'f')],
-  ['a forbid that more votes would bring back, which defeats the search', { all, f: forbid('unless { context.approvals.viewer == 9 && context.approvals.sre == 9 && context.approvals.admin == 9 }') }, start(), denied(/policy f/, 'f')],
+  ['a forbid that more votes would bring back, which defeats the search', { all, f: needsNineOfEach }, start(), denied(/policy f/, 'f')],
   ['a forbid that fails', { all, f: forbid(`when { ${OVERFLOWS} }`) }, start(oneCore), denied(/^Policy f failed: .*overflow/, 'f')],
   ['a forbid that fails only until a click', { all, f: forbid(`when { !context.confirmed && ${OVERFLOWS} }`) }, start(oneCore), denied(/^Policy f failed/, 'f')],
   ['half a core', { all }, start({ sizes: { cores: 0.5 } }), denied(/^The policies could not be asked: ./)],
@@ -122,6 +126,8 @@ describe('several aspects', () => {
   const covered = aspect('ct.destroy', { permitted: true });
   const starts = permit('', START);
 
+  const forbidsDeleting = forbid('when { context.effects.contains("deletes") }');
+
   // biome-ignore format: this is a table
   test.each<[string, Texts, PolicyAspect[], object, number?]>([
     ['each has its permit', { starts, b: permit('', DESTROY) }, [destroy], allowed('starts', 'b')],
@@ -133,7 +139,7 @@ describe('several aspects', () => {
     ['one needs a click', { all, f: forbid('unless { context.confirmed }', DESTROY) }, [destroy], needsClick('f')],
     ['the first needs a click, and the second has no permit', { starts, click }, [destroy], unpermitted(/ct\.destroy/), 0],
     ['two are refused alike', { starts }, [destroy, { ...destroy }], unpermitted(/ct\.destroy/), 0],
-    ['one differs only in its effects', { all, f: forbid('when { context.effects.contains("deletes") }') }, [aspect('ct.start', { context: { risk: 'routine', effects: ['deletes'] } })], denied(/policy f/, 'f'), 0],
+    ['one differs only in its effects', { all, f: forbidsDeleting }, [aspect('ct.start', { context: { risk: 'routine', effects: ['deletes'] } })], denied(/policy f/, 'f'), 0],
     ['one differs only in its guest', { all, f: forbid('when { resource.vmid == 7 }') }, [aspect('ct.start', { resource: { ...robotoff, vmid: 7 } })], denied(/policy f/, 'f'), 0],
   ])('where %s', (_, texts, others, verdict, refused) => {
     const decision = judgeBy(texts).decideAll(start(), [first, ...others]);

@@ -14,7 +14,6 @@ function reads(text: string, before: Labels, after: Labels): boolean {
 
 const tags = (...names: string[]) => ({ tags: names });
 
-// biome-ignore format: a table reads best with one row on each line
 test.each<[string, Labels, Labels, Labels]>([
   ['resource.tags.contains("a") && context.weekday == 3', {}, tags('a'), tags('b')],
   ['resource has tags && resource["tags"].contains("a")', {}, tags('a'), tags('b')],

@@ -10,7 +10,6 @@ const remarksOn = (mine: string, others: Record<string, string> = {}) =>
 const EVERYBODY = [expect.stringMatching(/^permits this to everybody/)];
 const EVERYTHING = [expect.stringMatching(/^permits every change to everything/)];
 
-// biome-ignore format: this is a table
 test.each([
   ['(principal, action, resource)', EVERYBODY],
   ['(principal is Person, action == Action::"ct.start", resource)', EVERYBODY],

@@ -38,6 +38,7 @@ function faultsOf(files: Record<string, string>): string[] {
 }
 
 describe('reading files', () => {
+  const twoFaultyFiles = { b: impossible('w') + unknownAction('x'), a: impossible('y') + unknownAction('z') };
   // biome-ignore format: this is a table
   test.each<[string, Record<string, string>, RegExp[]]>([
     ['no name', { a: `\n${permit()}` }, [/^a:2: a policy needs a name/]],
@@ -47,7 +48,7 @@ describe('reading files', () => {
     ['a template', { a: named('x', 'permit (principal == ?principal, action, resource);') }, [/^a:1: .*template/]],
     ['a misspelt attribute', { a: named('x', permit('when {\ncontext.chanel == "" }', only('ct.destroy'))) }, [/^a:2: [^;]*`chanel`[^;]*; did you mean `channel`\?$/]],
     ['a policy that never applies', { a: impossible('x') }, [/^a:1: .*impossible/]],
-    ['warnings and errors in two files', { b: impossible('w') + unknownAction('x'), a: impossible('y') + unknownAction('z') }, [/^a:1: .*impossible/, /^a:2: .*ct\.fly/, /^b:1: .*impossible/, /^b:2: .*ct\.fly/]],
+    ['warnings and errors in two files', twoFaultyFiles, [/^a:1: .*impossible/, /^a:2: .*ct\.fly/, /^b:1: .*impossible/, /^b:2: .*ct\.fly/]],
   ])('the faults of %s', (_, files, faults) => {
     expect(faultsOf(files)).toEqual(faults.map((fault) => expect.stringMatching(fault)));
   });

@@ -26,7 +26,8 @@ describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
       'bash',
       [
         '-euc',
-        `find /etc /usr/local /root/.ssh -xdev -not -path '/etc/pve/*' \\( -type f -printf '%p %m %u %g %s %T@\\n' -o -printf '%p %y %m %u %g %l\\n' \\) 2>/dev/null | sort; sha256sum /etc/passwd /etc/shadow; ls -A / /root`,
+        "find /etc /usr/local /root/.ssh -xdev -not -path '/etc/pve/*' \\( -type f -printf '%p %m %u %g %s %T@\\n' " +
+          "-o -printf '%p %y %m %u %g %l\\n' \\) 2>/dev/null | sort; sha256sum /etc/passwd /etc/shadow; ls -A / /root",
       ],
       { encoding: 'utf8', maxBuffer: 64 << 20 },
     );

@@ -141,7 +141,8 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
   test.skipIf(existsSync('/dev/log'))('each call leaves its line in syslog', async () => {
     const listen =
-      'use Socket; socket(my $s, AF_UNIX, SOCK_DGRAM, 0); bind($s, pack_sockaddr_un("/dev/log")) or die; chmod 0666, "/dev/log"; $| = 1; print "ready\\n"; while (defined recv $s, my $m, 9000, 0) { print "$m\\n" }';
+      'use Socket; socket(my $s, AF_UNIX, SOCK_DGRAM, 0); bind($s, pack_sockaddr_un("/dev/log")) or die; ' +
+      'chmod 0666, "/dev/log"; $| = 1; print "ready\\n"; while (defined recv $s, my $m, 9000, 0) { print "$m\\n" }';
     const listener = spawn('/usr/bin/perl', ['-e', listen]);
     let heard = '';
     listener.stdout.on('data', (text) => {

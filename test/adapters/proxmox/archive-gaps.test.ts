@@ -49,7 +49,6 @@ test.each([
 
 const LONG = 'n'.repeat(200);
 
-// biome-ignore format: this is a table
 test.each<[string, Tree, number, Tree, string]>([
   ['empty files, links, pipes and a socket', { a: 0, [LONG]: 1, l: 'l', p: 'p' }, 0, { s: 's' }, 'whole'],
   ['nothing in it', {}, 0, {}, 'whole'],

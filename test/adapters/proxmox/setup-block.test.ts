@@ -49,9 +49,10 @@ function paste(
   );
   program('pveversion', `echo pve-manager/${pve}/14a22df3`);
   const privileges = json(Object.fromEntries(inRole.map((privilege) => [privilege, 1])));
+  const nodeRows = nodes.map((name) => ({ id: `node/${name}`, node: name, type: 'node' }));
   program(
     'pvesh',
-    `case "$2" in /cluster/options) ${json(options)} ;; /nodes) ${json(nodes.map((name) => ({ id: `node/${name}`, node: name, type: 'node' })))} ;; /access/roles/${roles}) ${privileges} ;; *) echo 'no such role' >&2; exit 2 ;; esac`,
+    `case "$2" in /cluster/options) ${json(options)} ;; /nodes) ${json(nodeRows)} ;; /access/roles/${roles}) ${privileges} ;; *) echo 'no such role' >&2; exit 2 ;; esac`,
   );
   const { stdout, stderr } = spawnSync('bash', ['--norc', '-i'], {
     input: `set -H\n${block}\nexit\n`,

@@ -87,13 +87,16 @@ describe('an answer', () => {
 });
 
 describe('changes on the nodes', () => {
-  // biome-ignore format: this is a table
   test.each<[string, NodeCall]>([
     ['another cluster', call('ct.unlock', {}, { cluster: 'lab' })],
     ['a verb nobody knows', call('ct.destroy')],
     ['a verb that looks', call('ct.users')],
   ])('send nothing of %s', async (_what, foreign) => {
-    const writer = nodeWriter(sshOf(() => Promise.reject(new Error('it was sent'))), 'off', hurried);
+    const writer = nodeWriter(
+      sshOf(() => Promise.reject(new Error('it was sent'))),
+      'off',
+      hurried,
+    );
     for (const sent of [writer.send(foreign, 'r1'), writer.probe(foreign, 'r1')])
       expect(await failureOf(sent)).toMatchObject({ kind: 'internal', sent: 'no' });
   });

@@ -35,7 +35,6 @@ const HISTORIES = {
   'no failover': { ...kept, copies: [], moves: [], interruptions: [{ vmid, from: node, stoppedAt: 100 }] },
 };
 
-// biome-ignore format: this is a table
 const CASES: readonly [Claim, number, keyof typeof HISTORIES, boolean][] = [
   [{ kind: 'copy', vmid, node, state: 'kept' }, 300, 'kept', true],
   [{ kind: 'copy', vmid, node, state: 'kept' }, 300, 'a named loss', true],

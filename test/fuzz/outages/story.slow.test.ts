@@ -12,11 +12,22 @@ const NOTHING_LOST = 282_740_570;
 /** In this one a second failover takes a recovered guest back to its original disks, to which no job leads. */
 const BACK_ON_OLD_DISKS = 282_740_500;
 
-// biome-ignore format: this is a table
 const SORTS_OF_CLAIM = [
-  'copy kept', 'copy to-be-overwritten', 'copy overwritten', 'rejoin safe', 'rejoin unsafe',
-  'ha start-elsewhere', 'ha not-start', 'ha move-back',
-  'loss', 'downtime', 'event lost', 'event fenced', 'event booted', 'event rejoined', 'file got back',
+  'copy kept',
+  'copy to-be-overwritten',
+  'copy overwritten',
+  'rejoin safe',
+  'rejoin unsafe',
+  'ha start-elsewhere',
+  'ha not-start',
+  'ha move-back',
+  'loss',
+  'downtime',
+  'event lost',
+  'event fenced',
+  'event booted',
+  'event rejoined',
+  'file got back',
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];

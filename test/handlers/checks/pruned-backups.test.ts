@@ -28,7 +28,8 @@ describe('joining a backup job', () => {
     const plan = await planOf('backup cover', { vmid: '110,117' }, withBackups([365, 30, 1], nightly()));
     expect(said(plan)).toBe(
       [
-        'Backup job nightly (keeps the last 2) will delete 3 backups of CT 110 metabase on backups. With its next run: Sat 15 Nov 2025 (2 GiB), Fri 16 Oct 2026 (2 GiB). Over the following runs: Sat 14 Nov 2026 (2 GiB).',
+        'Backup job nightly (keeps the last 2) will delete 3 backups of CT 110 metabase on backups. ' +
+          'With its next run: Sat 15 Nov 2025 (2 GiB), Fri 16 Oct 2026 (2 GiB). Over the following runs: Sat 14 Nov 2026 (2 GiB).',
         'To keep one, protect it in Proxmox first.',
       ].join(' '),
     );

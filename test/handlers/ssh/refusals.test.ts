@@ -52,6 +52,37 @@ const ssh = (change: object): Around => ({ defaults: { ...defaults, ssh: { ...de
 const ask = { person: '@alice', vmid: '103' };
 const bob = { person: '@bob', github: 'bob-hub' };
 
+const OTHER_ACCOUNT = /another GitHub account now \(7\) than the one Alice was linked to \(6\)/;
+const linkedToOldAccount = (there: FakeAccess) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]);
+const loginWithDigit = (there: FakeAccess) => {
+  there.people[0]!.github = '4lice';
+  there.github['4lice'] = seen('4lice', 7, ['alice']);
+};
+const grantedToCarol = (there: FakeAccess) => {
+  users(['alice-hub'])(there);
+  there.kept = [grantEntry(granted({ person: 'carol' }))];
+};
+const refusesSudo = (there: FakeAccess) =>
+  (there.refuses['ct.user.ensure'] = 'this node does not allow sudo for people');
+const hostKeyChanged = nodes([
+  'refused',
+  { what: 'ovh1 was not asked', why: 'the host key of ovh1 changed', next: 'compare it' },
+]);
+const notInstalled = nodes([
+  'unavailable',
+  { what: 'ovh1 was not asked', why: 'bascule-node is not installed', next: 'bascule setup node' },
+]);
+const unknownGuestType = (there: FakeAccess, world: FakeWorld) => {
+  Object.assign(there, accessGranted());
+  world.nodes = world.nodes.map((node) => ({ ...node, unknownGuestTypes: ['jail'] }));
+};
+const foreignAccount = (there: FakeAccess) => {
+  Object.assign(there, accessGranted());
+  users(['alice-hub', { ours: false }])(there);
+};
+const githubIsDown = (there: FakeAccess) =>
+  (there.github['bob-hub'] = seen('bob-hub', 8, ['bob'], { fresh: false, stale: 'GitHub does not answer' }));
+
 // biome-ignore format: this is a table
 const table: readonly Row[] = [
   ['nobody of that name', 'ssh grant', { ...ask, person: '@zoe' }, nothing, 'not-found', /Nobody here is called @zoe.*a space before the @/, /whoami/],
@@ -62,8 +93,8 @@ const table: readonly Row[] = [
   ['an unknown login', 'ssh grant', ask, nothing, 'not-found', /no such login/, /as GitHub says/, github('not-found', 'there is no such login')],
   ['a login without keys', 'ssh grant', ask, nothing, 'not-found', /has no SSH keys/, /as GitHub says/, github('not-found', 'Alice-Hub has no SSH keys on GitHub')],
   ['GitHub down and nothing stored', 'ssh grant', ask, (there) => (there.github = {}), 'unavailable', /GitHub is down/, /try again/],
-  ['a login that changed hands', 'ssh grant', ask, (there) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]), 'conflict', /another GitHub account now \(7\) than the one Alice was linked to \(6\)/, /check outside chat which GitHub account belongs to Alice/],
-  ['a login that is no Linux name', 'ssh grant', ask, (there) => { there.people[0]!.github = '4lice'; there.github['4lice'] = seen('4lice', 7, ['alice']) }, 'bad-input', /begins with a letter/, /name:/],
+  ['a login that changed hands', 'ssh grant', ask, linkedToOldAccount, 'conflict', OTHER_ACCOUNT, /check outside chat which GitHub account belongs to Alice/],
+  ['a login that is no Linux name', 'ssh grant', ask, loginWithDigit, 'bad-input', /begins with a letter/, /name:/],
   ['a container that is not there', 'ssh grant', { ...ask, vmid: '999' }, nothing, 'not-found', /no such guest/, /./],
   ['a stopped container', 'ssh grant', ask, ct103({ status: 'stopped' }), 'conflict', /is stopped, and its accounts can be changed only while it runs/, /stopped:wait/],
   ['a paused container, also when one would wait', 'ssh grant', { ...ask, stopped: 'wait' }, ct103({ status: 'paused' }), 'conflict', /is paused/, /start it/],
@@ -73,24 +104,24 @@ const table: readonly Row[] = [
   ['a node without SSH access', 'ssh grant', { ...ask, vmid: '117' }, (there) => (there.nodes = ['ovh1']), 'unavailable', /ovh2 has no SSH access/, /set it up/],
   ['a jump node without SSH access', 'ssh grant', { ...ask, vmid: '117' }, (there) => (there.nodes = ['ovh2']), 'unavailable', /no SSH access to the jump host ovh1/, /house\.ssh\.jump/],
   ['an account of somebody else', 'ssh grant', ask, users(['alice-hub', { ours: false, keys: [key('alice')] }]), 'conflict', /the bot did not make it \(1 key line\)/, /ssh import/],
-  ['an account granted to another person', 'ssh grant', ask, (there) => { users(['alice-hub'])(there); there.kept = [grantEntry(granted({ person: 'carol' }))] }, 'conflict', /belongs to carol/, /ssh revoke person:carol/],
+  ['an account granted to another person', 'ssh grant', ask, grantedToCarol, 'conflict', /belongs to carol/, /ssh revoke person:carol/],
   ['an account that has expired', 'ssh grant', ask, users(['alice-hub', { expired: true }]), 'conflict', /has expired/, /usermod --expiredate/],
   ['a lease of a year', 'ssh grant', { ...ask, for: '1y' }, nothing, 'bad-input', /config allows: 30 d/, /for:30d/],
   ['a lease longer than the house allows', 'ssh grant', { ...ask, for: '31d' }, nothing, 'bad-input', /longer than the config allows/, /for:30d/],
   ['sudo where the house has none', 'ssh grant', { ...ask, sudo: 'yes' }, nothing, 'forbidden', /allows no sudo/, /without sudo/, ssh({ sudo: false })],
-  ['sudo that the node refuses', 'ssh grant', { ...ask, sudo: 'yes' }, (there) => (there.refuses['ct.user.ensure'] = 'this node does not allow sudo for people'), 'forbidden', /does not allow sudo/, /./],
+  ['sudo that the node refuses', 'ssh grant', { ...ask, sudo: 'yes' }, refusesSudo, 'forbidden', /does not allow sudo/, /./],
   ['a jump account the node does not know', 'ssh grant', ask, (there) => (there.refuses['jump.keys.set'] = 'this node has no jump account'), 'forbidden', /no jump account/, /./],
-  ['a changed host key', 'ssh grant', ask, nothing, 'refused', /host key of ovh1 changed/, /compare/, nodes(['refused', { what: 'ovh1 was not asked', why: 'the host key of ovh1 changed', next: 'compare it' }])],
-  ['a helper that is missing', 'ssh grant', ask, nothing, 'unavailable', /bascule-node is not installed/, /setup node/, nodes(['unavailable', { what: 'ovh1 was not asked', why: 'bascule-node is not installed', next: 'bascule setup node' }])],
+  ['a changed host key', 'ssh grant', ask, nothing, 'refused', /host key of ovh1 changed/, /compare/, hostKeyChanged],
+  ['a helper that is missing', 'ssh grant', ask, nothing, 'unavailable', /bascule-node is not installed/, /setup node/, notInstalled],
   ['a connection that was lost', 'ssh grant', ask, (there) => delete there.users[103], 'unavailable', /connection was lost/, /try again/],
   ['somebody who was granted nothing', 'ssh revoke', { person: '@bob' }, nothing, 'not-found', /Bob has no access on cluster off/, /person list/],
-  ['access in a guest of an unknown type', 'ssh revoke', { person: '@alice' }, (there, world) => { Object.assign(there, accessGranted()); world.nodes = world.nodes.map((node) => ({ ...node, unknownGuestTypes: ['jail'] })) }, 'not-found', /type that Bascule does not know/, /./, { sees: (vmid) => vmid !== 103 }],
+  ['access in a guest of an unknown type', 'ssh revoke', { person: '@alice' }, unknownGuestType, 'not-found', /type that Bascule does not know/, /./, { sees: (vmid) => vmid !== 103 }],
   ['nobody of that name to revoke', 'ssh revoke', { person: '@zoe', vmid: '103' }, nothing, 'not-found', /zoe has no access to guest 103/, /ssh who/],
-  ['removing an account that somebody else made', 'ssh revoke', { ...ask, account: 'remove' }, (there) => { Object.assign(there, accessGranted()); users(['alice-hub', { ours: false }])(there) }, 'conflict', /The bot did not make the account alice-hub/, /account:keep/],
+  ['removing an account that somebody else made', 'ssh revoke', { ...ask, account: 'remove' }, foreignAccount, 'conflict', /The bot did not make the account alice-hub/, /account:keep/],
   ['extending without an end', 'ssh extend', { ...ask, for: '0h' }, nothing, 'bad-input', /./, /./],
   ['linking an unknown login', 'person add', bob, nothing, 'not-found', /no such login/, /as GitHub says/, github('not-found', 'there is no such login')],
   ['linking an organization', 'person add', bob, nothing, 'bad-input', /an organization/, /as GitHub says/, github('bad-input', 'bob-hub is not a person on GitHub but an organization')],
-  ['linking while GitHub is down', 'person add', bob, (there) => (there.github['bob-hub'] = seen('bob-hub', 8, ['bob'], { fresh: false, stale: 'GitHub does not answer' })), 'unavailable', /must confirm the login first.*does not answer/, /when GitHub answers/],
+  ['linking while GitHub is down', 'person add', bob, githubIsDown, 'unavailable', /must confirm the login first.*does not answer/, /when GitHub answers/],
   ['a login of somebody else', 'person add', { ...bob, github: 'CAROL-hub' }, nothing, 'conflict', /already linked to Carol/, /call both/],
   ['an account of somebody else, renamed', 'person add', bob, (there) => (there.kept = [linkEntry('dave', 'old-name', 8)]), 'conflict', /already linked to dave/, /call both/],
   ['a Linux name of somebody else', 'person add', { ...bob, name: 'carol-hub' }, nothing, 'conflict', /accounts of Carol are called carol-hub/, /name:/],

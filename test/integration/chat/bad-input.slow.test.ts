@@ -23,6 +23,39 @@ interface Row {
 const gib = 1024 ** 3;
 const hostnameTooLong = 'a'.repeat(64);
 
+const takeAddress = ({ simulator }: World) => {
+  simulator.world.guest(120)!.config['net0'] = 'name=eth0,bridge=vmbr0,ip=10.1.0.150/24';
+};
+const loseQuorum = async ({ simulator }: World) => {
+  await simulator.unplug('ovh3');
+  await simulator.unplug('ovh4');
+};
+const NO_QUORUM = [
+  'fresh was not created',
+  'The cluster has no quorum: 2 of 3 needed votes',
+  'bring a node or the network link back',
+];
+const fillStorage = ({ simulator }: World) => simulator.fillStorage('ovh1', 'local-zfs', gib);
+const NO_SLACKWARE = 'ovh1 has no template that begins with slackware, and Proxmox offers none';
+const dropTemplatesAndFill = ({ simulator }: World) => {
+  for (const name of ['debian-13-standard_13.1-2', 'debian-12-standard_12.12-1'])
+    simulator.dropTemplate(`local:vztmpl/${name}_amd64.tar.zst`, 'ovh1');
+  simulator.fillStorage('ovh1', 'local', gib / 2);
+};
+const NO_ROOM_FOR_TEMPLATE = [
+  'ovh1 has no template debian-13',
+  'only 512 MiB are free on local for the download',
+  'storage space',
+];
+const watchOnly: WorldOptions = { token: 'bascule@pve!watch' };
+const watchOnlyOn8: WorldOptions = { token: 'bascule@pve!watch', pve: '8.4' };
+const seesNothing: WorldOptions = { token: 'nobody@pve!none' };
+const stopProxy = ({ simulator }: World) => {
+  simulator.world.guest(101)!.running = false;
+};
+const RIGHT_ON_8 = 'Datastore.Allocate on /storage (Proxmox VE 8)';
+const IS_PROTECTED = ['CT 101 proxy was not destroyed', 'The guest is protected', 'ct unprotect vmid:101'];
+
 // biome-ignore format: this is a table
 const rows: readonly Row[] = [
   { name: 'a word nobody knows', says: 'frobnicate everything', reads: ['There is no command frobnicate everything', '/pve help'] },
@@ -39,16 +72,16 @@ const rows: readonly Row[] = [
   { name: 'a CTID that is taken', says: 'ct create hostname:fresh node:ovh1 vmid:103', reads: ['fresh was not created', 'The number 103 is taken', 'leave vmid: out'] },
   { name: 'a CTID that does not fit the octet', says: 'ct create hostname:fresh node:ovh1 vmid:300', reads: ['fresh was not created', '300'] },
   { name: 'a hostname that is taken', says: 'ct create hostname:nutrition node:ovh1', reads: ['nutrition was not created', 'is taken by CT 103'] },
-  { name: 'an address that is taken', says: 'ct create hostname:fresh node:ovh1 vmid:150', arrange: ({ simulator }) => { simulator.world.guest(120)!.config['net0'] = 'name=eth0,bridge=vmbr0,ip=10.1.0.150/24'; }, reads: ['The address 10.1.0.150 is taken by guest 120'] },
+  { name: 'an address that is taken', says: 'ct create hostname:fresh node:ovh1 vmid:150', arrange: takeAddress, reads: ['The address 10.1.0.150 is taken by guest 120'] },
   { name: 'an unknown node', says: 'ct create hostname:fresh node:ovh9', reads: ['There is no node ovh9 here', 'node:ovh1'] },
   { name: 'a node that is offline', says: 'ct create hostname:fresh node:ovh2', arrange: ({ simulator }) => simulator.unplug('ovh2'), reads: ['ovh2 is offline', 'choose another'] },
-  { name: 'no quorum', says: 'ct create hostname:fresh node:ovh1', arrange: async ({ simulator }) => { await simulator.unplug('ovh3'); await simulator.unplug('ovh4'); }, reads: ['fresh was not created', 'The cluster has no quorum: 2 of 3 needed votes', 'bring a node or the network link back'] },
-  { name: 'a storage that is full', says: 'ct create hostname:fresh node:ovh1', arrange: ({ simulator }) => simulator.fillStorage('ovh1', 'local-zfs', gib), reads: ['8 GiB do not fit: 1 GiB free on local-zfs of ovh1'] },
-  { name: 'a template that is missing', says: 'ct create hostname:fresh node:ovh1 template:slackware', reads: ['ovh1 has no template that begins with slackware, and Proxmox offers none', 'template:debian-13'] },
-  { name: 'templates that are all gone, without room for another', says: 'ct create hostname:fresh node:ovh1', arrange: ({ simulator }) => { for (const name of ['debian-13-standard_13.1-2', 'debian-12-standard_12.12-1']) simulator.dropTemplate(`local:vztmpl/${name}_amd64.tar.zst`, 'ovh1'); simulator.fillStorage('ovh1', 'local', gib / 2); }, reads: ['ovh1 has no template debian-13', 'only 512 MiB are free on local for the download', 'storage space'] },
-  { name: 'a token without the right', says: 'ct create hostname:fresh node:ovh1', options: { token: 'bascule@pve!watch' }, reads: ['ct create NOT POSSIBLE here', 'lacks VM.Allocate', 'bascule init --changes'] },
-  { name: 'a token without the right, on 8.4', says: 'replication add 120 ovh1', options: { token: 'bascule@pve!watch', pve: '8.4' }, reads: ['Datastore.Allocate on /storage (Proxmox VE 8)', 'pvesr create-local-job 120-0 ovh1'] },
-  { name: 'a token that sees nothing', says: 'ct show 103', options: { token: 'nobody@pve!none' }, reads: ['could not be read', 'the token nobody@pve!none lacks VM.Audit on /vms', 'pveum acl modify'] },
+  { name: 'no quorum', says: 'ct create hostname:fresh node:ovh1', arrange: loseQuorum, reads: NO_QUORUM },
+  { name: 'a storage that is full', says: 'ct create hostname:fresh node:ovh1', arrange: fillStorage, reads: ['8 GiB do not fit: 1 GiB free on local-zfs of ovh1'] },
+  { name: 'a template that is missing', says: 'ct create hostname:fresh node:ovh1 template:slackware', reads: [NO_SLACKWARE, 'template:debian-13'] },
+  { name: 'templates that are all gone, without room for another', says: 'ct create hostname:fresh node:ovh1', arrange: dropTemplatesAndFill, reads: NO_ROOM_FOR_TEMPLATE },
+  { name: 'a token without the right', says: 'ct create hostname:fresh node:ovh1', options: watchOnly, reads: ['ct create NOT POSSIBLE here', 'lacks VM.Allocate', 'bascule init --changes'] },
+  { name: 'a token without the right, on 8.4', says: 'replication add 120 ovh1', options: watchOnlyOn8, reads: [RIGHT_ON_8, 'pvesr create-local-job 120-0 ovh1'] },
+  { name: 'a token that sees nothing', says: 'ct show 103', options: seesNothing, reads: ['could not be read', 'the token nobody@pve!none lacks VM.Audit on /vms', 'pveum acl modify'] },
   { name: 'a token that is wrong', says: 'ct list', options: { cluster: { token: 'bascule@pve!operate=00000000-0000-0000-0000-000000000000' } }, reads: ['token'] },
   { name: 'a certificate that is not the pinned one', says: 'ct list', options: { cluster: { fingerprints: [Array(32).fill('AB').join(':')] } }, reads: ['certificate', 'AB:AB'] },
   { name: 'a cluster that does not answer', says: 'ct list', arrange: async ({ simulator }) => { for (const node of simulator.nodes) await simulator.unplug(node); }, reads: ['off'] },
@@ -59,7 +92,7 @@ const rows: readonly Row[] = [
   { name: 'a file that is not there', says: 'file show 103 /etc/nope', options: { ssh: true }, reads: ['/etc/nope was not shown', '/pve file versions vmid:103 path:/etc/nope'] },
   { name: 'a snapshot that is not there', says: 'file show 103 /etc/hosts from:earlier', options: { ssh: true }, reads: ['has no snapshot earlier', '/pve file versions vmid:103 path:/etc/hosts'] },
   { name: 'a destroy with another number', says: 'ct destroy 115 confirm:116', who: 'alice', reads: ['CT 115 matomo was not destroyed', 'confirm:116 is not its number'] },
-  { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'The guest is protected', 'ct unprotect vmid:101'] },
+  { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: stopProxy, reads: IS_PROTECTED },
   { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: [`replication add ${WAS_NOT_RUN}`, 'schedule'] },
   { name: 'a replication to its own node', says: 'replication add 120 ovh4', reads: ['The guest is on ovh4 itself'] },
   { name: 'a request nobody made', says: 'approval show id:zzzzzzzz', reads: ['There is no request zzzzzzzz', 'approval list'] },

@@ -16,8 +16,10 @@ const bare = new RegExp(
   `(?<!root\\}|bascule |(?:Of|PrefixAt)\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`,
 );
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
-const OTHERWISE =
-  /^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|backup list irc|backup jobs and backups|(the|change) backup jobs|pvenode task list|not a file restore/;
+const OTHERWISE = new RegExp(
+  String.raw`^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|` +
+    'backup list irc|backup jobs and backups|(the|change) backup jobs|pvenode task list|not a file restore',
+);
 const NO_CHAT = new Set([
   // `help` puts the root before the commands of these two tables.
   'handlers/help/topics/goals.ts',

@@ -171,7 +171,6 @@ describe('reading a command', () => {
     expect(read(text)).toEqual([name, options]);
   });
 
-  // biome-ignore format: this is a table
   const mistakes: readonly (readonly [string, string, string])[] = [
     ['ct crate hostname:a', 'ct has: create', 'try /pve ct list'],
     ['ctt list', 'There is no command ctt list', '/pve help lists'],

@@ -81,38 +81,84 @@ describe('a config with nodes, keys and schedules that is right', () => {
 });
 
 describe('a config that is wrong says so at once', () => {
-  // biome-ignore format: this is a table
   test.each<readonly [string, readonly string[], readonly string[]]>([
-    ['a jump node that the bot cannot reach', [...shell, '    house: {ssh: {jump: {node: ovh9, host: h}}}'],
-      ['clusters.home.house.ssh.jump.node: ovh9 is not in shell.nodes, so the bot cannot give anybody access there']],
-    ['a jump node without any shell', ['    house: {ssh: {jump: {node: ovh1, host: h}}}'],
-      ['clusters.home.house.ssh.jump.node: ovh1 is not in shell.nodes, so the bot cannot give anybody access there']],
-    ['alerts where the bot cannot speak', ['    alerts: [{discord: "123456789012345678"}, {web: ops}]'],
-      ['clusters.home.alerts: it needs discord: in the config', 'clusters.home.alerts: web works only in the demo']],
-    ['a lease longer than the longest', ['    house: {ssh: {lease: 2d, longest: 1d}}'],
-      ['clusters.home.house.ssh.lease: it is longer than house.ssh.longest']],
-    ['a script that is not there', ['    house: {scripts: {docker: no.sh}}'],
-      ['clusters.home.house.scripts.docker: no.sh does not exist']],
-    ['a script that is too large', ['    house: {scripts: {docker: large.sh}}'],
-      ['clusters.home.house.scripts.docker: large.sh has 131073 bytes; a script may have 65000']],
-    ['a script that is not UTF-8', ['    house: {scripts: {docker: latin.sh}}'],
-      ['clusters.home.house.scripts.docker: latin.sh is not UTF-8, see line 1: save it as UTF-8, not as "ANSI"']],
-    ['a script with a NUL', ['    house: {scripts: {docker: nul.sh}}'],
-      ['clusters.home.house.scripts.docker: nul.sh is not a script: it has a NUL byte']],
-    ['an empty script', ['    house: {scripts: {docker: none.sh}}'],
-      ['clusters.home.house.scripts.docker: none.sh is empty']],
-    ['a script that is a folder', ['    house: {scripts: {docker: .}}'],
-      [`clusters.home.house.scripts.docker: ${folder} is not a file`]],
-    ['snapshots of nothing, of no class, told nowhere', ['    house: {snapshots: [{keep: {}}]}'],
-      ['clusters.home.house.snapshots: it needs alerts:, where the bot posts when one fails',
+    [
+      'a jump node that the bot cannot reach',
+      [...shell, '    house: {ssh: {jump: {node: ovh9, host: h}}}'],
+      ['clusters.home.house.ssh.jump.node: ovh9 is not in shell.nodes, so the bot cannot give anybody access there'],
+    ],
+    [
+      'a jump node without any shell',
+      ['    house: {ssh: {jump: {node: ovh1, host: h}}}'],
+      ['clusters.home.house.ssh.jump.node: ovh1 is not in shell.nodes, so the bot cannot give anybody access there'],
+    ],
+    [
+      'alerts where the bot cannot speak',
+      ['    alerts: [{discord: "123456789012345678"}, {web: ops}]'],
+      ['clusters.home.alerts: it needs discord: in the config', 'clusters.home.alerts: web works only in the demo'],
+    ],
+    [
+      'a lease longer than the longest',
+      ['    house: {ssh: {lease: 2d, longest: 1d}}'],
+      ['clusters.home.house.ssh.lease: it is longer than house.ssh.longest'],
+    ],
+    [
+      'a script that is not there',
+      ['    house: {scripts: {docker: no.sh}}'],
+      ['clusters.home.house.scripts.docker: no.sh does not exist'],
+    ],
+    [
+      'a script that is too large',
+      ['    house: {scripts: {docker: large.sh}}'],
+      ['clusters.home.house.scripts.docker: large.sh has 131073 bytes; a script may have 65000'],
+    ],
+    [
+      'a script that is not UTF-8',
+      ['    house: {scripts: {docker: latin.sh}}'],
+      ['clusters.home.house.scripts.docker: latin.sh is not UTF-8, see line 1: save it as UTF-8, not as "ANSI"'],
+    ],
+    [
+      'a script with a NUL',
+      ['    house: {scripts: {docker: nul.sh}}'],
+      ['clusters.home.house.scripts.docker: nul.sh is not a script: it has a NUL byte'],
+    ],
+    [
+      'an empty script',
+      ['    house: {scripts: {docker: none.sh}}'],
+      ['clusters.home.house.scripts.docker: none.sh is empty'],
+    ],
+    [
+      'a script that is a folder',
+      ['    house: {scripts: {docker: .}}'],
+      [`clusters.home.house.scripts.docker: ${folder} is not a file`],
+    ],
+    [
+      'snapshots of nothing, of no class, told nowhere',
+      ['    house: {snapshots: [{keep: {}}]}'],
+      [
+        'clusters.home.house.snapshots: it needs alerts:, where the bot posts when one fails',
         'clusters.home.house.snapshots.0: it names no guests: add vmids or tags',
-        'clusters.home.house.snapshots.0.keep: it is empty: write for example daily: 5d']],
-    ['keys removed at once, told nowhere', ['    house: {ssh: {removedKeys: apply}}'],
-      ['clusters.home.house.ssh.removedKeys: apply needs alerts:, where the bot posts what it removed']],
-    ['a schedule that is none', ['automations: {key-drift: {schedule: "hourly"}}'],
-      [`automations.key-drift.schedule: "hourly" is not a cron pattern of five fields (CronPattern: invalid configuration format ('hourly'), exactly five, six, or seven space separated parts are required.)`]],
-    ['a schedule that never comes', ['automations: {key-drift: {schedule: "0 0 31 2 *"}}'],
-      ['automations.key-drift.schedule: "0 0 31 2 *" is not a cron pattern of five fields (it is never due)']],
+        'clusters.home.house.snapshots.0.keep: it is empty: write for example daily: 5d',
+      ],
+    ],
+    [
+      'keys removed at once, told nowhere',
+      ['    house: {ssh: {removedKeys: apply}}'],
+      ['clusters.home.house.ssh.removedKeys: apply needs alerts:, where the bot posts what it removed'],
+    ],
+    [
+      'a schedule that is none',
+      ['automations: {key-drift: {schedule: "hourly"}}'],
+      [
+        `automations.key-drift.schedule: "hourly" is not a cron pattern of five fields (CronPattern: ` +
+          "invalid configuration format ('hourly'), exactly five, six, or seven space separated parts are required.)",
+      ],
+    ],
+    [
+      'a schedule that never comes',
+      ['automations: {key-drift: {schedule: "0 0 31 2 *"}}'],
+      ['automations.key-drift.schedule: "0 0 31 2 *" is not a cron pattern of five fields (it is never due)'],
+    ],
   ])('%s', (_what, lines, says) => {
     expect(wrong(...lines)).toEqual(says);
   });

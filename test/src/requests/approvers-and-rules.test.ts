@@ -185,7 +185,6 @@ describe('a node that a plan takes for off since 1000', () => {
   const storeWith = (open: object[], resolved: object[] = []) =>
     ({ incidents: async ({ states }: { states: string[] }) => ({ open, resolved })[states.join()] }) as never;
 
-  // biome-ignore format: this is a table
   test.each<[string, object[], object[], object | undefined]>([
     ['was never missed', [lost(900, 950, 'ovh3')], [], undefined],
     ['is missed now', [lost(900)], [], { aliveAt: 900 }],

@@ -125,10 +125,12 @@ const dropped = { persons: ['ben'], why: 'late' };
 type Turn = (requests: Requests, request: RequestRecord) => Promise<unknown>;
 const cancel: Turn = (requests) => requests.cancel('r1', 'nina', policies);
 
+const deny: Turn = (all, one) => all.vote(one, { ...nina, kind: 'deny', reason: 'no', policies });
+
 // biome-ignore format: this is a table
 test.each<[string, string, Partial<RequestRecord>, Turn, unknown[][]]>([
   ['an approval', 'needs', {}, (all, one) => all.vote(one, { ...nina, kind: 'approve' }), [['vote', 'nina', { ...voted, vote: 'approve', policies: [] }]]],
-  ['a denial', 'allowed', {}, (all, one) => all.vote(one, { ...nina, kind: 'deny', reason: 'no', policies }), [['vote', 'nina', { ...voted, vote: 'deny', reason: 'no', policies }], ['outcome', 'nina', { state: 'denied' }]]],
+  ['a denial', 'allowed', {}, deny, [['vote', 'nina', { ...voted, vote: 'deny', reason: 'no', policies }], ['outcome', 'nina', { state: 'denied' }]]],
   ['the last verdict', 'allowed', { votes: [vote('ben')] }, (all) => all.reassess('r1'), [['approved', 'bot', { fingerprint: 'f1', policies, votes: [vote('ben')] }]]],
   ['a late refusal', 'denied', {}, (all) => all.reassess('r1'), [['outcome', 'bot', { state: 'denied', why: 'night', policies }]]],
   ['a cancel', 'needs', {}, (all) => all.cancel('r1', 'nina'), [['outcome', 'nina', { state: 'withdrawn', policies: [] }]]],

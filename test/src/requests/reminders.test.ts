@@ -23,7 +23,7 @@ const forLater = { request: sample({}, { at: { epochMs: Date.UTC(2027, 0, 20), z
 const onlyConfirm = { needs: [{ kind: 'confirmation' }] satisfies PolicyNeed[] };
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, number[], string[]]>([
+const CASES: [string, Scene, number[], string[]][] = [
   ['nothing is due yet', {}, [99], []],
   ['each is posted once', {}, [100, 199, 200, 300], [REMINDS, 'escalated oscar']],
   ['one with a set time gets one message on its first day', forLater, [100, 200, 86_499], [REMINDS]],
@@ -45,17 +45,30 @@ test.each<[string, Scene, number[], string[]]>([
   ['only the requester has to confirm', { ...onlyConfirm, request: { votes: [vote('alice', 'proof')] } }, [100, 200], []],
   ['that is so after an approval', { ...onlyConfirm, request: { votes: [vote('alice', 'proof'), vote('oscar')] } }, [100, 200], ['reminder Still waiting alice']],
   ['and the requester is on Discord', { ...onlyConfirm, request: { votes: [vote('oscar')], actor: { platform: 'discord', id: '1', name: 'a' } } }, [100], ['reminder Still waiting ']],
-])('%s', async (_, scene, ticks, posts) => {
+];
+
+test.each(CASES)('%s', async (_, scene, ticks, posts) => {
   const [clock, posted] = [new JumpingClock(), [] as string[]];
-  const [readOnly, doubts, isPosted] = [[...(scene.isReadOnly ?? [false])], inTurn(scene.doubt ?? [undefined]), inTurn(scene.isPosted ?? [true])];
+  const [readOnly, doubts, isPosted] = [
+    [...(scene.isReadOnly ?? [false])],
+    inTurn(scene.doubt ?? [undefined]),
+    inTurn(scene.isPosted ?? [true]),
+  ];
   const reminders = new Reminders({
     clock,
     config: { clusters: { off: { approvals: { remind: 100, escalate: 200, ...scene.rules } } } },
     store: { requests: async () => [sample(scene.request)] },
-    planning: { isReadOnly: () => readOnly.shift(), judge: () => ({ needs: scene.needs ?? [{ kind: 'reason' }, approvals()] }) },
+    planning: {
+      isReadOnly: () => readOnly.shift(),
+      judge: () => ({ needs: scene.needs ?? [{ kind: 'reason' }, approvals()] }),
+    },
     people: {
       withoutDeparted: (accounts: string[]) => accounts.filter((account) => account !== 'U0000LEFT'),
-      ...{ identify: async () => ({ doubt: await doubts() }), nameOf: (id: string) => id, possibleClickers: [{ id: 'alice', roles: ['admin'] }] },
+      ...{
+        identify: async () => ({ doubt: await doubts() }),
+        nameOf: (id: string) => id,
+        possibleClickers: [{ id: 'alice', roles: ['admin'] }],
+      },
       ...{ mentionsForRole: () => ['oscar'], namesWithRole: () => ['Oscar'] },
     },
     messages: {
@@ -65,7 +78,8 @@ test.each<[string, Scene, number[], string[]]>([
         posted.push(`${name} ${title.split(/[,:]/)[0]} ${mentions}`);
         return isPosted();
       },
-      escalate: (_request: unknown, mentionsIn: (place: unknown) => string[]) => posted.push(`escalated ${mentionsIn(PLACE)}`),
+      escalate: (_request: unknown, mentionsIn: (place: unknown) => string[]) =>
+        posted.push(`escalated ${mentionsIn(PLACE)}`),
     },
   } as never);
   for (const seconds of ticks) {

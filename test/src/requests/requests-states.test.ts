@@ -110,10 +110,12 @@ describe('a vote of Nina', () => {
     votes: [{ person: 'nina', roles: ['admin'], fingerprint: 'f1', at: START, ...more }],
   });
 
+  const fullOverride = { kind: 'break-glass', typed: true, reason: 'fire', code: {} };
+
   // biome-ignore format: this is a table
   test.each<[string, Scene, object, RegExp | undefined, object, string[]]>([
     ['approves', {}, {}, undefined, counted({ typed: false, factor: false }), ['vote by nina', ...APPROVED]],
-    ['overrides with all its inputs', {}, { kind: 'break-glass', typed: true, reason: 'fire', code: {} }, undefined, counted({ typed: true, factor: true, reason: 'fire' }), ['break-glass by nina', ...APPROVED]],
+    ['overrides with all its inputs', {}, fullOverride, undefined, counted({ typed: true, factor: true, reason: 'fire' }), ['break-glass by nina', ...APPROVED]],
     ['denies', {}, { kind: 'deny' }, undefined, { state: 'denied', endedAt: START, note: note(/nina/) }, ['vote by nina', 'outcome by nina']],
     ['comes twice', { request: { votes: [vote('nina')] } }, {}, /^Already counted/, { state: 'waiting' }, []],
     ['comes after a denial', { request: { state: 'denied' } }, {}, /request is denied/, { votes: [] }, []],

@@ -18,7 +18,6 @@ function storeWith(request: object, steps: readonly object[] = [], audit: readon
   } as unknown as Store;
 }
 
-// biome-ignore format: this is a table
 test.each([
   ['has its task', { state: 'intent', sent: 1, upid: 'a' }, [], ['b']],
   ['lost its answer', { state: 'intent', sent: 1 }, [], ['b']],
@@ -27,12 +26,14 @@ test.each([
   ['ended earlier without a task', { state: 'done', sent: 1, endedAt: 5000 }, [], ['a', 'b']],
   ['began later', { state: 'intent', sent: 1, startedAt: 30_000 }, [], ['a', 'b']],
 ])('a step that %s explains only the tasks that it can have started', async (_, step, audit, unknown) => {
-  const tasks = [{ upid: 'a', at: 10_000 }, { upid: 'b', at: 20_000 }];
+  const tasks = [
+    { upid: 'a', at: 10_000 },
+    { upid: 'b', at: 20_000 },
+  ];
   const found = await withoutJournaledTasks(tasks, storeWith({}, [{ n: 0, startedAt: 0, ...step }], audit));
   expect(found.map(({ upid }) => upid)).toEqual(unknown);
 });
 
-// biome-ignore format: this is a table
 test.each([
   ['on a node that is away', 'away', 'bot@pve!a', 1010, 0, 1],
   ['of another token', 'up', 'bot@pve!b', 1010, 0, 0],
@@ -42,7 +43,10 @@ test.each([
   ['that only a slow clock puts before the gap', 'up', 'bot@pve!a', 950, -60_000, 1],
 ])('a task %s is counted rightly', async (_, node, who, starttime, aheadMs, count) => {
   const upid = `UPID:${node}:00000001:00000001:${starttime.toString(16).padStart(8, '0')}:vzstop:120:${who}:`;
-  const nodes = async () => [{ name: 'up', online: true }, { name: 'away', online: false }];
+  const nodes = async () => [
+    { name: 'up', online: true },
+    { name: 'away', online: false },
+  ];
   const cluster = {
     reader: () => ({ tokenId: 'bot@pve!a', nodes, clockAheadMs: async () => aheadMs }),
     observe: async () => ({ via: 'up', data: [{ upid, node, starttime, type: 'vzstop' }] }),

@@ -55,7 +55,6 @@ describe('a bot starts', () => {
     return { clock, tracker: new DowntimeTracker({ setting: async (key) => settings.get(key), saveSetting }, clock) };
   }
 
-  // biome-ignore format: this is a table
   test.each([
     ['for the first time', undefined, 600 * MINUTE, undefined, false],
     ['five minutes after a crash', 'crashed', 5 * MINUTE, undefined, false],
@@ -136,13 +135,22 @@ describe('a bot starts', () => {
   });
 });
 
+const rowOfCommand = (command: string): [string, PlannedStep[], number[][], unknown[][], number, number] => [
+  `is one of ${command}`,
+  [...goldenSteps(command)],
+  [[]],
+  [expect.arrayContaining([expect.any(Number)])],
+  0,
+  0,
+];
+
 // biome-ignore format: this is a table
 test.each<[string, PlannedStep[], (number[] | Error)[], unknown[][], number, number]>([
   ['has changed nothing that the list shows', [protectionStep(CT, true), createSnapshotStep(CT, 'a', ''), nodePowerStep('ovh1', 'reboot', { goes: [103] })], [], [], 0, 0],
   ['has renamed guests', [renameStep(CT, 'a'), renameStep(VM, 'b')], [[]], [[103, 201]], 0, 0],
   ['has stopped one and moved one, which shows later', [shutdownStep(CT, 60), move(VM, 'ovh2')], [[201], [201], []], [[103, 201], [201], [201]], 375, 0],
   ['has started one, which never shows', [startStep(CT)], [[103]], Array(27).fill([103]), 875 + 24_000, 1],
-  ...['ct-create', 'ct-restore', 'ha-add'].map((command): [string, PlannedStep[], number[][], unknown[][], number, number] => [`is one of ${command}`, [...goldenSteps(command)], [[]], [expect.arrayContaining([expect.any(Number)])], 0, 0]),
+  ...['ct-create', 'ct-restore', 'ha-add'].map(rowOfCommand),
   ['cannot read the list', [startStep(CT)], [failed('silent')], [[103]], 0, 1],
 ])('the end of a run that %s', async (_, doneSteps, answers, questions, waitedMs, warnings) => {
   const [asked, warned, clock, answer] = [[] as unknown[], [] as unknown[], new JumpingClock(), inTurn(answers)];

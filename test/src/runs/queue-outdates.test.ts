@@ -11,7 +11,6 @@ const planOf = (steps: PlannedStep[], guest: object = {}) =>
 const [reboot, shutdown, snapshot] = [rebootStep(CT, 60), shutdownStep(CT, 60), createSnapshotStep(CT, 'a', '')];
 const sets = (key: string) => settingsStep('sizes', CT, { [key]: 4 }, { [key]: 2 });
 
-// biome-ignore format: this is a table
 test.each<[string, boolean, PlannedStep[], PlannedStep, object?]>([
   ['a move before a snapshot', true, [move(CT, 'ovh2')], snapshot],
   ['a move there and back', false, [move(CT, 'ovh2'), move(CT, 'ovh1')], reboot],

@@ -41,6 +41,18 @@ const votedBy = (command: string, ...kinds: string[]) =>
   ({ ...goldenRequest(command), votes: kinds.map((kind) => ({ kind })) }) as unknown as RequestRecord;
 const ofLaterVersion = requestOf([{ ...note(), probe: { kind: 'node-back' } as never }]);
 
+const LONG_COMMANDS = [
+  'ct-create',
+  'ct-destroy',
+  'snapshot-rollback',
+  'snapshot-delete',
+  'backup-delete',
+  'file-restore',
+  'node-reboot',
+  'node-update',
+  'node-drain',
+].map((command): [string, RequestRecord, RunLane] => [command, goldenRequest(command), 'long']);
+
 // biome-ignore format: this is a table
 test.each<[string, RequestRecord, RunLane]>([
   ['a start', votedBy('ct-start', 'approve'), 'short'],
@@ -49,8 +61,7 @@ test.each<[string, RequestRecord, RunLane]>([
   ['a start and a move', both('ct-start', 'ct-migrate'), 'long'],
   ['a snapshot and a move', both('snapshot-create', 'ct-migrate'), 'long'],
   ['a snapshot, and the deletion of an old one', requestOf([createSnapshotStep(CT, 'b', ''), deleteSnapshotStep(CT, 'a', 1)]), 'urgent'],
-  ...['ct-create', 'ct-destroy', 'snapshot-rollback', 'snapshot-delete', 'backup-delete', 'file-restore', 'node-reboot', 'node-update', 'node-drain'].map(
-    (command): [string, RequestRecord, RunLane] => [command, goldenRequest(command), 'long']),
+  ...LONG_COMMANDS,
   ['a backup', goldenRequest('backup-run'), 'urgent'],
   ['new access', goldenRequest('ssh-grant'), 'short'],
   ['a recovery', goldenRequest('ct-recover'), 'emergency'],

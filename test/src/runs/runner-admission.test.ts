@@ -144,12 +144,26 @@ const onItsGuest = (command: string, state: string) => {
 const backup = onItsGuest('backup-run', 'running');
 
 // The first rival holds the locks.
-// biome-ignore format: this is a table
 test.each<[string, (typeof backup)[], string[], string[] | undefined]>([
   ['takes the guest from a backup, after its last check', [backup], ['check', 'running'], [backup.id]],
-  ['does not mind a second recovery that has not begun', [backup, onItsGuest('ct-recover', 'approved')], ['check', 'running'], [backup.id]],
-  ['waits for one that has', [backup, onItsGuest('ct-recover', 'running')], ['waits for run running ct-recover'], undefined],
-  ['waits for one that holds the guest', [onItsGuest('ct-recover', 'in-doubt')], ['waits for run in-doubt ct-recover'], undefined],
+  [
+    'does not mind a second recovery that has not begun',
+    [backup, onItsGuest('ct-recover', 'approved')],
+    ['check', 'running'],
+    [backup.id],
+  ],
+  [
+    'waits for one that has',
+    [backup, onItsGuest('ct-recover', 'running')],
+    ['waits for run running ct-recover'],
+    undefined,
+  ],
+  [
+    'waits for one that holds the guest',
+    [onItsGuest('ct-recover', 'in-doubt')],
+    ['waits for run in-doubt ct-recover'],
+    undefined,
+  ],
 ])('a recovery %s', async (_, rivals, expected, takenFrom) => {
   const events: string[] = [];
   let overtaken: readonly string[] | undefined;

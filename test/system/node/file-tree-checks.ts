@@ -8,7 +8,8 @@ export const asRoot = (script: string): string => execFileSync('bash', ['-euc', 
 /** Owner, mode, times, ACL, extended attributes, capabilities, link counts and content of a tree. */
 export const portrait = (folder: string): string =>
   asRoot(
-    `cd ${folder}; find . -printf '%P|%y|%m|%U|%G|%T@|%n|%l\\n' | sort; find . ! -type l -print0 | sort -z | xargs -0 getfacl -pn; getfattr -Rdh -m - . 2>/dev/null | sort; getcap -r . ; find . -type f -print0 | sort -z | xargs -0 -r sha256sum`,
+    `cd ${folder}; find . -printf '%P|%y|%m|%U|%G|%T@|%n|%l\\n' | sort; find . ! -type l -print0 | sort -z | xargs -0 getfacl -pn; ` +
+      'getfattr -Rdh -m - . 2>/dev/null | sort; getcap -r . ; find . -type f -print0 | sort -z | xargs -0 -r sha256sum',
   );
 
 /** Another container of the same id map: its files belong to the very ids that ours may use. */
@@ -40,7 +41,8 @@ export function swapping(one: string, other: string): Promise<() => Promise<void
 /** Takes each folder that a restore works in away, and puts a link in its place. */
 export function snatching(folder: string, link: string): Promise<() => Promise<void>> {
   return attacker(
-    '$| = 1; print "."; while (1) { for my $its (glob "$ARGV[0]/.restore-*") { next if -l $its; select undef, undef, undef, rand 0.05; rename $its, "$ARGV[0]/taken-" . $n++ and symlink $ARGV[1], $its } }',
+    '$| = 1; print "."; while (1) { for my $its (glob "$ARGV[0]/.restore-*") { next if -l $its; ' +
+      'select undef, undef, undef, rand 0.05; rename $its, "$ARGV[0]/taken-" . $n++ and symlink $ARGV[1], $its } }',
     [folder, link],
   );
 }

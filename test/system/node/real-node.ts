@@ -239,7 +239,8 @@ async function startSshd(folder: string): Promise<{ port: number; stop(): Promis
   mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
   writeFileSync(
     join(folder, 'sshd_config'),
-    `Port ${port}\nListenAddress 127.0.0.1\nHostKey ${join(folder, 'host')}\nPidFile none\nUsePAM no\nPermitRootLogin no\nLogLevel VERBOSE\nMaxStartups 100\nInclude /etc/ssh/sshd_config.d/50-bascule.conf\n`,
+    `Port ${port}\nListenAddress 127.0.0.1\nHostKey ${join(folder, 'host')}\nPidFile none\nUsePAM no\n` +
+      'PermitRootLogin no\nLogLevel VERBOSE\nMaxStartups 100\nInclude /etc/ssh/sshd_config.d/50-bascule.conf\n',
   );
   const child = spawn('/usr/sbin/sshd', ['-D', '-e', '-f', join(folder, 'sshd_config')], {
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -15,9 +15,12 @@ my $set = JSON::PP->new->utf8->decode($settings);
 {
     no warnings 'once';
     my %scalar = (
-        self => \$main::SELF, config => \$main::CONFIG, guests => \$main::GUESTS, nodes => \$main::NODES, members => \$main::MEMBERS, corosync => \$main::COROSYNC, vmPids => \$main::VM_PIDS, tasks => \$main::TASKS, state => \$main::STATE,
-        locks => \$main::LOCKS, jumpKeys => \$main::JUMP_KEYS, botKeys => \$main::BOT_KEYS, sudoers => \$main::SUDOERS, sshdConfig => \$main::SSHD_CONFIG, passwd => \$main::PASSWD, shadow => \$main::SHADOW, wait => \$main::COMMAND_WAIT,
-        output => \$main::COMMAND_OUTPUT, requestWait => \$main::REQUEST_WAIT, readyWait => \$main::READY_WAIT, reloadWait => \$main::RELOAD_WAIT, node => \$main::NODE, haQueue => \$main::HA_QUEUE, haFolder => \$main::HA_FOLDER, haStatus => \$main::HA_STATUS,
+        self => \$main::SELF, config => \$main::CONFIG, guests => \$main::GUESTS, nodes => \$main::NODES,
+        members => \$main::MEMBERS, corosync => \$main::COROSYNC, vmPids => \$main::VM_PIDS, tasks => \$main::TASKS, state => \$main::STATE,
+        locks => \$main::LOCKS, jumpKeys => \$main::JUMP_KEYS, botKeys => \$main::BOT_KEYS, sudoers => \$main::SUDOERS,
+        sshdConfig => \$main::SSHD_CONFIG, passwd => \$main::PASSWD, shadow => \$main::SHADOW, wait => \$main::COMMAND_WAIT,
+        output => \$main::COMMAND_OUTPUT, requestWait => \$main::REQUEST_WAIT, readyWait => \$main::READY_WAIT, reloadWait => \$main::RELOAD_WAIT,
+        node => \$main::NODE, haQueue => \$main::HA_QUEUE, haFolder => \$main::HA_FOLDER, haStatus => \$main::HA_STATUS,
         machine => \$main::ROOT, weighEntries => \$main::WEIGH_ENTRIES, questionWait => \$main::QUESTION_WAIT, orphanWait => \$main::ORPHAN_WAIT, configsBytes => \$main::CONFIGS_BYTES,
     );
     for my $name (keys %scalar) {

@@ -4,15 +4,32 @@ import { Dice } from '../../requests/dice.ts';
 
 /** A seed chooses what breaks in two nights, what hinders the bot meanwhile, and how the bot was set up. */
 
-// biome-ignore format: this is a table
 const TROUBLES = [
-  'upload crashes', 'chunk rots', 'pull fails', 'chunk is lost', 'guest is locked', 'push fails', 'folder is skipped',
-  'prune fails', 'datastore fills', 'collection fails', 'share is down', 'maintenance is forgotten', 'task is killed',
+  'upload crashes',
+  'chunk rots',
+  'pull fails',
+  'chunk is lost',
+  'guest is locked',
+  'push fails',
+  'folder is skipped',
+  'prune fails',
+  'datastore fills',
+  'collection fails',
+  'share is down',
+  'maintenance is forgotten',
+  'task is killed',
 ] as const;
-// biome-ignore format: this is a table
 const HINDRANCES = [
-  'no rights on the server', 'bot dies', 'datastore is hidden', 'guest is hidden', 'server is silent',
-  'rights on one namespace', 'storage is hidden', 'token expires', 'remotes are hidden', 'bot comes late',
+  'no rights on the server',
+  'bot dies',
+  'datastore is hidden',
+  'guest is hidden',
+  'server is silent',
+  'rights on one namespace',
+  'storage is hidden',
+  'token expires',
+  'remotes are hidden',
+  'bot comes late',
 ] as const;
 
 export const GUESTS = { ledger: 731, mail: 842 } as const;

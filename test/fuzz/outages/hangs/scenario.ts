@@ -4,10 +4,19 @@ import { Dice } from '../../requests/dice.ts';
 
 /** A seed chooses which tasks go wrong and how, when the bot arrives, and what the site is made of. */
 
-// biome-ignore format: this is a table
 const TASKS = [
-  'start', 'reboot', 'HA start', 'startall', 'move', 'snapshot backup', 'stop backup', 'replication',
-  'sync', 'verify', 'prune', 'collection',
+  'start',
+  'reboot',
+  'HA start',
+  'startall',
+  'move',
+  'snapshot backup',
+  'stop backup',
+  'replication',
+  'sync',
+  'verify',
+  'prune',
+  'collection',
 ] as const;
 const WAYS = ['hangs', 'fails', 'never begins'] as const;
 const LOSSES = ['all backups vanish', 'backups of one guest vanish', 'newest backups vanish'] as const;

@@ -78,8 +78,7 @@ describe('a planned restore', () => {
   test.each<[string, PlanChange, boolean, object | undefined, RegExp]>([
     ['of a lost guest is no copy', restore(), false, undefined, /^restore it as root on ovh1: pct restore 150 \S+$/],
     ['with the notes of a copy is disconnected first', restore({ given }), true, undefined, /by hand.*disconnect.*as root.*--unique 1$/],
-    ['over a guest backs that up first, whatever its notes',
-      replace({ given }), false, { vmid: 110 }, /^back it up with .*backup run vmid:110, then restore it as root.*--force 1$/],
+    ['over a guest backs that up first, whatever its notes', replace({ given }), false, { vmid: 110 }, /^back it up with .*backup run vmid:110, then restore it as root.*--force 1$/],
   ])('%s', async (_, change, isCopy, present, advice) => {
     const found = await readPlannedRestores([change] as never, context);
     expect(found.map((one) => ({ ...one, asRoot: cardTextAsString(one.asRoot) }))).toEqual([

@@ -83,7 +83,6 @@ const SIZES = 'cores sockets memory';
 const FILES = 'restore-file undo-file';
 const EVERY = Object.keys(CHANGES).join(' ');
 
-// biome-ignore format: this is a table
 const LOOKS_AT: Readonly<Record<string, string>> = {
   'backups-end': `${MOVES} recover ${HA_STAYS} rule-set rule-remove pool`,
   'bind-mounts': `${MOVES} recover destroy rollback snapshot back-up join-job resize-disk

@@ -8,7 +8,6 @@ import { complaints, facts, factsAreHere } from '../../../support/fakes/proxmox-
 const read = (name: string, text: string) => settingOptions()[name as SettingName].schema.safeParse(text).data;
 
 /** For each row: what people type with the value that Proxmox gets, and what is refused. */
-// biome-ignore format: this is a table
 const VALUES: Record<SettingName, [Record<string, string>, string[]]> = {
   onboot: [{ Yes: '1', off: '0' }, ['2']],
   balloon: [{ OFF: '0', 0: '0', on: '', '2 GB': '2048', 512: '512', '4096G': '4194304' }, ['1', '-5', 'half']],

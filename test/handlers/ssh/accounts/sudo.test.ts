@@ -24,7 +24,6 @@ const OLGA: CtUser = {
 };
 const ruled = (allows: 'all' | 'some') => ({ sudo: true, ourSudo: false, sudoers: { allows, file: '/etc/sudoers' } });
 
-// biome-ignore format: this is a table
 test.for<[Partial<CtUser>, string | undefined, string[]]>([
   [{ sudoers: { allows: 'none' } }, undefined, []],
   [ruled('all'), 'with sudo', ['olga may become root anyway, by a rule in /etc/sudoers.']],

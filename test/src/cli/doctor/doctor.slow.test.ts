@@ -365,7 +365,8 @@ test('who sets up changes alone learns that nobody can approve them, and what to
     return lines.filter((line) => line.includes(' approvals: '));
   };
   expect(await approvals()).toEqual([
-    'WARN  approvals: alice is the only person in the config, so nobody can approve what alice asks for → add a colleague with roles: [operator] under people:. If you work alone, write policy: { preset: solo }',
+    'WARN  approvals: alice is the only person in the config, so nobody can approve what alice asks for → add a colleague with roles: ' +
+      '[operator] under people:. If you work alone, write policy: { preset: solo }',
   ]);
   expect(await approvals({ policy: { preset: 'solo' } })).toEqual([]);
   expect(await approvals({ readonly: true })).toEqual([]);
@@ -379,7 +380,8 @@ test('a cluster without a channel for alerts is told the line to add, also when 
     return lines.filter((line) => line.includes('off: alerts') || line.includes('off: calls'));
   };
   expect(await alerts({ channels: [], readonly: true })).toEqual([
-    'WARN  off: alerts: it has no channel for alerts, so the bot posts nothing when a node fails or a backup is missing → run bascule init, or add this line under clusters.off with the id of your channel: alerts: [{ slack: C0123456789 }]',
+    'WARN  off: alerts: it has no channel for alerts, so the bot posts nothing when a node fails or a backup is missing → run bascule init, ' +
+      'or add this line under clusters.off with the id of your channel: alerts: [{ slack: C0123456789 }]',
   ]);
   expect(await alerts({ channels: [], alerts: [{ slack: 'C000OPS' }], readonly: true })).toEqual([]);
 });

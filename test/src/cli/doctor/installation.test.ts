@@ -60,11 +60,18 @@ async function doctorOn(subject: string): Promise<string> {
 
 const KEYS = { bascule_ed25519: 'key', 'var/keys/audit.key': 'a', 'var/keys/replaced/audit/1/audit.key': 'b' };
 
+const LEFT_BY_OLD_RELEASES = {
+  'bascule.yaml.moved': CONFIG,
+  'bascule.env': SECRETS,
+  'bascule.init.json': '{}',
+  'var/bascule.sqlite.moved': '',
+  'var/bascule.sqlite.moved.factors': '',
+  ...KEYS,
+};
+
 // biome-ignore format: A row has the folder, the files to delete, and those to leave.
 test.each<[string, string, Files, Files]>([
-  ['all that 0.3.0 and 0.4.0 left', 'root/bascule',
-    { 'bascule.yaml.moved': CONFIG, 'bascule.env': SECRETS, 'bascule.init.json': '{}', 'var/bascule.sqlite.moved': '', 'var/bascule.sqlite.moved.factors': '', ...KEYS },
-    { 'bascule.example.yaml': CONFIG, 'bascule_ed25519.pub': '', 'var/keys/mine.key': '' }],
+  ['all that 0.3.0 and 0.4.0 left', 'root/bascule', LEFT_BY_OLD_RELEASES, { 'bascule.example.yaml': CONFIG, 'bascule_ed25519.pub': '', 'var/keys/mine.key': '' }],
   ['secrets without their config, also replaced ones', 'home/alice/src/bascule', { 'bascule.env': OTHER_SECRETS, ...KEYS }, {}],
   ['the files of a config with another name', 'opt/bot', { 'prod.yml.moved': `${CONFIG}keys: k\n`, 'prod.env': SECRETS, 'k/factor.key': '' }, {}],
   ['what was copied by hand for 0.2.0', 'opt/bascule', { 'bascule.env': SECRETS, 'bascule.yaml.old-2': configWith(TOKEN) }, { 'bascule.yaml': CONFIG }],

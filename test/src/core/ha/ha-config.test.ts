@@ -80,10 +80,13 @@ test.each<[Partial<HaService>, string[]]>([
   expect(states.filter(Boolean)).toEqual(expected);
 });
 
-// biome-ignore format: this is a table
 test.each<[string, object, object]>([
   ['only an id', {}, { guest: 103, target: '', schedule: '*/15', comment: '', disabled: false, removing: false }],
-  ['its own settings', { target: 'b', schedule: '02:00', comment: 'nightly\n', remove_job: 'full' }, { target: 'b', schedule: '02:00', comment: 'nightly', removing: true }],
+  [
+    'its own settings',
+    { target: 'b', schedule: '02:00', comment: 'nightly\n', remove_job: 'full' },
+    { target: 'b', schedule: '02:00', comment: 'nightly', removing: true },
+  ],
 ])('a replication job with %s is read', (_, row, job) => {
   expect(replicationJobFrom(ReplicationJobRow.parse({ id: '103-0', ...row }))).toMatchObject(job);
 });

@@ -163,7 +163,6 @@ test.each<[string, Site, string | string[]]>([
   expect(haFailoverOf(viewOf(site), 1)).toEqual(failover);
 });
 
-// biome-ignore format: this is a table
 test.each<[string, Site]>([
   ['a new kind of rule', { rules: [on('a', { type: 'zone' })] }],
   ['a new kind of rule for a partner', { rules: [TOGETHER, on('a', { type: 'zone', resources: 'ct:2' })] }],
@@ -198,7 +197,6 @@ test('a partner that is taken along on a move does not draw the guest back', () 
   expect(haMoveTo(viewOf({ rules: [TOGETHER] }), 1, 'b', 'c')).toEqual({ moves: 'no' });
 });
 
-// biome-ignore format: this is a table
 test.each<[string, Site, string[]]>([
   ['no rule', {}, []],
   ['only the balancer', { crs: BALANCER }, []],

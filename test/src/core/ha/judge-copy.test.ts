@@ -95,6 +95,15 @@ const requested = (schedule: string, lastSync: number, nextSync: number) => ({
 const nightly = { schedule: '22:30', lastSync: paris('14T22:30'), lastTry: paris('14T22:30') };
 const officeHours = requested('mon..fri 8..18:00', paris('15T18:00'), 7 * 3600);
 
+const runningInUtc = {
+  ...nightly,
+  running: true,
+  lastTry: paris('15T22:30'),
+  nextSync: paris('16T22:30'),
+  now: paris('15T22:31'),
+  zone: 'UTC',
+};
+
 // biome-ignore format: this is a table
 test.each<[string, string, Partial<ReplicationRow> & { now?: number; zone?: string }]>([
   ['disabled and being removed', 'being-removed', { removing: true, disabled: true }],
@@ -115,8 +124,7 @@ test.each<[string, string, Partial<ReplicationRow> & { now?: number; zone?: stri
   ['requested with an old copy', 'overdue', requested('*/15', NOW - 3600, 900)],
   ['nightly, before its next night', 'ok', { ...nightly, nextSync: paris('15T22:30'), now: paris('15T22:00') }],
   ['nightly, and was cut short', 'overdue', { ...nightly, lastTry: paris('15T22:30'), nextSync: paris('16T22:30'), now: paris('15T23:00') }],
-  ['nightly, and running in another zone than the config names', 'running',
-    { ...nightly, running: true, lastTry: paris('15T22:30'), nextSync: paris('16T22:30'), now: paris('15T22:31'), zone: 'UTC' }],
+  ['nightly, and running in another zone than the config names', 'running', runningInUtc],
   ['for weekdays, and requested on Sunday', 'ok', { ...officeHours, now: paris('17T20:00') }],
   ['for weekdays, and still only requested on Monday', 'overdue', { ...officeHours, now: paris('18T08:06') }],
 ])('a replication job that is %s counts as %s', (_, health, { now = NOW, zone = 'Europe/Paris', ...change }) => {

@@ -50,6 +50,11 @@ const threats = ['replication'] as const;
 const ONLY = 'Only pve1 may still have the lost changes of 103 wiki.';
 const five = [101, 102, 103, 104, 105];
 
+const lostByFailback = stated.copies({ kind: 'copy', node, state: 'to-be-overwritten' }, guests, {
+  nodeIs: 'away',
+  threats: ['failback'],
+});
+
 // biome-ignore format: this is a table
 const ROWS: Record<keyof typeof stated, readonly Row[]> = {
   copies: [
@@ -64,11 +69,7 @@ const ROWS: Record<keyof typeof stated, readonly Row[]> = {
     copy(`${ONLY} The node has rejoined, so replication can delete them at any moment.`, 'to-be-overwritten', { threats }),
     copy('pve1 still has the lost changes of 103 wiki. Replication will delete them in its next run.', 'to-be-overwritten', { threats }, 930),
     copy('pve1 still has the lost changes of 103 wiki. Replication will delete them in its next run, which is due at 930.', 'to-be-overwritten', { threats, formatTime: String }, 930),
-    [
-      `${ONLY} When pve1 rejoins, the HA failback will delete them.`,
-      stated.copies({ kind: 'copy', node, state: 'to-be-overwritten' }, guests, { nodeIs: 'away', threats: ['failback'] }),
-      [{ kind: 'copy', vmid, node, state: 'to-be-overwritten' }, movesBack(vmid)],
-    ],
+    [`${ONLY} When pve1 rejoins, the HA failback will delete them.`, lostByFailback, [{ kind: 'copy', vmid, node, state: 'to-be-overwritten' }, movesBack(vmid)]],
   ],
   rejoin: [
     one('pve1 may be started or reconnected now.', { kind: 'rejoin', node, isSafe: true }, stated.rejoin),

@@ -69,6 +69,8 @@ describe('a backup run ends', () => {
     vmids.map((vmid) => ({ node: 'ovh1', vmid, storage: 'nas', since: NOW - 60 }));
   const [NIGHTLY, OF_103] = ['backup/nightly', 'backup/103'];
 
+  const twoAlerts = { [OF_103]: waitsFor(103), 'backup/110': waitsFor(110) };
+
   /** `jobId` is undefined for a run by hand. Each outcome names an alert, what becomes of it, and words of the news. */
   // biome-ignore format: this is a table
   test.each<[string, object, string | undefined, Record<number, string>, RegExp[]]>([
@@ -80,7 +82,7 @@ describe('a backup run ends', () => {
     ['well by hand, for the only guest that a job had missed', { [NIGHTLY]: waitsFor(103) }, undefined, { 103: 'ok' }, [/^backup\/nightly resolved/]],
     ['well by hand, for one of two', { [NIGHTLY]: waitsFor(103, 110) }, undefined, { 103: 'ok' }, [/^backup\/nightly note/]],
     ['well, for two alerts', { [NIGHTLY]: waitsFor(110), [OF_103]: waitsFor(103) }, 'nightly', { 103: 'ok', 110: 'ok' }, [/^backup\/nightly resolved/, /^backup\/103 resolved/]],
-    ['badly, but well for the guest of another alert', { [OF_103]: waitsFor(103), 'backup/110': waitsFor(110) }, 'nightly', { 103: 'ok', 110: 'failed' }, [/^backup\/nightly opens/, /^backup\/103 resolved Backed up again: 103\S*$/]],
+    ['badly, but well for the guest of another alert', twoAlerts, 'nightly', { 103: 'ok', 110: 'failed' }, [/^backup\/nightly opens/, /^backup\/103 resolved Backed up again: 103\S*$/]],
     ['well, on another storage than its alert waits for', { [OF_103]: [{ ...waitsFor(103)[0], storage: 'far' }] }, undefined, { 103: 'ok' }, [/^backup\/103\/other note/]],
   ])('%s', (_, waiting, jobId, results, outcomes) => {
     const guests = Object.entries(results).map(([vmid, result]) => ({ vmid: Number(vmid), result }));

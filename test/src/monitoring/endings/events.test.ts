@@ -46,7 +46,8 @@ test.each<[string, object, object, Course]>([
   const service = { node: 'ovh1', error: NOW - DAY, ...more };
   const news = reportedBy((context) => seeServiceAfterError(context, { sid: 'ct:103', ...row } as never, service as never));
   expect(courseAfter(news)).toBe(course);
-  for (const end of news) expect(end).toMatchObject({ kind: 'service-error', severity: 'critical', incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW, facts: { needsManual: expect.anything() } });
+  const serviceError = { kind: 'service-error', severity: 'critical', incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW, facts: { needsManual: expect.anything() } };
+  for (const end of news) expect(end).toMatchObject(serviceError);
 });
 
 test.each<[string, object, string | undefined, Course, RegExp]>([
@@ -199,7 +200,6 @@ describe('after a mail', () => {
   const fenced = (ago: number) => ({ fenced: { ovh2: NOW - ago } });
   const disk = (ago: number) => ({ disks: { sda: { node: 'ovh2', disk: 'sda', at: NOW - ago } } });
 
-  // biome-ignore format: this is a table
   test.each<[string, object, object, Course]>([
     ['a fenced node is online ten minutes later', fenced(600), online, 'resolved'],
     ['it is online sooner', fenced(599), online, 'stays open'],
@@ -296,7 +296,6 @@ describe('a ZFS pool', () => {
   });
 
   // A count of 0 in the memory stands for errors that only a mail has reported.
-  // biome-ignore format: this is a table
   test.each<[number | undefined, string, number | 'mailed' | undefined, string | undefined]>([
     [4, 'ONLINE', 0, 'resolved'],
     [0, 'DEGRADED', 0, 'resolved'],

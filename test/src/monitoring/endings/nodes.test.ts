@@ -59,8 +59,7 @@ test.each<[string, Parameters<typeof follow>, string]>([
   ['it is still going down', [SHUTDOWN, { mode: 'shutdown' }], `${SHUTDOWN} is open`],
   ['it is offline, whatever its mode', [SHUTDOWN, { mode: 'active', ...offline }], `${SHUTDOWN} is open`],
   ['a node has left its maintenance', [MAINTENANCE, { mode: 'active', modeAt: NOW - 9, state: 'online', stateAt: NOW }], 'ended'],
-  ...['maintenance', 'restart', 'shutdown'].map((mode): [string, Parameters<typeof follow>, string] =>
-    [`its mode is ${mode}`, [MAINTENANCE, { mode }], `${MAINTENANCE} is open`]),
+  ...['maintenance', 'restart', 'shutdown'].map((mode): [string, Parameters<typeof follow>, string] => [`its mode is ${mode}`, [MAINTENANCE, { mode }], `${MAINTENANCE} is open`]),
   ['the manager has said otherwise since', [MAINTENANCE, { mode: 'active', modeAt: NOW - 1, state: 'maintenance', stateAt: NOW }], `${MAINTENANCE} is open`],
   ['the manager said so no later than the node', [MAINTENANCE, { mode: 'active', modeAt: NOW, state: 'maintenance', stateAt: NOW }], 'ended'],
   ['one of its guests is being fenced', [MAINTENANCE, { mode: 'maintenance' }, {}, [service('fence')]], `${LOST} is open`],

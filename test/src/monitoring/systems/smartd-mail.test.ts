@@ -29,7 +29,8 @@ describe('of a recorded disk the channel says', () => {
 
   test('once that it failed, of twenty mails', () => {
     expect(saidOf('09')).toEqual([
-      'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nUnless it is a cache, log or spare disk, the pool is less protected now.\nNext: check cable and SMART values, and replace what is broken.',
+      'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nUnless it is a cache, ' +
+        'log or spare disk, the pool is less protected now.\nNext: check cable and SMART values, and replace what is broken.',
     ]);
   });
 

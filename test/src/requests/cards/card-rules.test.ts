@@ -69,37 +69,76 @@ const facts = (count: number, stands?: string) =>
   Array.from({ length: count }, (_, n) => ({ label: `f${n}`, value: 'v', stands })) as Card['facts'];
 const ASKS = /^Requested by alice/;
 
+const click: PolicyNeed = { kind: 'confirmation' };
+const oneValidVote = votes(vote('oscar'), vote('nina', 'approve', { fingerprint: 'old' }), vote('ben', 'deny'));
+const onlyAdminCases = (
+  [
+    ['a change', {}, /let an operator/],
+    ['what no operator may ask for', { request: { risk: 'destructive' } }, /give more people/],
+    ['what needs two admins', needs(approvals(2, { role: 'admin' })), /give more people/],
+    ['a change, and has no colleague', { refusedButtons: new Set(['approve'] as const) }, /give more people/],
+    ['the reset of a second factor', { request: { action: 'factor.reset' } }, /bascule enrol/],
+  ] as const
+).map(
+  ([what, scene, next]): Case => [
+    `where the only admin asks for ${what}`,
+    { ...needs(approvals(1, { role: 'admin' })), lacksOtherAdmin: true, ...scene },
+    { lines: [next, /^Requested by alice\. This needs . approvals? \(admin\) before [^.]*\.$/] },
+  ],
+);
+const withEverything: Scene = {
+  ...previews({ lines: ['a'] }),
+  plan: { risks: ['a', 'b', 'b'].map((says) => ({ code: 'sudo' as const, says })), notes: ['see {run}'] },
+  rivals: ['rival'],
+  request: { options: { reason: 'why' } },
+};
+const reasonAsFact = previews({ facts: [...facts(1)!, { label: 'For', value: 'why' }] });
+const factsInEachPlace = previews({
+  lines: ['a'],
+  facts: [
+    ...facts(2, 'among-guests')!,
+    ...facts(1, 'in-summary')!,
+    { label: 'Lost', value: 'all', stands: 'among-dangers' },
+  ],
+  details: ['of {run}'],
+});
+const dangersOfEachRank = {
+  ...previews({ summary: 'will', lines: ['fine'], dangers: [{ code: 'no-undo', says: 'undo' }] }),
+  ...risks('prod-tag', 'queued', 'new-code', 'quorum'),
+};
+const longDanger: Scene = { plan: { risks: [{ code: 'sudo', says: `${'word '.repeat(150)}end` }] } };
+const shortenedPlan = {
+  lines: [/./, 'a', /x/, ASKS],
+  code: ['ls'],
+  wholePlan: { command: '/pve approval show r1', isShortened: true },
+  files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }],
+};
+
 // biome-ignore format: this is a table
 describe('waiting', () => test.each<Case>([
   ['for an approval', needs(approvals()), { title: /^Approval needed/, buttons: ['approve primary', 'deny', 'withdraw', 'break-glass'], lines: [/\. operator can approve until/], footer: /alice$/ }],
   ['for that of something destructive', { ...needs(approvals()), request: { risk: 'destructive' } }, { buttons: ['approve danger', 'deny', 'withdraw', 'break-glass'] }],
-  ['for a click', needs({ kind: 'confirmation' }), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/alice, who must confirm before/] }],
-  ['for a click and an approval', needs({ kind: 'confirmation' }, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/can approve until .*\. alice must also confirm\.$/] }],
+  ['for a click', needs(click), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/alice, who must confirm before/] }],
+  ['for a click and an approval', needs(click, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/can approve until .*\. alice must also confirm\.$/] }],
   ['for the number to be typed', needs({ kind: 'typed-confirmation' }), { buttons: ['confirm danger', 'withdraw'], labels: [/…$/, /./], lines: [/by typing 103 before/] }],
   ['for a reason', needs({ kind: 'reason' }), { buttons: ['confirm primary', 'withdraw'], labels: [/…$/, /./], lines: [/must give a reason before/] }],
   ['for a proof', needs({ kind: 'proof' }), { buttons: ['withdraw'], lines: [/who must prove/] }],
   ['for an approval or a proof', needs(approvals(1, { orProof: true })), { lines: [/Instead, alice can prove/] }],
   ['for the second factor of approvers', needs(approvals(), { kind: 'second-factor', of: 'approvers' }), { lines: [/Each approval needs a second factor/] }],
   ['for that of the requester', needs(approvals(), { kind: 'second-factor', of: 'requester' }), { lines: [/alice must also use the second factor/] }],
-  ['for two more of three', { ...needs(approvals(3, { have: 1 })), ...votes(vote('oscar'), vote('nina', 'approve', { fingerprint: 'old' }), vote('ben', 'deny')) }, { lines: [/alice\. oscar approved\. .* 2 more approvals/], footer: /alice$/ }],
+  ['for two more of three', { ...needs(approvals(3, { have: 1 })), ...oneValidVote }, { lines: [/alice\. oscar approved\. .* 2 more approvals/], footer: /alice$/ }],
   ['on hold', { verdict: { needs: [], why: 'read-only' } }, { title: /^On hold/, buttons: ['deny', 'withdraw'], lines: [/read-only/, /stays open until/] }],
   ['where no approver sees it', { ...needs(approvals()), isHiddenFromApprovers: true }, { lines: [/Nobody else sees/, ASKS] }],
   ['where nobody may approve', { ...needs(approvals()), refusedButtons: new Set(['approve', 'break-glass']) }, { lines: [/Nobody may approve/, ASKS], buttons: ['deny', 'withdraw'] }],
-  ...([
-    ['a change', {}, /let an operator/],
-    ['what no operator may ask for', { request: { risk: 'destructive' } }, /give more people/],
-    ['what needs two admins', needs(approvals(2, { role: 'admin' })), /give more people/],
-    ['a change, and has no colleague', { refusedButtons: new Set(['approve'] as const) }, /give more people/],
-    ['the reset of a second factor', { request: { action: 'factor.reset' } }, /bascule enrol/],
-  ] as const).map(([what, scene, next]): Case => [`where the only admin asks for ${what}`, { ...needs(approvals(1, { role: 'admin' })), lacksOtherAdmin: true, ...scene }, { lines: [next, /^Requested by alice\. This needs . approvals? \(admin\) before [^.]*\.$/] }]),
-  ['where nobody may, and nobody needs to', { ...needs({ kind: 'confirmation' }), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
+  ...onlyAdminCases,
+  ['where nobody may, and nobody needs to', { ...needs(click), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
   ['again', { request: { note: 'it changed\nmore cores' } }, { lines: [/again: it changed$/, 'More cores', ASKS], files: [] }],
-  ['with dangers, notes, rivals and a reason', { ...previews({ lines: ['a'] }), plan: { risks: ['a', 'b', 'b'].map((says) => ({ code: 'sudo' as const, says })), notes: ['see {run}'] }, rivals: ['rival'], request: { options: { reason: 'why' } } }, { lines: ['⚠️ a', '⚠️ b', 'see r1', 'rival', /: why$/, ASKS], files: undefined }],
-  ['with a reason that a fact shows', { ...previews({ facts: [...facts(1)!, { label: 'For', value: 'why' }] }), request: { options: { reason: 'why' } } }, { lines: ['For: why', ASKS], details: ['f0: v'] }],
-  ['with facts', previews({ lines: ['a'], facts: [...facts(2, 'among-guests')!, ...facts(1, 'in-summary')!, { label: 'Lost', value: 'all', stands: 'among-dangers' }], details: ['of {run}'] }), { lines: ['⚠️ Lost: all', 'a', 'f0: v', ASKS], details: ['f0: v', 'f1: v', 'of r1'] }],
-  ['with dangers of each rank', { ...previews({ summary: 'will', lines: ['fine'], dangers: [{ code: 'no-undo', says: 'undo' }] }), ...risks('prod-tag', 'queued', 'new-code', 'quorum') }, { tone: 'bad', lines: ['will', '⚠️ quorum', '⚠️ new-code', '⚠️ undo', '⚠️ prod-tag', 'fine', ASKS], details: ['queued'] }],
+  ['with dangers, notes, rivals and a reason', withEverything, { lines: ['⚠️ a', '⚠️ b', 'see r1', 'rival', /: why$/, ASKS], files: undefined }],
+  ['with a reason that a fact shows', { ...reasonAsFact, request: { options: { reason: 'why' } } }, { lines: ['For: why', ASKS], details: ['f0: v'] }],
+  ['with facts', factsInEachPlace, { lines: ['⚠️ Lost: all', 'a', 'f0: v', ASKS], details: ['f0: v', 'f1: v', 'of r1'] }],
+  ['with dangers of each rank', dangersOfEachRank, { tone: 'bad', lines: ['will', '⚠️ quorum', '⚠️ new-code', '⚠️ undo', '⚠️ prod-tag', 'fine', ASKS], details: ['queued'] }],
   ['with one sentence for a note and a danger', { plan: { risks: (['queued', 'sudo'] as const).map((code) => ({ code, says: 'a' })) } }, { lines: ['⚠️ a', ASKS], details: [] }],
-  ['with a danger that a chat would cut', { plan: { risks: [{ code: 'sudo', says: `${'word '.repeat(150)}end` }] } }, { lines: [/^⚠️ (word ){95}word$/, /^⚠️ … (word ){54}end$/, ASKS], files: undefined }],
+  ['with a danger that a chat would cut', longDanger, { lines: [/^⚠️ (word ){95}word$/, /^⚠️ … (word ){54}end$/, ASKS], files: undefined }],
   ['with nothing but a note', { ...previews({ tone: 'warning' }), ...risks('ended') }, { tone: 'plain' }],
   ['with a caution', risks('prod-tag'), { tone: 'warning' }],
   ['with an unknown danger', risks('new-code'), { tone: 'warning' }],
@@ -110,21 +149,29 @@ describe('waiting', () => test.each<Case>([
   ['with a line to type', previews({ code: ['echo {run}'] }), { code: ['echo r1'] }],
   ['with a script, which is shown as it runs', previews({ code: ['#!/bin/sh', 'echo {run}'] }), { code: ['#!/bin/sh', 'echo {run}'] }],
   ['with a line that just fits', previews({ lines: ['x'.repeat(600)] }), { files: undefined }],
-  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
+  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), shortenedPlan],
   ['with a hundred lines', previews({ code: [Array(100).fill('x').join('\n')] }), { files: undefined }],
   ['with one more', previews({ code: [Array(101).fill('x').join('\n')] }), { files: [expect.anything()] }],
   ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/shortened/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
 
+const twoValidVotes = votes(
+  vote('oscar'),
+  vote('nina'),
+  vote('ben', 'approve', { fingerprint: 'old' }),
+  vote('alice', 'confirm'),
+);
+const behindAnotherRun = { request: { note: 'waits for r2\novh1 is busy' }, ...previews({ lines: ['a'] }) };
+
 // biome-ignore format: this is a table
 describe('approved', () => test.each<Case>([
-  ['by two', votes(vote('oscar'), vote('nina'), vote('ben', 'approve', { fingerprint: 'old' }), vote('alice', 'confirm')), { title: /starts now/, tone: 'busy', buttons: [], footer: /^r1 · off · asked by alice · approved by oscar, nina$/ }],
+  ['by two', twoValidVotes, { title: /starts now/, tone: 'busy', buttons: [], footer: /^r1 · off · asked by alice · approved by oscar, nina$/ }],
   ['by an override', votes(vote('oscar'), vote('nina', 'break-glass')), { footer: /override by nina$/ }],
   ['by a proof', votes(vote('alice', 'confirm'), vote('alice', 'proof')), { footer: /proved by alice$/ }],
   ['by a click', votes(vote('nina', 'deny'), vote('alice', 'confirm')), { footer: /confirmed by alice$/ }],
   ['by policy', {}, { footer: /asked by alice$/ }],
-  ['and waiting for another run', { request: { note: 'waits for r2\novh1 is busy' }, ...previews({ lines: ['a'] }) }, { title: /not started/, lines: ['Waits for r2', 'ovh1 is busy', 'a'], buttons: ['withdraw'] }],
+  ['and waiting for another run', behindAnotherRun, { title: /not started/, lines: ['Waits for r2', 'ovh1 is busy', 'a'], buttons: ['withdraw'] }],
 ])('%s', shows('approved')));
 
 const undoable = { undo: [{ ...startStep(CT), needsMarker: false }] };
@@ -135,6 +182,8 @@ const script = {
 };
 const progress = (done: number, total: number, says: RegExp) => ({ done, total, says: expect.stringMatching(says) });
 
+const inSecondStep = { ...two, steps: [row('a', 'done'), row('b', 'intent')], log: 'copying' };
+
 // biome-ignore format: this is a table
 describe('running', () => test.each<Case>([
   ['one step that cannot be stopped', {}, { title: /^Running:/, tone: 'busy', buttons: [], lines: [], details: [], progress: progress(0, 1, /ready/) }],
@@ -142,7 +191,7 @@ describe('running', () => test.each<Case>([
   ['a script that is asked to stop', { ...script, stopping: true }, { lines: [/asked to end the script/] }],
   ['after an undo step', { ...two, steps: [row('undo:a:0', 'done'), row('b', 'failed')] }, { progress: progress(0, 2, /ready/) }],
   ['one step that can be undone', planOf(step('a', undoable)), { buttons: ['stop danger'], labels: [/undo/] }],
-  ['the second of two', { ...two, steps: [row('a', 'done'), row('b', 'intent')], log: 'copying' }, { title: /step 2 of 2/, labels: ['Stop here'], progress: progress(1, 2, /^b$/), details: [/a/, /b/, 'copying'] }],
+  ['the second of two', inSecondStep, { title: /step 2 of 2/, labels: ['Stop here'], progress: progress(1, 2, /^b$/), details: [/a/, /b/, 'copying'] }],
   ['both at once', { ...two, steps: [row('a', 'intent'), row('b', 'intent')] }, { title: /step 1 of 2/, progress: progress(0, 2, /^a, and 1 more/) }],
   ['after the last', { ...two, steps: [row('a', 'done'), row('b', 'done')] }, { title: /step 2 of 2/, progress: progress(2, 2, /result/) }],
   ['and asked to stop', { ...two, stopping: true, steps: [row('a', 'intent')] }, { title: /^Stopping/, buttons: [], lines: [/The step that.*nothing more begins/] }],
@@ -153,11 +202,19 @@ describe('running', () => test.each<Case>([
   ['with the progress of its command', { command: { progress: () => ({ lines: ['ovh1 is empty'] }) } }, { lines: ['ovh1 is empty'] }],
 ])('%s', shows('running')));
 
-// biome-ignore format: this is a table
-describe('undoing', () => test.each<Case>([
-  ['steps', { ...two, request: { note: 'it broke' }, steps: [row('a', 'done'), row('undo:b:0', 'done')] }, { title: /^Undoing/, lines: ['It broke'], buttons: [], progress: progress(1, 2, /Undoing/) }],
-  ['stages, of which nothing is undone', planOf(step('a', { stage: 'ovh1' })), { title: /^Ending/, progress: progress(0, 1, /what is left/) }],
-])('%s', shows('undoing')));
+describe('undoing', () =>
+  test.each<Case>([
+    [
+      'steps',
+      { ...two, request: { note: 'it broke' }, steps: [row('a', 'done'), row('undo:b:0', 'done')] },
+      { title: /^Undoing/, lines: ['It broke'], buttons: [], progress: progress(1, 2, /Undoing/) },
+    ],
+    [
+      'stages, of which nothing is undone',
+      planOf(step('a', { stage: 'ovh1' })),
+      { title: /^Ending/, progress: progress(0, 1, /what is left/) },
+    ],
+  ])('%s', shows('undoing')));
 
 const warned = { steps: [row('a', 'done', { warnings: ['low space'] })] };
 const results = (card: Partial<Card>, more = {}) => ({
@@ -204,6 +261,46 @@ const rebooted = (starts: number[], ...steps: StepRecord[]): Scene => ({
 });
 const CLEAN = /nothing to clean up/;
 
+const stillLocked = {
+  request: { note: 'it broke\nlocked', left: ['a: locked', 'pct unlock 103'] },
+  ...byHand,
+  steps: [row('a', 'failed'), row('b', 'undone')],
+};
+const stoppedAfterFirst: Scene = {
+  ...broke,
+  ...independent,
+  ...stoppedBy('person'),
+  steps: [row('a', 'done'), row('b', 'pending')],
+};
+const offerToStart = expect.objectContaining({ command: 'ct start', options: { vmid: '103' } });
+const offersTheRest: Scene = {
+  request: { note: 'it broke', left: ['pct unlock 103'] },
+  ...byHand,
+  ...stoppedBy('check'),
+  command: { progress: () => ({ lines: ['so far'] }) },
+};
+const stoppedInStage: Scene = {
+  request: { note: 'it broke', left: ['b: it broke', 'a: is half done'] },
+  ...staged,
+  ...stoppedBy('person'),
+  steps: [row('a', 'done')],
+};
+const closedByNina = {
+  request: { note: 'closed by nina', left: ['a: unknown'] },
+  steps: [row('z', 'done'), row('a', 'in-doubt')],
+};
+const oneStartedOneOff = rebooted(
+  [],
+  row('reboot', 'done'),
+  row('start 103', 'done'),
+  row('start 104', 'pending', { result: LEFT_ALONE }),
+);
+const longNote = Array.from({ length: 40 }, (_, n) => `${n + 10}`.repeat(200)).join('\n');
+const wholeNoteAsFile = expect.objectContaining({
+  name: 'run-r1.txt',
+  text: expect.stringMatching(/^FAILED.*\n(\d{400}\n){40}$/),
+});
+
 // biome-ignore format: this is a table
 describe('failed', () => test.each<Case>([
   ['before any step', broke, { title: /^FAILED, nothing changed/, tone: 'bad', lines: ['It broke'], code: undefined, offers: undefined }],
@@ -211,34 +308,54 @@ describe('failed', () => test.each<Case>([
   ['and undone', { ...broke, ...two, steps: [row('a', 'undone'), row('b', 'failed')] }, { title: /^FAILED, undone/, lines: ['It broke'] }],
   ['and its own remains removed', { ...broke, steps: [row('a', 'failed'), row('undo:a:0', 'done')] }, { title: /undone/ }],
   ['and its undo in doubt', { ...broke, steps: [row('a', 'done'), row('undo:a:0', 'in-doubt')] }, { title: /^FAILED:/, tone: 'bad' }],
-  ['with something still there', { request: { note: 'it broke\nlocked', left: ['a: locked', 'pct unlock 103'] }, ...byHand, steps: [row('a', 'failed'), row('b', 'undone')] }, { title: /partly done/, lines: ['It broke', 'Undone: b', /^Still/, 'a: locked', /by hand/], code: ['pct unlock 103'] }],
+  ['with something still there', stillLocked, { title: /partly done/, lines: ['It broke', 'Undone: b', /^Still/, 'a: locked', /by hand/], code: ['pct unlock 103'] }],
   ['with nothing undone', { request: { note: 'it broke', left: ['x\ny'] }, steps: [row('a', 'failed')] }, { lines: ['It broke', /^Still/, 'x', 'y'] }],
   ['in some independent steps', { ...broke, ...independent, steps: [row('a', 'done')] }, { title: /^FAILED in part/, lines: ['It broke', /were not undone/] }],
   ['before any independent step', { ...broke, ...independent, steps: [row('a', 'pending'), row('b', 'undone')] }, { title: /undone/ }],
-  ['by a stop', { ...broke, ...independent, ...stoppedBy('person'), steps: [row('a', 'done'), row('b', 'pending')] }, { title: /^Stopped in part/, lines: ['It broke', /were not undone/, 'Not begun: b; c'], offers: undefined }],
+  ['by a stop', stoppedAfterFirst, { title: /^Stopped in part/, lines: ['It broke', /were not undone/, 'Not begun: b; c'], offers: undefined }],
   ['by a stop during the last step', { ...broke, ...planOf(step('a', { alone: true })), ...stoppedBy('person'), steps: [row('a', 'done')] }, { lines: ['It broke', /were not undone/] }],
   ['by a stop, and undone', { ...broke, ...two, ...stoppedBy('person'), steps: [row('a', 'undone')] }, { title: /^Stopped, undone/, lines: ['It broke'] }],
-  ['since a check refused one step', { ...broke, ...stoppedBy('check', 'result') }, { title: /^FAILED/, lines: ['It broke', /\/pve ct start vmid:103$/], offers: [expect.objectContaining({ command: 'ct start', options: { vmid: '103' } })] }],
-  ['by a check, with a command that offers the rest itself', { request: { note: 'it broke', left: ['pct unlock 103'] }, ...byHand, ...stoppedBy('check'), command: { progress: () => ({ lines: ['so far'] }) } }, { lines: ['It broke', 'so far', /by hand/], offers: undefined }],
-  ['in a stage', { request: { note: 'it broke', left: ['b: it broke', 'a: is half done'] }, ...staged, ...stoppedBy('person'), steps: [row('a', 'done')] }, { lines: ['It broke', 'a: is half done'] }],
+  ['since a check refused one step', { ...broke, ...stoppedBy('check', 'result') }, { title: /^FAILED/, lines: ['It broke', /\/pve ct start vmid:103$/], offers: [offerToStart] }],
+  ['by a check, with a command that offers the rest itself', offersTheRest, { lines: ['It broke', 'so far', /by hand/], offers: undefined }],
+  ['in a stage', stoppedInStage, { lines: ['It broke', 'a: is half done'] }],
   ['after a step of a stage', { ...broke, ...staged, steps: [row('a', 'done'), row('b', 'failed')] }, { title: /in part/ }],
   ['at the first step of a stage', { ...broke, ...staged, steps: [row('a', 'failed')] }, { title: /^FAILED:/ }],
-  ['and closed by a person', { request: { note: 'closed by nina', left: ['a: unknown'] }, steps: [row('z', 'done'), row('a', 'in-doubt')] }, { title: /^Closed/, tone: 'plain', lines: [/nina/, 'a: unknown'] }],
+  ['and closed by a person', closedByNina, { title: /^Closed/, tone: 'plain', lines: [/nina/, 'a: unknown'] }],
   ['in the words of its command', { command: { failedResult: () => ({ title: 'Own' }) } }, { title: 'Own', footer: /^r1/ }],
   ['after a reboot', rebooted([], row('reboot', 'done')), { lines: ['It broke', /still off.*ovh1: 103 web, guests that you may not see\.$/, /node:ovh1/, CLEAN] }],
   ['after a reboot that started one itself', rebooted([104], row('reboot', 'done'), row('start 103', 'pending')), { lines: ['It broke', /: 103 web\.$/, /./, CLEAN] }],
   ['after a reboot that should have started both', rebooted([103, 104], row('reboot', 'done', { result: { notStarted: [103] } })), { lines: ['It broke', /: 103 web\.$/, /./, CLEAN] }],
-  ['after a reboot, with one started and one off before', rebooted([], row('reboot', 'done'), row('start 103', 'done'), row('start 104', 'pending', { result: LEFT_ALONE })), { lines: ['It broke', CLEAN] }],
+  ['after a reboot, with one started and one off before', oneStartedOneOff, { lines: ['It broke', CLEAN] }],
   ['after a reboot that was not needed', rebooted([], row('reboot', 'done', { sent: 0 })), { lines: ['It broke', CLEAN] }],
   ['at the reboot', rebooted([], row('reboot', 'failed')), { lines: ['It broke', CLEAN] }],
-  ['with more than a chat shows', { request: { note: Array.from({ length: 40 }, (_, n) => `${n + 10}`.repeat(200)).join('\n') } }, { lines: [/^10/, /^11/, /shortened.*run show r1/, /^48/, /^49/], files: [expect.objectContaining({ name: 'run-r1.txt', text: expect.stringMatching(/^FAILED.*\n(\d{400}\n){40}$/) })] }],
+  ['with more than a chat shows', { request: { note: longNote } }, { lines: [/^10/, /^11/, /shortened.*run show r1/, /^48/, /^49/], files: [wholeNoteAsFile] }],
 ])('%s', shows('failed')));
 
-// biome-ignore format: this is a table
-describe('in doubt', () => test.each<Case>([
-  ['with a lock', { request: { note: 'it is unknown', left: ['x\ny', 'pct unlock 103'] }, plan: { ...byHand.plan, locks: ['guest/off/103'] } }, { title: /UNKNOWN/, tone: 'bad', lines: ['It is unknown', 'x', 'y', /check 103 web.*cancel id:r1/, /103 web wait/], code: ['pct unlock 103'] }],
-  ['about a node', { request: { note: 'silent' }, plan: { target: { kind: 'node', id: 'ovh1', name: 'ovh1' } }, steps: [row('a', 'in-doubt', { note: 'silent' })] }, { lines: ['silent', /check ovh1 in/], code: undefined, details: [/result unknown/] }],
-])('%s', shows('in-doubt')));
+describe('in doubt', () =>
+  test.each<Case>([
+    [
+      'with a lock',
+      {
+        request: { note: 'it is unknown', left: ['x\ny', 'pct unlock 103'] },
+        plan: { ...byHand.plan, locks: ['guest/off/103'] },
+      },
+      {
+        title: /UNKNOWN/,
+        tone: 'bad',
+        lines: ['It is unknown', 'x', 'y', /check 103 web.*cancel id:r1/, /103 web wait/],
+        code: ['pct unlock 103'],
+      },
+    ],
+    [
+      'about a node',
+      {
+        request: { note: 'silent' },
+        plan: { target: { kind: 'node', id: 'ovh1', name: 'ovh1' } },
+        steps: [row('a', 'in-doubt', { note: 'silent' })],
+      },
+      { lines: ['silent', /check ovh1 in/], code: undefined, details: [/result unknown/] },
+    ],
+  ])('%s', shows('in-doubt')));
 
 const NOTHING = /^Nothing was changed/;
 const endedBy = (...who: string[]) => ({
@@ -257,7 +374,6 @@ test.each<[RequestRecord['state'], ...Case]>([
   ['superseded', 'by a new plan', broke, { title: /^Outdated/, lines: [NOTHING] }],
 ])('%s %s', (state, ...rest) => shows(state)(...rest));
 
-// biome-ignore format: this is a table
 test.each<[StepRecord, string[]]>([
   [row('a', 'pending'), []],
   [row('a', 'intent', { startedAt: 0 }), ['… a']],

@@ -99,7 +99,6 @@ describe('the card of a failed run', () => {
   const fitted = (parts: Partial<Card>) => fitFailureToCard({ title: 'FAILED', ...parts } as Card, 'r1', '/pve ');
   const POINTER = [expect.stringContaining('shortened'), ...asCode('/pve run show r1')];
 
-  // biome-ignore format: this is a table
   test.each<[string, (more: number) => Partial<Card>]>([
     ['12 blocks of code', (more) => ({ code: lines(12 + more) })],
     ['100 lines', (more) => ({ lines: lines(100 + more) })],

@@ -113,7 +113,6 @@ describe('with a set time', () => {
     expect(lastTurnOf({ ...list.plan, expectedSeconds: 3600 })?.epochMs).toBe(START + 150 * 60_000);
   });
 
-  // biome-ignore format: this is a table
   test.each<[string, RequestRecord, number, number, boolean]>([
     ['the first guest, after 15 minutes', list, 0, 15, false],
     ['the first guest, after 16', list, 0, 16, true],

@@ -65,6 +65,12 @@ const [haRemoval, haAddition] = [goldenSteps('ha-remove'), goldenSteps('ha-add')
 const inPlanOf = (steps: readonly PlannedStep[]) => ({ vmid: changesOfPlan({ steps }).find(isGuestChange)!.vmid });
 const recovery = goldenSteps('ct-recover');
 
+const restoreStep = {
+  ...create,
+  probe: { ...CT, kind: 'guest-replaced' },
+  call: { ...create.call, params: { vmid: 103, restore: 1, force: 1, ostemplate: 'nas:backup/vzdump-lxc-103.tar' } },
+} as unknown as PlannedStep;
+
 // biome-ignore format: this is a table
 test.each<[string, Scene, RegExp | undefined]>([
   ['the guest is the same', { found: is(), lookup: destroyed }, undefined],
@@ -79,7 +85,7 @@ test.each<[string, Scene, RegExp | undefined]>([
   ['it is gone, and a later step only starts it', { steps: [protectionStep(CT, true), startStep(CT)], n: 0, found: [undefined] }, /does not exist/],
   ['it is gone, and was made by an earlier step', { steps: after(create), found: [undefined] }, /does not exist/],
   ['the plan does not know it', { planned: { vmid: 104 } }, undefined],
-  ['the run has replaced it by a backup', { steps: [{ ...create, probe: { ...CT, kind: 'guest-replaced' }, call: { ...create.call, params: { vmid: 103, restore: 1, force: 1, ostemplate: 'nas:backup/vzdump-lxc-103.tar' } } } as unknown as PlannedStep, startStep(CT)], found: is({ identity: 'other' }) }, undefined],
+  ['the run has replaced it by a backup', { steps: [restoreStep, startStep(CT)], found: is({ identity: 'other' }) }, undefined],
   ['the run has set something else, and it has another name', { steps: after(protectionStep(CT, true)), found: is({ name: 'db' }) }, /another name/],
   ['it is to be made', { steps: [create] }, undefined],
   ['it is a VM now', { found: is({ type: 'qemu' }) }, ANOTHER],
@@ -119,7 +125,6 @@ test.each<[string, Scene, RegExp | undefined]>([
   expect(await check.objectionToStep(n)).toEqual(objection && expect.stringMatching(objection));
 });
 
-// biome-ignore format: this is a table
 test.each<[string, Scene, RegExp | undefined]>([
   ['it has moved', { found: is({ node: 'ovh2' }) }, undefined],
   ['it is gone', { found: [undefined] }, undefined],
@@ -177,7 +182,6 @@ describe('a step has failed after 60 s', () => {
   });
 });
 
-// biome-ignore format: this is a table
 test.each<[string, (string | undefined | Error)[], CurrentGuest['status'] | undefined, boolean]>([
   ['was started since and is off', [undefined, 'UPID:2'], 'stopped', true],
   ['was started before and since, and is off', ['UPID:1', 'UPID:2'], 'stopped', true],

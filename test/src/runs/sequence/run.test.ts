@@ -96,6 +96,27 @@ const shared = [
 const oneAtATime = { beside: { most: 1, heavy: false } };
 const beside = { beside: { most: 2, heavy: false } };
 
+const backupThenTwo = [backup, step('b', { byHand: ['look'] }), step('c')];
+const twoChains = [alone('a'), alone('b'), alone('c', { needs: ['a'] }), alone('d', { needs: ['b'] })];
+const threeIndependent = [alone('a', { byHand: ['look'] }), alone('b'), alone('c', { stays: 'c stays' })];
+const secondBegun: Scene = {
+  steps: [step('a', oneAtATime), step('b', oneAtATime)],
+  rows: [{ state: 'pending', sent: 0 }, { state: 'intent' }],
+  refuses: 'a',
+  probes: { 'guest-running': sees('done') },
+};
+const bothBegun: Scene = {
+  steps: [step('a', oneAtATime), step('b', oneAtATime)],
+  rows: [{ state: 'failed', sent: 0 }, { state: 'intent' }],
+  probes: { 'guest-running': sees('done'), 'guest-gone': sees('done') },
+};
+const chainOfThree = [alone('a'), alone('b', { needs: ['a'] }), alone('c', { needs: ['b'] })];
+const failedBeforeAbsence: Scene = {
+  steps: [alone('a'), step('b'), step('c')],
+  rows: [{ state: 'failed', sent: 0, note: 'x\ny' }, { state: 'pending' }],
+  cutOff: 'away',
+};
+
 // biome-ignore format: this is a table
 test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
   ['all goes well', {}, 'a b c', 'done', /^$/, []],
@@ -109,24 +130,24 @@ test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
   ['it was cancelled while the bot was away', { rows: [{ state: 'intent' }], cancelsAfter: 0, probes: { 'guest-running': sees('done') } }, '-a', 'failed', /on request/, []],
   ['a lost call is sent again', { steps: [again], loses: 'a' }, 'a a', 'done', /^$/, []],
   ['but not after a cancel', { steps: [again], loses: 'a', cancelsAfter: 1 }, 'a', 'in-doubt', /"a"/, [/was cancelled/]],
-  ['a step is in doubt', { steps: [backup, step('b', { byHand: ['look'] }), step('c')], rows: [{ result: 'x' }], loses: 'b' }, 'b', 'in-doubt', /"b"/, [/^b: no answer/, /^look$/, /backup x stays/, /^Not begun: c$/]],
+  ['a step is in doubt', { steps: backupThenTwo, rows: [{ result: 'x' }], loses: 'b' }, 'b', 'in-doubt', /"b"/, [/^b: no answer/, /^look$/, /backup x stays/, /^Not begun: c$/]],
   ['a temporary step is ended all the same', { steps: lifted, loses: 'b' }, 'a b -a', 'in-doubt', /"b"/, [/^b: /, /^-a: done/, /^Not begun: c$/]],
-  ['an independent step is refused', { steps: [alone('a'), alone('b'), alone('c', { needs: ['a'] }), alone('d', { needs: ['b'] })], refuses: 'a' }, 'a b d', 'failed', /^2 of 4 .*\na: refused\nc: not tried/, []],
-  ['one is in doubt', { steps: [alone('a', { byHand: ['look'] }), alone('b'), alone('c', { stays: 'c stays' })], loses: 'a', refuses: 'b' }, 'a b c', 'in-doubt', /"a"/, [/^a: no answer/, /^look$/, /^b: refused$/, /^c stays$/]],
+  ['an independent step is refused', { steps: twoChains, refuses: 'a' }, 'a b d', 'failed', /^2 of 4 .*\na: refused\nc: not tried/, []],
+  ['one is in doubt', { steps: threeIndependent, loses: 'a', refuses: 'b' }, 'a b c', 'in-doubt', /"a"/, [/^a: no answer/, /^look$/, /^b: refused$/, /^c stays$/]],
   ['its stage goes on, and the next does not begin', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '1' }), alone('c', { stage: '2' })], refuses: 'a' }, 'a b', 'failed', /^1 of 3/, []],
   ['nor after a step in doubt', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '2' })], loses: 'a' }, 'a', 'in-doubt', /"a"/, [/^a: /]],
   ['steps beside each other are cancelled', { steps: [alone('a', beside), alone('b', beside)], cancelsAfter: 0 }, '', 'failed', /on request/, []],
   ['one of them is refused, so the next does not begin', { steps: [step('a', oneAtATime), step('b', oneAtATime), step('c')], refuses: 'a' }, 'a', 'failed', /^a failed: refused$/, []],
   ['one of them ends well after another was refused', { steps: [step('a', beside), step('b', beside), step('c')], refuses: 'a' }, 'a b -b', 'failed', /^a failed: refused$/, []],
-  ['one that had begun is followed to its end first', { steps: [step('a', oneAtATime), step('b', oneAtATime)], rows: [{ state: 'pending', sent: 0 }, { state: 'intent' }], refuses: 'a', probes: { 'guest-running': sees('done') } }, 'a -b -a', 'failed', /^a failed/, []],
-  ['two that had begun are both followed', { steps: [step('a', oneAtATime), step('b', oneAtATime)], rows: [{ state: 'failed', sent: 0 }, { state: 'intent' }], probes: { 'guest-running': sees('done'), 'guest-gone': sees('done') } }, '-b', 'failed', /^a failed/, []],
+  ['one that had begun is followed to its end first', secondBegun, 'a -b -a', 'failed', /^a failed/, []],
+  ['two that had begun are both followed', bothBegun, '-b', 'failed', /^a failed/, []],
   ['one does not wait for a neighbour that it needs', { steps: [alone('a', beside), alone('b', { ...beside, needs: ['a'] })] }, 'a b', 'done', /^$/, []],
   ['but is not tried once that has failed', { steps: [alone('a', oneAtATime), alone('b', { ...oneAtATime, needs: ['a'] })], refuses: 'a' }, 'a', 'failed', /b: not tried/, []],
-  ['a step needs what its own needs need', { steps: [alone('a'), alone('b', { needs: ['a'] }), alone('c', { needs: ['b'] })], rows: [{ state: 'failed', sent: 0 }, {}] }, '', 'failed', /^2 of 3.*c: not tried/s, []],
+  ['a step needs what its own needs need', { steps: chainOfThree, rows: [{ state: 'failed', sent: 0 }, {}] }, '', 'failed', /^2 of 3.*c: not tried/s, []],
   ['stages follow each other', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '2' })] }, 'a b', 'done', /^$/, []],
   ['the last step is in doubt', { steps: [step('a'), step('b')], loses: 'b' }, 'a b', 'in-doubt', /"b"/, [/^b: /]],
   ['it is resumed in an undo whose reason is lost', { request: { state: 'undoing' }, rows: [{}] }, '-a', 'failed', /on request/, []],
-  ['an independent step had failed before a long absence', { steps: [alone('a'), step('b'), step('c')], rows: [{ state: 'failed', sent: 0, note: 'x\ny' }, { state: 'pending' }], cutOff: 'away' }, '', 'failed', /^away/, [/^a: x; y$/, /^Not begun: b; c$/]],
+  ['an independent step had failed before a long absence', failedBeforeAbsence, '', 'failed', /^away/, [/^a: x; y$/, /^Not begun: b; c$/]],
   ['a step that has ended is not asked about its node', { steps: [step('a', whileOff), step('b')], rows: [{}], nodeMayBeOn: 'ovh2 is back' }, 'b', 'done', /^$/, []],
   ['one that was only noted is', { steps: [step('a'), step('b', whileOff)], rows: [{}, { state: 'pending' }], nodeMayBeOn: 'ovh2 is back' }, '-a', 'failed', /ovh2 is back$/, []],
   ['a guest that is another by now is not replaced', { steps: [backup, replace], probes: { 'guest-gone': sees('already'), 'guest-unused': sees('done') } }, 'a', 'failed', /seen already$/, []],

@@ -43,9 +43,17 @@ test('only a step of the plan counts as done, and no row behind the plan', async
   expect([0, 1, 2].map((n) => journal.isDone(`step ${n}`))).toEqual([true, false, false]);
 });
 
+const leftAlone: Partial<StoredStep> = {
+  state: 'done',
+  result: LEFT_ALONE,
+  note: 'left out',
+  warnings: ['it is gone'],
+  endedAt: START,
+};
+
 // biome-ignore format: this is a table
 test.each<[string, (journal: RunJournal) => Promise<void>, Partial<StoredStep>, string, object]>([
-  ['is left alone', (journal) => journal.leaveAlone(0, SNAPSHOT, 'it is gone'), { state: 'done', result: LEFT_ALONE, note: 'left out', warnings: ['it is gone'], endedAt: START }, 'result', { result: LEFT_ALONE, note: 'left out\nWARN: it is gone' }],
+  ['is left alone', (journal) => journal.leaveAlone(0, SNAPSHOT, 'it is gone'), leftAlone, 'result', { result: LEFT_ALONE, note: 'left out\nWARN: it is gone' }],
   ['is not needed', (journal) => journal.skip(0, SNAPSHOT), { state: 'done', note: 'not needed', endedAt: START }, 'result', {}],
   ['is refused by a check', (journal) => journal.refuse(0, SNAPSHOT, 'no room', 'check'), { state: 'failed', note: 'no room', endedAt: START }, 'result', { stoppedBy: 'check' }],
   ['gets a fact ahead', (journal) => journal.noteAhead(0, SNAPSHOT, 7), { state: 'pending', note: '', result: 7 }, 'noted', { result: 7 }],

@@ -269,10 +269,10 @@ describe('an answer that is lost', () => test.each<Case>([
   ['and for ten minutes more if a VM was being made', { ...noAnswer, work: CREATE_VM, probes: [lost] }, inDoubt(1, { seconds: 119 + 600 })],
 ])('%s', check));
 
-// biome-ignore format: this is a table
-describe('a step that an earlier process has left', () => test.each<Case>([
-  ['as done', { stored: { state: 'done', ours: true } }, done(0)],
-  ['as failed', { stored: { state: 'failed' } }, fails(0)],
-  ['with its task', { stored: { ...RESUMED, ...TASK }, tasks: [ended('OK')] }, done(0)],
-  ['without an answer', { stored: RESUMED, probes: [sees('done')] }, done(0)],
-])('%s', check));
+describe('a step that an earlier process has left', () =>
+  test.each<Case>([
+    ['as done', { stored: { state: 'done', ours: true } }, done(0)],
+    ['as failed', { stored: { state: 'failed' } }, fails(0)],
+    ['with its task', { stored: { ...RESUMED, ...TASK }, tasks: [ended('OK')] }, done(0)],
+    ['without an answer', { stored: RESUMED, probes: [sees('done')] }, done(0)],
+  ])('%s', check));

@@ -21,13 +21,19 @@ async function creating(fault: (simulator: Simulator) => void, options: WorldOpt
 }
 
 describe('a step fails: what was done is taken back in reverse', () => {
+  const START_FAILED = 'startup for container 100 failed';
+  const refuseReplication = (sim: Simulator) =>
+    sim.failNext(
+      { method: 'POST', path: '/cluster/replication' },
+      { status: 500, reason: 'missing replicate feature' },
+    );
   // biome-ignore format: this is a table
   test.each<[string, (simulator: Simulator) => void, string[], string]>([
     ['the create is refused at once', (sim) => sim.failNext({ method: 'POST', path: /\/lxc$/ }, { status: 500, reason: 'storage is on fire' }), [CREATE], 'storage is on fire'],
     ['the create fails inside its task', (sim) => sim.onTask({ type: 'vzcreate' }, { stage: 'unpacking', fail: 'no space left on device' }), [CREATE], 'no space left on device'],
     ['the start is refused at once', (sim) => sim.failNext({ method: 'POST', path: /start$/ }, { status: 500, reason: 'not today' }), [CREATE, START, UNPROTECT, DESTROY], 'not today'],
-    ['the start fails inside its task', (sim) => sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'startup for container 100 failed' }), [CREATE, START, UNPROTECT, DESTROY], 'startup for container 100 failed'],
-    ['the replication is refused', (sim) => sim.failNext({ method: 'POST', path: '/cluster/replication' }, { status: 500, reason: 'missing replicate feature' }), [CREATE, START, REPLICATE, STOP, UNPROTECT, DESTROY], 'missing replicate feature'],
+    ['the start fails inside its task', (sim) => sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: START_FAILED }), [CREATE, START, UNPROTECT, DESTROY], START_FAILED],
+    ['the replication is refused', refuseReplication, [CREATE, START, REPLICATE, STOP, UNPROTECT, DESTROY], 'missing replicate feature'],
   ])('%s', async (_what, fault, calls, why) => {
     const request = await creating(fault);
     expect(request.state).toBe('failed');

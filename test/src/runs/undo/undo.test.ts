@@ -69,6 +69,10 @@ const OLD = { cores: { now: '2' }, swap: { now: '512' } };
 const SET_BACK = '{"cores":2,"swap":512}';
 const addition = { sparesRest: 'the rest stays' };
 
+const secondNeedsMarker = one({ undo: [back('x'), back('y', { needsMarker: true })] });
+const goingTogether = [step('a'), step('b', { goesWith: 'a' }), step('c', { goesWith: 'a' })];
+const withAdditions = [step('a'), step('b', addition), step('c', addition), step('d'), step('e', addition)];
+
 // biome-ignore format: this is a table
 test.each<[string, Scene, string[], (string | RegExp)[]]>([
   ['steps are undone last first', { steps: [step('a'), step('b'), step('c'), step('d')], rows: [{}, {}, { state: 'pending' }] }, ['b', 'a'], []],
@@ -103,12 +107,12 @@ test.each<[string, Scene, string[], (string | RegExp)[]]>([
   ['it ended well, so there is no lock', unlocks, ['a'], []],
   ['its lock was lifted before a restart', { ...unlocks, rows: [FAILED, undoRow({})] }, ['a'], []],
   ['its undo had begun, and what is there now is somebody else’s', { steps: [step('a', { undo: [back('x'), back('y')] })], ...failedAnd('already'), rows: [FAILED, undoRow({})] }, [], []],
-  ['one of its undo calls needs the marker, and it is half done', { ...one({ undo: [back('x'), back('y', { needsMarker: true })] }), rows: [FAILED], probes: { 'snapshot-exists': sees('partial'), ...marker('absent') } }, ['x', 'y'], []],
+  ['one of its undo calls needs the marker, and it is half done', { ...secondNeedsMarker, rows: [FAILED], probes: { 'snapshot-exists': sees('partial'), ...marker('absent') } }, ['x', 'y'], []],
   ['it is half done, and its undo needs no marker', { rows: [FAILED], probes: { 'snapshot-exists': sees('partial'), ...marker('absent') } }, [], [/partial/]],
   ['its guest is gone, and a further undo call is left', { ...one({ undo: [back('x', { needsMarker: true }), back('y')] }), probes: marker('done') }, ['y'], []],
   ['its undo needs the marker, and is about no guest', one({ undo: [back('a', { needsMarker: true, probe: note().probe })] }), ['a'], []],
   ['its second undo call was not begun before a restart', { ...one({ undo: [back('x'), back('y')] }), rows: [{}, undoRow({})], objection: 'another guest' }, [], [/Undoing y: not done/]],
-  ['a step that goes with another has not begun', { steps: [step('a'), step('b', { goesWith: 'a' }), step('c', { goesWith: 'a' })], rows: [{}, { state: 'pending' }], refuses: 'a' }, [], [/did not work/]],
+  ['a step that goes with another has not begun', { steps: goingTogether, rows: [{}, { state: 'pending' }], refuses: 'a' }, [], [/did not work/]],
   ['independent steps have not begun', { steps: [step('a', { alone: true }), step('b', { alone: true })], rows: [{ state: 'pending' }] }, [], []],
   ['an independent record cannot be read', { steps: [{ ...note(), alone: true }], rows: [FAILED], probes: { book: sees('unknown') } }, [], [/seen unknown/]],
   ['an independent step whose state did not come is half done', { ...one({ alone: true, settle: { probe: SNAPSHOT.probe, seconds: 1 } }), ...failedAnd('partial') }, [], [/seen partial/]],
@@ -143,7 +147,7 @@ test.each<[string, Scene, string[], (string | RegExp)[]]>([
   ['a step goes with one that is undone', { steps: [step('a'), step('b', { goesWith: 'a' })], rows: [{}, {}] }, ['a'], []],
   ['it goes with one that stays', { steps: [step('z'), step('a'), step('b', { goesWith: 'a' })], rows: [{}, {}, {}], refuses: 'a' }, ['z'], [/did not work/, /^b stays with it/]],
   ['it goes with one that stays, and left nothing', { steps: [step('a'), step('b', { goesWith: 'a' })], rows: [{}, { ours: false }], refuses: 'a' }, [], [/did not work/]],
-  ['an addition has failed', { steps: [step('a'), step('b', addition), step('c', addition), step('d'), step('e', addition)], rows: [{}, {}, { ...FAILED, sent: 0 }] }, ['b'], ['Not begun: Doing d', 'the rest stays']],
+  ['an addition has failed', { steps: withAdditions, rows: [{}, {}, { ...FAILED, sent: 0 }] }, ['b'], ['Not begun: Doing d', 'the rest stays']],
   ['a step after an addition has failed', { steps: [step('a'), step('b', addition), step('c')], rows: [{}, {}, { ...FAILED, sent: 0 }] }, ['b', 'a'], []],
   ['an independent step is done', one({ alone: true }), [], []],
   ['it leaves something on purpose', { steps: [step('a', { alone: true, stays: 'a stays' }), step('b', { alone: true, stays: 'b stays' })] }, [], ['a stays']],

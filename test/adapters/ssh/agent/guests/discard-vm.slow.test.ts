@@ -95,7 +95,6 @@ test('a killed create is found in the archive of tasks, and a disk that stays is
   expect(existsSync(join(node.folder, CONFIG))).toBe(false);
 });
 
-// biome-ignore format: this is a table
 const NOT_OURS: readonly (readonly [string, string, readonly Task[], string])[] = [
   ['a restore over a VM of the bot', '#bascule%3Arun-1\nname: a\nlock: create\n', [create], 'settings beside the lock'],
   ['a restore under a free number', 'lock: create\n', [{ what: 'qmrestore:150' }], 'qmrestore by bascule@pve'],

@@ -61,7 +61,8 @@ test('the failed backup of a guest that is destroyed is no longer seen', () => {
 const TAR = "command 'set -o pipefail && lxc-usernsexec -m u:0:100000:65536 -- tar cpf -' failed: exit code 2";
 // The lines of LXC are those of Telmate/terraform-provider-proxmox, issue 1286.
 const ID_MAP = [
-  'lxc 20250411210520.746 ERROR    idmap_utils - ../src/lxc/idmap_utils.c:lxc_map_ids:245 - newuidmap failed to write mapping "newuidmap: uid range [0-65536) -> [100000-165536) not allowed": newuidmap 39984 0 100000 65536',
+  'lxc 20250411210520.746 ERROR    idmap_utils - ../src/lxc/idmap_utils.c:lxc_map_ids:245 - newuidmap failed to write mapping "newuidmap: ' +
+    'uid range [0-65536) -> [100000-165536) not allowed": newuidmap 39984 0 100000 65536',
   'lxc 20250411210520.746 ERROR    utils - ../src/lxc/utils.c:lxc_switch_uid_gid:1545 - Invalid argument - Failed to switch to gid 0',
 ];
 const WRONG_MAP = 'Wrong id map: /etc/subuid of the node does not give root the uids 100000 to 165535';

@@ -4,13 +4,15 @@ import { saidOf } from '../../recorded-cases.ts';
 describe('of a recorded backup the channel says', () => {
   test('that the hook script after the job failed, not a backup', () => {
     expect(saidOf('01')).toEqual([
-      'warning opens backup-succeeded-with-warnings: Backup OK, but the hook script FAILED: 3 of 3 guests on pve1\nHook script copy-away.sh failed: exit code 1\nNext: check the script on pve1, and do what it did not do.',
+      'warning opens backup-succeeded-with-warnings: Backup OK, but the hook script FAILED: 3 of 3 guests on pve1\n' +
+        'Hook script copy-away.sh failed: exit code 1\nNext: check the script on pve1, and do what it did not do.',
     ]);
   });
 
   test('which guest the hook script kept from its backup, and what the script missed', () => {
     expect(saidOf('02')).toEqual([
-      "error opens backup-partial: Backup FAILED: 102 files (1 of 3 on pve1)\nHook script hook.pl failed: mount: /mnt/usb: can't find UUID=1111-2222.\nNext: check the script hook.pl on pve1, then retry.",
+      'error opens backup-partial: Backup FAILED: 102 files (1 of 3 on pve1)\n' +
+        "Hook script hook.pl failed: mount: /mnt/usb: can't find UUID=1111-2222.\nNext: check the script hook.pl on pve1, then retry.",
     ]);
   });
 
@@ -31,7 +33,8 @@ describe('of a recorded backup the channel says', () => {
 
   test('which file was denied, and how to keep it elsewhere', () => {
     expect(saidOf('07')).toEqual([
-      'error opens backup-failed: Backup FAILED: 153 sql on pve1\ntar: /mnt/pve/nas/dump/vzdump-lxc-153-2026_12_10-02_00_03.tmp: Cannot open: Permission denied\nNext: on pve1, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.',
+      'error opens backup-failed: Backup FAILED: 153 sql on pve1\ntar: /mnt/pve/nas/dump/vzdump-lxc-153-2026_12_10-02_00_03.tmp: ' +
+        'Cannot open: Permission denied\nNext: on pve1, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.',
     ]);
   });
 
@@ -54,7 +57,9 @@ describe('of a recorded backup the channel says', () => {
 
   test('that old backups were not deleted, and why, of guests that are backed up', () => {
     expect(saidOf('28')).toEqual([
-      "warning opens backup-succeeded-with-warnings: Backup OK, old ones NOT deleted: 2 of 2 guests on pve1\nPrune 'vm/101': proxmox-backup-client failed: Error: permission check failed - missing Datastore.Modify|Datastore.Prune on /datastore/main\nNext: give the user or token of this storage the right to prune.",
+      "warning opens backup-succeeded-with-warnings: Backup OK, old ones NOT deleted: 2 of 2 guests on pve1\nPrune 'vm/101': " +
+        'proxmox-backup-client failed: Error: permission check failed - missing Datastore.Modify|Datastore.Prune on /datastore/main\n' +
+        'Next: give the user or token of this storage the right to prune.',
     ]);
   });
 

@@ -227,7 +227,10 @@ describe('a replication job', () => {
         severity: 'error',
         timestamp: at,
         title: "Replication Job: '103-0' failed ",
-        message: `Replication job '103-0' with target 'ovh3' and schedule '*/5' failed!\n\nLast successful sync: 2026-11-13 09:30:04\nNext sync try: ERROR\nFailure count: ${count}\n\nError:\ncommand 'x -base __replicate_103-0_${NOW - 100}__ | /usr/bin/ssh root@10.0.0.3 -- pvesm import' failed: exit code 255\n`,
+        message:
+          "Replication job '103-0' with target 'ovh3' and schedule '*/5' failed!\n\n" +
+          `Last successful sync: 2026-11-13 09:30:04\nNext sync try: ERROR\nFailure count: ${count}\n\nError:\n` +
+          `command 'x -base __replicate_103-0_${NOW - 100}__ | /usr/bin/ssh root@10.0.0.3 -- pvesm import' failed: exit code 255\n`,
         fields: { type: 'replication', 'job-id': '103-0', hostname: 'ovh2' },
       });
     const hook = '/hooks/pve/off';
@@ -272,7 +275,9 @@ describe('a replication job', () => {
       severity: 'error',
       timestamp: T0 + 250,
       title: "Replication Job: '103-0' failed ",
-      message: `Replication job '103-0' with target '${target}' and schedule '*/5' failed!\n\nLast successful sync: 1970-01-01 01:00:00\nNext sync try: ERROR\nFailure count: 1\n\nError:\n${error}\n\n`,
+      message:
+        `Replication job '103-0' with target '${target}' and schedule '*/5' failed!\n\n` +
+        `Last successful sync: 1970-01-01 01:00:00\nNext sync try: ERROR\nFailure count: 1\n\nError:\n${error}\n\n`,
       fields: { type: 'replication', 'job-id': '103-0', hostname },
     });
   const unreachable = "command '/usr/bin/ssh root@10.0.0.2 -- pvesr prepare-local-job 103-0' failed: exit code 255";
