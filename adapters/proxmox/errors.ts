@@ -84,6 +84,10 @@ function maskAnswer(text: string, attempt: ApiAttempt): string {
 const CHECK_QUORUM = cardText`check the quorum first: ${asCode('{root}quorum')}`;
 const NOT_IN_BACKUP = cardText`it is not in this backup: ${asCode('{root}file versions')} shows where it is`;
 
+const LOOK_FOR_GUEST = cardText`check whether the guest was moved or destroyed: ${asCode('{root}ct list')}, ${asCode('{root}vm list')}`;
+const READ_RESTORE_LOG =
+  'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node';
+
 /**
  * Proxmox has no error codes: most refusals are a 500 with a sentence. These sentences were recorded on 8.4 and
  * 9.2; they become kinds here and nothing behind this border looks at words again.
@@ -93,7 +97,7 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, CardText])[] = [
   // Proxmox has three ways to say that this node may not write; the third is pmxcfs gone read-only.
   [/no quorum[?!]/i,                                          'no-quorum', CHECK_QUORUM],
   [/unable to open file '\/etc\/pve\/.*tmp.*Permission denied/, 'no-quorum', CHECK_QUORUM],
-  [/Configuration file '.*' does not exist|unable to find configuration file for VM/, 'not-found', cardText`check whether the guest was moved or destroyed: ${asCode('{root}ct list')}, ${asCode('{root}vm list')}`],
+  [/Configuration file '.*' does not exist|unable to find configuration file for VM/, 'not-found', LOOK_FOR_GUEST],
   [/no such (replication )?job/,                              'not-found', cardText`list the jobs: ${asCode('{root}replication list')}`],
   [/no such task/,                                            'not-found', 'check the guest itself: the node has no record of this task'],
   [/no such cluster node|hostname lookup '.*' failed/,        'not-found', cardText`list the nodes: ${asCode('{root}node list')}`],
@@ -107,7 +111,7 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, CardText])[] = [
   [/lookup failed - error opening/,                           'not-found', NOT_IN_BACKUP],
   [/on a non-directory|expected directory entry, got/,        'not-found', NOT_IN_BACKUP],
   [/cannot run file-restore VM/,                              'unavailable', cardText`on that node: ${asCode('apt install proxmox-backup-restore-image')}`],
-  [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', 'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node'],
+  [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', READ_RESTORE_LOG],
   [/already (exists|defined|running|used|a pool member)/,     'conflict',  'check what has this name or number now'],
   // From the source of 9.3.
   [/guest ID \d+ (is already in use|is (not )?below|was used)|unable to get any free VMID/, 'conflict',  'choose another number, or check Next Free VMID Range under Datacenter → Options'],

@@ -34,7 +34,8 @@ interface Account {
 
 /** An RSA key of 1024 bits whose private half was thrown away: nobody should take it. */
 const weakKey =
-  'ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAgQC9sr2YvUKH+QqeqACvWCIVtuviC1DCT5qrshE4xmWHcnS40ptsavyG8n+emNCZD0vfAXPOEFybVIkgfRIk61+RWzVDp8rcCtgoP7t1bBT0hvlbvnYx+aNdGiKjy2xIicwOE98ev3WUbF7ApB8cOqRjEh5byPyl9f9VGXzUCnmnzw==';
+  'ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAgQC9sr2YvUKH+QqeqACvWCIVtuviC1DCT5qrshE4xmWHcnS40ptsavyG8n+emNCZD0vfAXPOEF' +
+  'ybVIkgfRIk61+RWzVDp8rcCtgoP7t1bBT0hvlbvnYx+aNdGiKjy2xIicwOE98ev3WUbF7ApB8cOqRjEh5byPyl9f9VGXzUCnmnzw==';
 
 const API_PATH = '/api/v3';
 const FIRST_ACCOUNT_ID = 583_000;

@@ -98,12 +98,13 @@ export function explainLoginError(
   where: string,
   user: string,
 ): SshConnectionError {
+  const newKey = asCode('bascule init --replace shell.key');
   if (error.level === 'client-authentication')
     return new SshConnectionError(
       'no-privilege',
       `${where} refuses the SSH key of ${user}`,
       // The client gets the same answer for a wrong key, a locked account, AllowUsers and an expired line (OpenSSH 9.2).
-      cardText`run there: ${asCode(`journalctl -u ssh -g ${user}`)}; ${asCode('bascule setup node --node NODE')} makes the account and its key, and ${asCode('bascule init --replace shell.key')} a new key`,
+      cardText`run there: ${asCode(`journalctl -u ssh -g ${user}`)}; ${asCode('bascule setup node --node NODE')} makes the account and its key, and ${newKey} a new key`,
       error,
     );
   if (error.level === 'agent' || /^Failed to (connect to agent|retrieve identities)/.test(error.message))

@@ -132,7 +132,9 @@ function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, 
   const risks = backup ? [] : [NOT_BACKED_UP_DANGER];
   if (guest.type === 'qemu') {
     const example = `instead:${findFirstDisk(guest)?.key ?? 'scsi0'}`;
-    const says = `If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. To go back to it, name the disk that it replaces, as in ${example}.`;
+    const says =
+      'If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. ' +
+      `To go back to it, name the disk that it replaces, as in ${example}.`;
     risks.push({ code: 'same-uuids', says });
   }
   const settings = writeDiskSettings({ backup, path, replicate });

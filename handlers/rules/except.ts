@@ -31,11 +31,13 @@ export const rulesExcept = defineCommand({
     const why = wanted.reason.replaceAll(/\s+/g, ' ').trim();
     return planRuleException(wanted, { reason: why, until }, context);
   },
-  preview: (plan) =>
-    previewCard(plan, [
-      cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it${plan.intent.rule === 'backup' ? ', and neither do alerts' : ''}. The guest itself is not changed.`,
+  preview: (plan) => {
+    const norAlerts = plan.intent.rule === 'backup' ? ', and neither do alerts' : '';
+    return previewCard(plan, [
+      cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it${norAlerts}. The guest itself is not changed.`,
       cardText`The reason is saved in the guest’s notes: ${quoted(plan.intent.reason ?? 'no reason given')}`,
-    ]),
+    ]);
+  },
   result: (plan, run) =>
     resultCard(
       `Exception set: ${plan.target.id} ${plan.target.name} may differ from house rule ${plan.intent.rule}`,

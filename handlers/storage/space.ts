@@ -186,7 +186,8 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
 
 const MOVE_DISK = 'Next: move a guest to another storage, or add space.';
 const DELETE_FILES = 'Next: delete files that you no longer need, or add space.';
-const KEEP_FEWER_BACKUPS = cardText`To make room, keep fewer backups or add space. ${asCode('{root}backup jobs')} shows the retention of each job.${aside` Change it with ${commandText('backup retention')}.`}`;
+const CHANGE_RETENTION = aside` Change it with ${commandText('backup retention')}.`;
+const KEEP_FEWER_BACKUPS = cardText`To make room, keep fewer backups or add space. ${asCode('{root}backup jobs')} shows the retention of each job.${CHANGE_RETENTION}`;
 
 const holdsDisks = ({ content }: Storage): boolean => content.includes('images') || content.includes('rootdir');
 

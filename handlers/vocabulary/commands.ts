@@ -6,16 +6,79 @@ const by = (cues: string, also = '', lacks = ''): CommandCues => ({ cues, also, 
 const silencing = (terms: string): string =>
   ['{vmid}', '{node}', '{kind}', '{storage}', 'vmid:'].map((target) => `${terms} ${target} for:4h`).join(', ');
 
+const SHOW_ALSO =
+  'NODE running run down online offline stopped dead address configuration setting spec size big live located hosted protected ' +
+  'locked tags network respond not wrong stuck hung hang unreachable ping frozen unresponsive sluggish laggy own owner';
+const SHUTDOWN_CUES =
+  'shutdown|poweroff|powerdown|halt, shut down|off, shut !up ?, turn|power|switch off, take|bring|power down|offline !back|up, stop !qm|pct ?';
+const RESIZE_CUES =
+  'GROW|CHANGE|give|add {disk}, GROW|CHANGE|give|add {memory}, {vmid} {memory}, {vmid} {cores}, {vmid} {swap} ?, GROW|CHANGE swap {swap}, ' +
+  '{vmid} {disk}, CORES {cores}, GROW|CHANGE|add MEMORY memory:, GROW|CHANGE|add CORES cores:, GROW DISK|space|storage disk:';
+const SET_CUES =
+  'set ?, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, ' +
+  'start|CHANGE boot|startup !order|delay {onboot}, CHANGE|give|assign {address}, CHANGE gateway|gw {gateway}, pool {pool}, ' +
+  'balloon|ballooning {balloon}, balloon|ballooning off|disable {vmid} balloon:off, vlan {vlan}, dns|nameserver {nameserver}, ' +
+  'CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:';
+const CREATE_CUES =
+  'PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, ' +
+  'PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?';
+const LIST_CUES =
+  'list|ls !NODE|CT|VM, guest|machine|instance|inventory|ps !CT|VM, running !CT|VM|not status:running, stopped !CT|VM|not status:stopped, ' +
+  'running|stopped not !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid, most|highest|eat|hog MEMORY|CORES|load !NODE|CT|VM';
+const GRANT_CUES =
+  'GRANT SSH|key|sudo|root, GRANT {person} {vmid}, SSH {person} {vmid} ?, copy ssh|key {person} {vmid}, ' +
+  'need|want SSH|sudo|root {vmid} person:me, permission denied {vmid} person:me, ssh {vmid} person:me ?, ' +
+  'sudo|root {person} {vmid}, mkuser|adduser, share|invite|onboard|whitelist {person} {vmid}';
+const SYNC_CUES =
+  'sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey {person}, ' +
+  'sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey person:me, changed|replaced key|sshkey {person}';
+const PERSON_CUES =
+  'link|connect|register|onboard|invite {person}, NEW|link PERSON|github, github !key {person} {github}, CHANGE|NEW|link|connect github !key {github} person:me';
+const HELP_CUES =
+  'command|usage|manual|docs|man|menu, what can do, template|pveam command:template, help me|us|please|pls ?, ' +
+  'hello|hi|hey ?, getstarted|quickstart|tutorial|intro|guide|cheatsheet|example|syntax';
+const REPLICATE_CUES =
+  'replicate|mirror !stop|pause|disable|suspend|cancel|end|DELETE, NEW|enable|start|configure|put REPLICA, CHANGE|reschedule REPLICA, ' +
+  'REPLICA|copy {vmid} {target} ?, createlocaljob, standby|spare|redundant|redundancy {vmid}, zfs send {vmid}';
+const QUORUM_CUES =
+  'quorum|quorate|vote|corosync|pvecm|qdevice|splitbrain, lose|survive|afford|tolerate NODE, ' +
+  'many NODE fail|die, safe|safely REBOOT|SHUTDOWN|down|offline, majority|consensus|witness|tiebreaker';
+const CLUSTER_CUES =
+  'cluster, status|overview|health|healthy|summary|dashboard|sitrep|ping, ' +
+  'everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?';
+const DRAIN_CUES =
+  'drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance !END {node}, MOVE|clear all|everything|GUEST {node}, MOVE|clear {node} ?';
+const ROLLBACK_CUES =
+  'rollback|revert|rewind, roll back, undo UPDATE|change {vmid}, restore|reset|back|return SNAPSHOT, ' +
+  'restore|reset|back {vmid} {snapshot} ?, put|set|take|go back yesterday|earlier|before {vmid}';
+const FILE_RESTORE_CUES =
+  'RESTORE|LOST {path} from:latest, RESTORE|LOST {path} from:latest overwrite:yes, RESTORE|LOST {path}, ' +
+  'RESTORE|LOST FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, ' +
+  'get|need|copy|extract|grab {path} {from}, copy|extract|grab SNAPSHOT|BACKUP {path} from:latest';
+const FILE_SHOW_CUES =
+  'cat|head|tail|less|download|read|open|diff|compare|content|ls|browse|show|view|see|print|display|what|whats|get {path}, {vmid} {path}, cat|diff|FILE {vmid}';
+const SYSTEM_CUES =
+  'ceph|osd system:ceph, san|multipath|iscsi system:san, network system:network, ' +
+  'vpn|wireguard|tailscale system:vpn, kubernetes|k8s system:kubernetes, smart|zfs|zpool|raid|scrub system:storage, ' +
+  'DISK|storage health|healthy system:storage, service system:services, certificate|cert|ssl system:web';
+const ALERT_CUES =
+  'ALERT, SHOW ALERT, happened state:all, FAILED|ALERT overnight|lastnight|yesterday state:all, FAILED|trouble|down|fire|attention, ' +
+  'silences|silenced|muted, unmute|unsilence|unsnooze ?, RESUME ALERT ?, turn|switch ALERT on !off ?';
+const AUDIT_CUES =
+  'audit|history|activity|changes|changed|event, happened {vmid}, who did|approve|touch|change, who REBOOT action:reboot, ' +
+  'who SHUTDOWN action:shutdown, who stop action:stop, who stop action:shutdown, who DELETE action:destroy, ' +
+  'who MOVE action:migrate, who start action:start, who create action:create, who resize action:resize, did|done {person}';
+
 /** The words that call for each command, and those that merely fit it. {@link CommandCues} explains the notation. */
 // biome-ignore format: a table reads best with one row on each line
 export const COMMAND_CUES: Vocabulary['commands'] = {
-  show: by('!happened {vmid}, SHOW|config|ip|LOAD !happened {vmid}, graph|chart {vmid} graph:day', 'NODE running run down online offline stopped dead address configuration setting spec size big live located hosted protected locked tags network respond not wrong stuck hung hang unreachable ping frozen unresponsive sluggish laggy own owner'),
+  show: by('!happened {vmid}, SHOW|config|ip|LOAD !happened {vmid}, graph|chart {vmid} graph:day', SHOW_ALSO),
   start: by('start|boot|startup|poweron|wake|launch|resume|unpause, turn|power|switch on, bring|fire|spin|power up|online, spinup|up|run {vmid} ?, bring back {vmid} ?', 'back down'),
-  shutdown: by('shutdown|poweroff|powerdown|halt, shut down|off, shut !up ?, turn|power|switch off, take|bring|power down|offline !back|up, stop !qm|pct ?', 'graceful gracefully clean cleanly nicely safely'),
+  shutdown: by(SHUTDOWN_CUES, 'graceful gracefully clean cleanly nicely safely'),
   stop: by('stop|kill|terminate !replicate|replication, forcestop !shutdown, force|hard SHUTDOWN|stop|off, pull plug', 'forcefully forcibly power stuck hung frozen'),
   reboot: by('REBOOT, reset {vmid} !qm|hard|force, reset|REBOOT hard|force|forcibly force:yes, reset qm force:yes, kick|reload {vmid} ?', 'graceful gracefully cleanly stuck hung frozen slow'),
   migrate: by('MOVE, put|send|failover {vmid} {target}', 'live online restart off back elsewhere somewhere else different'),
-  resize: by('GROW|CHANGE|give|add {disk}, GROW|CHANGE|give|add {memory}, {vmid} {memory}, {vmid} {cores}, {vmid} {swap} ?, GROW|CHANGE swap {swap}, {vmid} {disk}, CORES {cores}, GROW|CHANGE|add MEMORY memory:, GROW|CHANGE|add CORES cores:, GROW DISK|space|storage disk:', 'full big size root limit allocate assign additional'),
+  resize: by(RESIZE_CUES, 'full big size root limit allocate assign additional'),
   restore: by('restore|undelete|qmrestore !FILE, recover|revert|rollback BACKUP, back from BACKUP', 'last newest most recent copy new bring'),
   clone: by('clone|duplicate, make|create copy {vmid}', 'full'),
   recover: by('recover|rescue, failover {vmid}, start elsewhere, start|bring {vmid} {target} ?', 'dead failed down'),
@@ -24,22 +87,22 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   protect: by('protect, enable|add|set|turn protection !no|off|false, protection on, lock {vmid} ?, prevent deletion|deleted', 'against accidental'),
   unprotect: by('unprotect, DELETE|disable|lift|off|no|false protection', 'turn set'),
   destroy: by('DELETE|decommission|teardown {vmid}, DELETE CT|VM|guest', 'permanently completely old'),
-  set: by('set ?, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, start|CHANGE boot|startup !order|delay {onboot}, CHANGE|give|assign {address}, CHANGE gateway|gw {gateway}, pool {pool}, balloon|ballooning {balloon}, balloon|ballooning off|disable {vmid} balloon:off, vlan {vlan}, dns|nameserver {nameserver}, CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:', 'add enable turn move'),
-  'ct create': by('PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?', 'small running'),
+  set: by(SET_CUES, 'add enable turn move'),
+  'ct create': by(CREATE_CUES, 'small running'),
   'vm create': by('PROVISION VM, PROVISION VM {disk}, PROVISION VM {memory}, PROVISION VM {vmid}, PROVISION {hostname} ?, PROVISION guest|server|machine|box, give VM {hostname} ?', 'small running'),
-  list: by('list|ls !NODE|CT|VM, guest|machine|instance|inventory|ps !CT|VM, running !CT|VM|not status:running, stopped !CT|VM|not status:stopped, running|stopped not !CT|VM, CT VM, next|free|unused|taken id|vmid|ctid, most|highest|eat|hog MEMORY|CORES|load !NODE|CT|VM', 'run not LOAD most', 'not down offline off'),
+  list: by(LIST_CUES, 'run not LOAD most', 'not down offline off'),
   'ct list': by('CT, pod', 'guest run not LOAD most', 'not down offline off'),
   'vm list': by('VM', 'guest machine run not LOAD most', 'not down offline off'),
 
-  'ssh grant': by('GRANT SSH|key|sudo|root, GRANT {person} {vmid}, SSH {person} {vmid} ?, copy ssh|key {person} {vmid}, need|want SSH|sudo|root {vmid} person:me, permission denied {vmid} person:me, ssh {vmid} person:me ?, sudo|root {person} {vmid}, mkuser|adduser, share|invite|onboard|whitelist {person} {vmid}', 'PERSON github temporary temp rights permission publickey'),
+  'ssh grant': by(GRANT_CUES, 'PERSON github temporary temp rights permission publickey'),
   'ssh revoke': by('revoke, REVOKE SSH|key, REVOKE {person} {vmid}, take|lock {person} {vmid} ?, REVOKE {person} ?', 'PERSON off out everywhere'),
   'ssh extend': by('extend|prolong|renew|longer|more SSH, extend|prolong|renew {person}', 'give time grant'),
   'ssh who': by('SSH {vmid} ?, SHOW SSH, key|PERSON|grants {vmid}, who can get|connect|reach {vmid}, not|cannot|cant|unable SSH|connect {vmid}', 'allowed granted'),
   'ssh keys': by('key|sshkey', 'ssh github public'),
-  'ssh sync': by('sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey {person}, sync|refresh|update|reload|resync|rotate|apply key|ssh|sshkey person:me, changed|replaced key|sshkey {person}', 'github new'),
+  'ssh sync': by(SYNC_CUES, 'github new'),
   'ssh keep': by('keep key', 'old'),
   'ssh import': by('import|adopt SSH|key|PERSON', 'existing'),
-  'person add': by('link|connect|register|onboard|invite {person}, NEW|link PERSON|github, github !key {person} {github}, CHANGE|NEW|link|connect github !key {github} person:me', 'set login username'),
+  'person add': by(PERSON_CUES, 'set login username'),
   'person list': by('PERSON, SSH|grants ?, who SSH, SHOW SSH can', 'github linked', '{person}'),
   'person readmit': by('readmit|reinstate'),
   'person remove': by('offboard|unlink, DELETE PERSON, DELETE|left|leave|quit {person}', 'company everywhere'),
@@ -47,9 +110,9 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   '2fa reset': by('reset|DELETE|lost 2fa|mfa|totp|factor|twofactor|authenticator|phone', 'second'),
   'whoami': by('who am, role|permission|rights|privilege, allowed ?', 'admin'),
   can: by('permitted {action} ?'),
-  help: by('command|usage|manual|docs|man|menu, what can do, template|pveam command:template, help me|us|please|pls ?, hello|hi|hey ?, getstarted|quickstart|tutorial|intro|guide|cheatsheet|example|syntax'),
+  help: by(HELP_CUES),
 
-  'replication add': by('replicate|mirror !stop|pause|disable|suspend|cancel|end|DELETE, NEW|enable|start|configure|put REPLICA, CHANGE|reschedule REPLICA, REPLICA|copy {vmid} {target} ?, createlocaljob, standby|spare|redundant|redundancy {vmid}, zfs send {vmid}', 'job zfs keep turn warm hot'),
+  'replication add': by(REPLICATE_CUES, 'job zfs keep turn warm hot'),
   'replication list': by('replication|replica|repl|pvesr|replicated, SHOW REPLICA, REPLICA ?, copy {vmid} ?', 'job lag behind date run ran schedule far zfs log history', 'FAILED late {node}'),
   'replication missing': by('not|no|without|missing|lack REPLICA|copy, unreplicated', 'GUEST'),
   'replication run': by('RUN|restart REPLICA, replicate|sync|replication now, sync|resync {job}, schedulenow', 'job failed'),
@@ -59,12 +122,12 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'replication renew': by('renew|reset|rebuild|recreate|redo|fix|repair REPLICA', 'job full'),
   'replication keep': by('keep|save lost changes'),
 
-  quorum: by('quorum|quorate|vote|corosync|pvecm|qdevice|splitbrain, lose|survive|afford|tolerate NODE, many NODE fail|die, safe|safely REBOOT|SHUTDOWN|down|offline, majority|consensus|witness|tiebreaker', 'verify keep without lost more safe safely enough failure down expected count link ring'),
-  'cluster status': by('cluster, status|overview|health|healthy|summary|dashboard|sitrep|ping, everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?', 'overall general LOAD'),
+  quorum: by(QUORUM_CUES, 'verify keep without lost more safe safely enough failure down expected count link ring'),
+  'cluster status': by(CLUSTER_CUES, 'overall general LOAD'),
   'node list': by('NODE, LOAD !most|highest|eat|hog, version|pveversion, cluster member|membership', 'free most highest least running pvecm eat hog', 'online offline down'),
   'node show': by('{node}, SHOW|LOAD|version {node}, graph|chart {node} graph:day', 'online offline down dead free running run guest kernel reachable unreachable ping wrong'),
   'node log': by('LOG|dmesg {node}, node|host LOG', 'u system line'),
-  'node drain': by('drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance !END {node}, MOVE|clear all|everything|GUEST {node}, MOVE|clear {node} ?', 'GUEST put enter start enable begin mode off prepare set take hamanager crmcommand'),
+  'node drain': by(DRAIN_CUES, 'GUEST put enter start enable begin mode off prepare set take hamanager crmcommand'),
   'node return': by('undrain|uncordon, return|back|resume {node}, END maintenance|nodemaintenance|drain, start {node} ?', 'GUEST MOVE bring put take mode service online hamanager crmcommand'),
   'node reboot': by('REBOOT {node}, REBOOT node|host'),
   'node shutdown': by('SHUTDOWN !all|everything {node}, stop !replicate|replication {node} ?, SHUTDOWN node|host, turn|power|switch|take off|down {node}'),
@@ -80,10 +143,10 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'snapshot create': by('SNAPSHOT snapshot:manual-{now}, NEW|take|save|do SNAPSHOT snapshot:manual-{now}, SNAPSHOT {snapshot}'),
   'snapshot list': by('SNAPSHOT|listsnapshot, far back {vmid}, far back restore|recover|roll {vmid}', 'taken zfs browse'),
   'snapshot delete': by('DELETE SNAPSHOT, delsnapshot, DELETE {vmid} {snapshot} ?', 'old'),
-  'snapshot rollback': by('rollback|revert|rewind, roll back, undo UPDATE|change {vmid}, restore|reset|back|return SNAPSHOT, restore|reset|back {vmid} {snapshot} ?, put|set|take|go back yesterday|earlier|before {vmid}', 'last latest previous newest most recent put come'),
+  'snapshot rollback': by(ROLLBACK_CUES, 'last latest previous newest most recent put come'),
   'snapshot retention': by('prune|cleanup|expire|rotate SNAPSHOT', 'old'),
-  'file restore': by('RESTORE|LOST {path} from:latest, RESTORE|LOST {path} from:latest overwrite:yes, RESTORE|LOST {path}, RESTORE|LOST FILE ?, restore|recover FILE, restore|recover FILE {path} from:latest, get|need|copy|extract|grab {path} {from}, copy|extract|grab SNAPSHOT|BACKUP {path} from:latest', 'SNAPSHOT BACKUP version old previous last put roll accident accidentally mistake out'),
-  'file show': by('cat|head|tail|less|download|read|open|diff|compare|content|ls|browse|show|view|see|print|display|what|whats|get {path}, {vmid} {path}, cat|diff|FILE {vmid}', 'changed change since'),
+  'file restore': by(FILE_RESTORE_CUES, 'SNAPSHOT BACKUP version old previous last put roll accident accidentally mistake out'),
+  'file show': by(FILE_SHOW_CUES, 'changed change since'),
   'file versions': by('version|history|older|old|previous|revision|copies|SNAPSHOT|BACKUP|when|find {path}, version|history FILE, {vmid} {path} ?', 'changed change contain'),
   'file undo': by('undo restore|FILE, undo ?', 'last'),
 
@@ -111,11 +174,11 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'proxy list': by('SITE|published|exposed, certificate|cert|ssl', 'web'),
   'proxy remove': by('unpublish|unexpose, DELETE SITE, DELETE|down|offline {domain}', 'take web'),
   'system list': by('system|hardware|infrastructure'),
-  'system show': by('ceph|osd system:ceph, san|multipath|iscsi system:san, network system:network, vpn|wireguard|tailscale system:vpn, kubernetes|k8s system:kubernetes, smart|zfs|zpool|raid|scrub system:storage, DISK|storage health|healthy system:storage, service system:services, certificate|cert|ssl system:web', 'pool expire expiry', '{node}'),
+  'system show': by(SYSTEM_CUES, 'pool expire expiry', '{node}'),
   'ceph noout': by('noout, ceph maintenance', 'set osd enable'),
   'ceph unset': by('unset|END|DELETE noout', 'osd'),
 
-  'alert list': by('ALERT, SHOW ALERT, happened state:all, FAILED|ALERT overnight|lastnight|yesterday state:all, FAILED|trouble|down|fire|attention, silences|silenced|muted, unmute|unsilence|unsnooze ?, RESUME ALERT ?, turn|switch ALERT on !off ?', 'open firing unresolved outstanding back', 'critical overnight night lastnight morning yesterday today weekend {guest} {node}'),
+  'alert list': by(ALERT_CUES, 'open firing unresolved outstanding back', 'critical overnight night lastnight morning yesterday today weekend {guest} {node}'),
   'alert show': by('ALERT {id}, {id}, explain ALERT'),
   'alert ack': by('ack|acknowledge, resolve|close|dismiss|clear ALERT', 'last latest'),
   'alert snooze': by('snooze|remind, MUTE|pause ALERT !on|about ?', 'ALERT later until'),
@@ -127,7 +190,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   deny: by('deny|reject|decline|refuse|veto', 'REQUEST last pending'),
   'run cancel': by('cancel|abort|withdraw|nevermind', 'REQUEST last pending'),
   'run show': by('{id}, progress|result ?', 'REQUEST'),
-  'audit show': by('audit|history|activity|changes|changed|event, happened {vmid}, who did|approve|touch|change, who REBOOT action:reboot, who SHUTDOWN action:shutdown, who stop action:stop, who stop action:shutdown, who DELETE action:destroy, who MOVE action:migrate, who start action:start, who create action:create, who resize action:resize, did|done {person}', 'log trail down action'),
+  'audit show': by(AUDIT_CUES, 'log trail down action'),
   'task list': by('task, BACKUP LOG type:backup, FAILED job {failed}, job|LOG|history|activity ?, happened {node}, why FAILED|down|stop|crash|REBOOT ?', '', 'running stuck'),
   'task show': by('task {id}', 'log'),
   'task stop': by('stop|kill|cancel|abort task, kill|abort|cancel|stop BACKUP|migration', 'stuck hanging running'),

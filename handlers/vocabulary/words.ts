@@ -1,10 +1,17 @@
 import type { Vocabulary } from '../../src/core/commands/vocabulary.ts';
 
+const ASKING_WORDS =
+  'show list ls view display see print tell check look find search inspect describe what whats which who ' +
+  'whos when where wheres why how hows whether status state info information detail overview summary report';
+const STATE_WORDS =
+  'time long ready ok okay fine good well healthy health alive up working work current last latest recent recently ' +
+  'lately newest many much old age exist available active enabled configured doing going happen right left went go goes';
+
 /** Two words that belong together are written as one: `spinup` also matches `spin up` and `spin-up`. */
 // biome-ignore format: a table reads best with one row on each line
 export const SYNONYMS: Vocabulary['synonyms'] = {
-  SHOW: 'show list ls view display see print tell check look find search inspect describe what whats which who whos when where wheres why how hows whether status state info information detail overview summary report',
-  STATE: 'time long ready ok okay fine good well healthy health alive up working work current last latest recent recently lately newest many much old age exist available active enabled configured doing going happen right left went go goes',
+  SHOW: ASKING_WORDS,
+  STATE: STATE_WORDS,
   CT: 'ct container lxc pct',
   VM: 'vm qm qemu kvm virtualmachine',
   GUEST: 'pod CT VM guest machine instance box server',

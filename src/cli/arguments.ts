@@ -3,8 +3,8 @@ import { fail } from '../core/failure.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { generalHelp, helpForVerbs, optionUsage, versionText } from './help.ts';
 import { yesNoInitFlags } from './init/flags.ts';
-import type { OptionValues } from './option-values.ts';
-import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
+import type { CliOption, OptionValues } from './option-values.ts';
+import { CLI_VERBS, type CliVerb } from './verbs.ts';
 
 /** A command line asks for help or the version, or names a verb with the words and options that it takes. */
 export type ParsedCommandLine =

@@ -1,5 +1,6 @@
 import about from '../../package.json' with { type: 'json' };
-import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
+import type { CliOption } from './option-values.ts';
+import { CLI_VERBS, type CliVerb } from './verbs.ts';
 
 /** `bascule --version` prints this. */
 export const versionText = (): string => `${about.name} ${about.version}`;

@@ -1,6 +1,14 @@
 import { fail } from '../core/failure.ts';
 import type { InitValues } from './init/flags.ts';
 
+export interface CliOption {
+  /** This must follow the option, such as `FILE`. Without it the option stands alone. */
+  readonly value?: string;
+  readonly says: string;
+  /** The option may be given several times. */
+  readonly many?: true;
+}
+
 /** What was typed after each option. A verb gets only those that it takes (verbs.ts). */
 export interface OptionValues extends InitValues {
   readonly config: string;

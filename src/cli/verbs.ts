@@ -1,6 +1,6 @@
 import type { ChatService } from '../core/chat/platforms.ts';
 import { initFlags } from './init/flags.ts';
-import type { OptionValues } from './option-values.ts';
+import type { CliOption, OptionValues } from './option-values.ts';
 
 /** A verb is something that `bascule` does at a terminal. Each is loaded when it is typed, so small ones start fast. */
 export interface CliVerb {
@@ -16,14 +16,6 @@ export interface CliVerb {
   readonly examples: readonly string[];
   /** Resolves with the exit code, or with nothing for 0. */
   run(words: readonly string[], options: OptionValues): Promise<number> | Promise<void>;
-}
-
-export interface CliOption {
-  /** This must follow the option, such as `FILE`. Without it the option stands alone. */
-  readonly value?: string;
-  readonly says: string;
-  /** The option may be given several times. */
-  readonly many?: true;
 }
 
 const config: CliOption = {
@@ -88,7 +80,9 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
   selftest: {
     group: RUN,
     says: 'Tries the main job on your cluster, with a container that it removes again.',
-    more: 'The bot must be running. An admin starts it in chat, and each step is approved there as always. The exit code is 0 if all held that the site allows, 2 if nothing could be tried, and else 1.',
+    more:
+      'The bot must be running. An admin starts it in chat, and each step is approved there as always. ' +
+      'The exit code is 0 if all held that the site allows, 2 if nothing could be tried, and else 1.',
     options: {
       config,
       cluster,
@@ -138,7 +132,9 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
   init: {
     group: SETUP,
     says: 'Asks what the bot needs, writes the config, checks it and starts the bot.',
-    more: 'Start here. At any question you can type back, or stop and go on later. With the answers as options it asks nothing.\nAn option without a value says yes; with no- before it, such as --no-wake, it says no. An option that is not used is an error.',
+    more:
+      'Start here. At any question you can type back, or stop and go on later. With the answers as options it asks nothing.\n' +
+      'An option without a value says yes; with no- before it, such as --no-wake, it says no. An option that is not used is an error.',
     options: { config, ...initFlags },
     examples: [
       'bascule init',

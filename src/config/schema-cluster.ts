@@ -178,7 +178,9 @@ const approvals = z
       .array(channelSchemaWith({}))
       .optional()
       .describe(
-        'More channels that show requests for approval, with their buttons. Default: the first of `channels` on each platform that does not show them yet; for a request in a direct message, otherwise where alerts about the guest go. A request that was made in a channel is always shown there too.',
+        'More channels that show requests for approval, with their buttons. ' +
+          'Default: the first of `channels` on each platform that does not show them yet; for a request in a direct message, ' +
+          'otherwise where alerts about the guest go. A request that was made in a channel is always shown there too.',
       ),
     remind: delaySetting(
       'After this long without an answer, the people who can approve are mentioned. `init` writes 0min: at once.',

@@ -72,11 +72,12 @@ export async function examineOwnClock({ check }: Clock): Promise<DoctorFinding> 
   const lines = check?.isInDoubt()
     ? ['Until the clocks agree, the bot does not remove ended SSH access, old records or Ceph’s noout flag.']
     : [];
+  const forNodes = cardText`For the clock of a node, follow ${asCode('bascule doctor')}, since a jump can make HA restart that node`;
   return {
     about,
     state: 'wrong',
     says: `the bot has compared its machine with the nodes. The ${differences.join(', and the ')}`,
-    remedy: cardText`check ${asCode('date -u')} on the bot’s machine. If it is wrong, run ${asCode('timedatectl set-ntp true')} there, or on the host of its container. For the clock of a node, follow ${asCode('bascule doctor')}, since a jump can make HA restart that node`,
+    remedy: cardText`check ${asCode('date -u')} on the bot’s machine. If it is wrong, run ${asCode('timedatectl set-ntp true')} there, or on the host of its container. ${forNodes}`,
     alert: {
       title: 'Clocks DIFFER between the bot and the nodes',
       over: 'The clocks of the bot and the nodes agree again',
@@ -95,5 +96,7 @@ const REMEDY_FOR_TWO_CLOCKS = cardText`type ${asCode('date -u')} on both to see 
 
 function remedyOnNode(node: string, ms: number): CardText {
   if (ms > -RISKY_JUMP_MS) return cardText`type on ${node} as root: ${asCode('systemctl restart chrony')}`;
-  return cardText`type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: ${asCode('systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm')}`;
+  const restartChrony =
+    'systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm';
+  return cardText`type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: ${asCode(restartChrony)}`;
 }

@@ -25,8 +25,10 @@ export const stepOfFailure = (failure: Failure): CardText =>
   nextStep({ id: failure.kind, says: nextOf(failure), needs: failure.needs ?? [], otherwise: failure.otherwise });
 
 /** These beginnings of a reason are known not to be names. */
-const PLAIN_BEGINNING =
-  /^(?:(?:an?|accepted|all|another|at(?!:)|cancelled|denied|for|in|it|its|most|no|nobody|none|not|nothing|only|one|other|several|somebody|stopped|the|there|they|this|what|waits|who|you|your)\b|[a-z]+(?: \S+)? failed: )/;
+const PLAIN_BEGINNING = new RegExp(
+  '^(?:(?:an?|accepted|all|another|at(?!:)|cancelled|denied|for|in|it|its|most|no|nobody|none|not|nothing|only|' +
+    String.raw`one|other|several|somebody|stopped|the|there|they|this|what|waits|who|you|your)\b|[a-z]+(?: \S+)? failed: )`,
+);
 
 /** Capitalises a reason unless it may begin with a name: `ovh2 is offline` keeps its small letter. */
 export function capitalizeUnlessName(text: string): string {

@@ -117,6 +117,7 @@ export function prepareTarget(world: World, job: SimulatedReplicationJob, node: 
   if (world.reaches(node.name, job.target)) return;
   const ip = world.nodes.get(job.target)?.ip;
   throw new Error(
-    `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${job.target}' -o 'UserKnownHostsFile=/etc/pve/nodes/${job.target}/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' root@${ip} -- pvesr prepare-local-job ${job.id} ${args}' failed: exit code 255`,
+    `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${job.target}' -o 'UserKnownHostsFile=/etc/pve/nodes/${job.target}/ssh_known_hosts' ` +
+      `-o 'GlobalKnownHostsFile=none' root@${ip} -- pvesr prepare-local-job ${job.id} ${args}' failed: exit code 255`,
   );
 }

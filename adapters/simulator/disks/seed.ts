@@ -93,8 +93,12 @@ function accountFiles(facts: SeedFacts): { passwd: string; shadow: string; group
   const system = ['daemon:x:1:1:daemon:/usr/sbin', 'www-data:x:33:33:www-data:/var/www'];
   const admins = facts.people.filter(({ sudo }) => sudo).map(({ name }) => name);
   const days = Math.floor(facts.born / DAY);
+  const systemAccounts = system.map((row) => `${row}:/usr/sbin/nologin\n`).join('');
+  const userAccounts = rows
+    .map(({ name, about, id }) => `${name}:x:${id}:${id}:${about}:/home/${name}:/bin/bash\n`)
+    .join('');
   return {
-    passwd: `root:x:0:0:root:/root:/bin/bash\n${system.map((row) => `${row}:/usr/sbin/nologin\n`).join('')}nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n${rows.map(({ name, about, id }) => `${name}:x:${id}:${id}:${about}:/home/${name}:/bin/bash\n`).join('')}`,
+    passwd: `root:x:0:0:root:/root:/bin/bash\n${systemAccounts}nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n${userAccounts}`,
     shadow: ['root', 'daemon', 'www-data', 'nobody', ...rows.map(({ name }) => name)]
       .map((name) => `${name}:*:${days}:0:99999:7:::\n`)
       .join(''),

@@ -49,7 +49,9 @@ export async function readPruneRightFacts(reader: ClusterReader, storages: reado
   const onServers = (await reader.backupStorages()).filter(({ id, type }) => type === 'pbs' && storages.includes(id));
   return onServers.map(({ id }) => ({
     ...SERVER_FACT,
-    value: `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was not checked. Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.`,
+    value:
+      `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was not checked. ` +
+      'Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.',
   }));
 }
 

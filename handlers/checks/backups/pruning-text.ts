@@ -41,7 +41,9 @@ export function describePrunedBackups(
   const oldest = formatDateWithYear(toMs(oldestAt), context.zone);
   const deletes = losses.every(({ onlyRotates }) => onlyRotates) ? 'will eventually delete' : 'will delete';
   return {
-    says: `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. The oldest is from ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
+    says:
+      `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. ` +
+      `The oldest is from ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
     facts: losses.flatMap((loss) =>
       prunedBackupFacts(`Deleted of ${describeBackupOwner(loss.guest, context)}`, loss, context),
     ),

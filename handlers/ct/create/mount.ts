@@ -94,7 +94,9 @@ export function mountDangers({ bindMount, node, needsNoReplica, replicateTo }: C
     { code: 'ends-snapshots', says: 'Proxmox takes no snapshots of a container with a bind mount.' },
   ];
   if (shared || needsNoReplica === 'single-node') return risks;
-  const says = `The container cannot be migrated, not even by a drain or HA. After a recovery on ${replicateTo ?? 'another node'}, it would get that node’s ${source}, and would not start without it.`;
+  const says =
+    'The container cannot be migrated, not even by a drain or HA. ' +
+    `After a recovery on ${replicateTo ?? 'another node'}, it would get that node’s ${source}, and would not start without it.`;
   return [...risks, { code: 'tied-to-node', says }];
 }
 

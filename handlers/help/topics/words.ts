@@ -13,9 +13,14 @@ const topic = (words: string, commands: string, elsewhere?: string): Topic => ({
   elsewhere,
 });
 
+const ABOUT_SPACE =
+  'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show';
+const ONLY_NODES_ARE_UPDATED =
+  'These update the nodes, not what is inside guests. bascule node update, in a terminal, replaces only the program of Bascule on the nodes.';
+
 // biome-ignore format: a table reads best with one row on each line
 export const TOPICS: readonly Topic[] = [
-  topic('disk df space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
+  topic('disk df space full free storage usage quota grow', ABOUT_SPACE),
   topic('smart drive zfs pool raid ceph osd san nfs vpn kubernetes', 'system list, system show, alert list, storage space'),
   topic('pool', 'set'),
   topic('later tonight', 'ct reboot, vm reboot, node update, node drain, approval list'),
@@ -48,7 +53,7 @@ export const TOPICS: readonly Topic[] = [
   topic('tag note description onboot autostart gateway', 'set, ct show, vm show'),
   topic('task upid', 'task list, task show, task stop, run show, audit show'),
   topic('log syslog journal journalctl dmesg', 'node log, service log, alert show, run show, file show, audit show'),
-  topic('update upgrade apt patch package kernel', 'update list, node update, update check, node reboot', 'These update the nodes, not what is inside guests. bascule node update, in a terminal, replaces only the program of Bascule on the nodes.'),
+  topic('update upgrade apt patch package kernel', 'update list, node update, update check, node reboot', ONLY_NODES_ARE_UPDATED),
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'set, ct show, vm show', 'The bot does not change firewall rules. In Proxmox: Datacenter, the node or the guest → Firewall.'),

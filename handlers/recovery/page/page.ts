@@ -324,7 +324,8 @@ const moveHomeSteps = (job: string, hasHa: boolean): readonly DocumentText[] => 
     code(`pvesh set /cluster/replication/${job} --disable 0`),
     '. This deletes the old changes on the node that is back.',
   ],
-  'A guest that was started from a backup has its newer data on its old disks. Leave its replication off until somebody has decided which one to keep, and never run both: they have the same address.',
+  'A guest that was started from a backup has its newer data on its old disks. ' +
+    'Leave its replication off until somebody has decided which one to keep, and never run both: they have the same address.',
   ...(hasHa ? [RESTORE_FAILBACK] : []),
   'Then migrate the guests home in Proxmox, if you want.',
 ];

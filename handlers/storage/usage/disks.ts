@@ -181,5 +181,8 @@ function changesCheckCommand(disk: StoredVolume, { zfs }: Disks): string {
   const dataset = zfs && findListedZfsVolume(disk.volid, zfs)?.dataset;
   // The path of a volume leads to its own data set, where its name may be that of several.
   const which = dataset ? quoteForShell(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
-  return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: keep it, it has changes of its own`;
+  return (
+    `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. ` +
+    'Otherwise, not 0B in the first line, or below the last __replicate_: keep it, it has changes of its own'
+  );
 }

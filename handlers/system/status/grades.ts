@@ -113,8 +113,11 @@ function describeState({ state, troubles, unknown = [] }: SystemReport): string 
   return /\bOK\b/.test(state) ? 'partly UNKNOWN' : `${state}, partly UNKNOWN`;
 }
 
-const STATUS_WORDS =
-  /\b(?:ANSWER|AVAILABLE|CANNOT|CUT|DAMAGED|DOWN|EXPIRE[DS]|FAILING|FULL|HANGS?|INCOMPLETE|LOST|MEMORY|MISSING|MOUNTED|NOT?|OFF?|OLD|OUT|PAUSED|PRESSURE|PROBLEMS|READY|SHORT|SLOW|SPLIT|STALLED|STANDBY|STOPPED|STUCK|TOO|UNKNOWN|UNREACHABLE)\b/g;
+const STATUS_WORDS = new RegExp(
+  String.raw`\b(?:ANSWER|AVAILABLE|CANNOT|CUT|DAMAGED|DOWN|EXPIRE[DS]|FAILING|FULL|HANGS?|INCOMPLETE|LOST|MEMORY|MISSING|MOUNTED|NOT?|` +
+    String.raw`OFF?|OLD|OUT|PAUSED|PRESSURE|PROBLEMS|READY|SHORT|SLOW|SPLIT|STALLED|STANDBY|STOPPED|STUCK|TOO|UNKNOWN|UNREACHABLE)\b`,
+  'g',
+);
 
 /** A report words its state for a title. In a line, bold takes the place of the capitals. */
 export function statusLine({ report, says, grade }: SystemStatus): CardText {

@@ -74,7 +74,9 @@ export const missingTokensStep = (file: string, sources: TokenSources = { flags:
       const path = ['clusters', name, 'token'];
       if (!isSecretMissing(draft, path)) continue;
       prompter.say(
-        `\nThe token of cluster ${name} is missing: ${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. If you still have it, choose to paste it below. Otherwise make a new one.`,
+        `\nThe token of cluster ${name} is missing: ` +
+          `${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. ` +
+          'If you still have it, choose to paste it below. Otherwise make a new one.',
       );
       await replaceToken(prompter, draft, { file, name, entry, changes: !readonly && !entry.readonly }, sources);
       prompter.say(`Connected to cluster ${name}.`);

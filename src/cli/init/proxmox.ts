@@ -195,7 +195,10 @@ ${tokenScriptFor(wanted)}
 
 function describeSetupScript(allowsChanges: boolean): string {
   if (allowsChanges)
-    return 'It makes the user bascule@pve, its roles and a token. Anybody with that token can create, change and destroy every guest, delete backups and switch nodes off, but not change users or rights. On Proxmox VE 8, the token is also a way to root on a node.';
+    return (
+      'It makes the user bascule@pve, its roles and a token. Anybody with that token can create, change and destroy every guest, ' +
+      'delete backups and switch nodes off, but not change users or rights. On Proxmox VE 8, the token is also a way to root on a node.'
+    );
   return 'It makes the user bascule@pve, its roles and a token. That token can read settings, state and task logs, and can change and delete nothing.';
 }
 

@@ -118,7 +118,10 @@ const howToPasteManifest = (manifest: object): string =>
 function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
   const link = newAppLink(manifest);
   if (link === undefined) return howToPasteManifest(manifest);
-  return `Make the app: open this link, choose your workspace, and follow the steps to Create.\n\n${link}\n\nIf Slack shows an empty form, type manifest here to get the text to paste there (bascule setup slack prints it too).`;
+  return (
+    `Make the app: open this link, choose your workspace, and follow the steps to Create.\n\n${link}\n\n` +
+    'If Slack shows an empty form, type manifest here to get the text to paste there (bascule setup slack prints it too).'
+  );
 }
 
 /** The secret alone is kept until the other token is there too: a config with one of them would not be valid. */

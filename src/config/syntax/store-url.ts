@@ -14,4 +14,5 @@ export const hasRawSignInPassword = (url: string): boolean => /^[^/]*\/\/[^/?#@:
 export const RAW_SIGN_MESSAGE = 'has a #, / or ? in its password: write them as %23, %2F and %3F';
 
 export const UNVERIFIED_MESSAGE =
-  'must end in ?sslmode=verify-full (and &sslrootcert=FILE for a CA of your own) unless it is on this machine; in another container of this machine: share the folder of its socket and end in ?host=/var/run/postgresql';
+  'must end in ?sslmode=verify-full (and &sslrootcert=FILE for a CA of your own) unless it is on this machine; ' +
+  'in another container of this machine: share the folder of its socket and end in ?host=/var/run/postgresql';

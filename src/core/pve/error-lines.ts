@@ -36,8 +36,13 @@ const PROGRESS = anyOf(
 );
 
 /** A program prints such words when it gives up. Each word stands by itself, and not in the name of a guest or a file. */
-const FAILURE_WORDS =
-  /(?<![\w/.-])(?:error|fatal|failed|failure|cannot|can't|couldn't|unable to|no (?:space|such|route)|out of (?:space|memory)|denied|refused|exceeded|timed out|connection (?:reset|closed)|invalid|unknown|unsupported|unreachable|insufficient|missing|wrong|busy|already exists|(?:is|are|does|did|may|could) not|not (?:permitted|supported|allowed|found|enough))(?![\w/-])/i;
+const FAILURE_WORDS = new RegExp(
+  String.raw`(?<![\w/.-])(?:error|fatal|failed|failure|cannot|can't|couldn't|unable to|no (?:space|such|route)|` +
+    'out of (?:space|memory)|denied|refused|exceeded|timed out|connection (?:reset|closed)|' +
+    'invalid|unknown|unsupported|unreachable|insufficient|missing|wrong|busy|already exists|' +
+    String.raw`(?:is|are|does|did|may|could) not|not (?:permitted|supported|allowed|found|enough))(?![\w/-])`,
+  'i',
+);
 
 /** These lines only say that something failed, or follow from another error. */
 const ECHO = anyOf(

@@ -27,8 +27,11 @@ export interface BackupFailureCause {
   readonly file?: { readonly error: string; readonly path: string; readonly isInContainer: boolean };
 }
 
-const SYSTEM_ERROR =
-  /No space left on device|Disk quota exceeded|Input\/output error|Read-only file system|Stale file handle|Connection refused|Connection timed out|No route to host|Host is down|Permission denied|Cannot allocate memory|out of space/i;
+const SYSTEM_ERROR = new RegExp(
+  String.raw`No space left on device|Disk quota exceeded|Input\/output error|Read-only file system|Stale file handle|` +
+    'Connection refused|Connection timed out|No route to host|Host is down|Permission denied|Cannot allocate memory|out of space',
+  'i',
+);
 /** These errors say nothing without the file that they are about. */
 const NEEDS_ITS_FILE = /Permission denied|Read-only file system|Input\/output error|Stale file handle/i;
 /** This finds the file in what stands before the error, such as `tar: ./srv/a: Cannot open: `. */

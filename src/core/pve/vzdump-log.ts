@@ -99,8 +99,11 @@ interface ParserState {
 }
 
 /** These lines are not worth storing: progress, volumes, the client's command line. */
-const NOISE =
-  /^INFO: +(\d+% |run: |include mount|including mount|excluding |status = |ionice|issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
+const NOISE = new RegExp(
+  String.raw`^INFO: +(\d+% |run: |include mount|including mount|excluding |status = |ionice|` +
+    "issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|" +
+    'Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)',
+);
 
 export function isVzdumpNoise(line: string): boolean {
   return NOISE.test(line);

@@ -25,22 +25,66 @@ interface SiteNeed {
 }
 
 /** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
-// biome-ignore format: a table reads best with one row in two lines
 export const SITE_NEEDS = {
-  secondNode: { commands: /^((ct|vm) (migrate|recover)|replication (add|enable|keep|renew|run))$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
-    says: { why: 'This takes a second node, and the cluster has only one node', next: cardText`an admin adds a node. Until then, keep backups on another machine: ${asCode('{root}backup list')}` } },
-  votesForHa: { commands: /^ha add$/, asks: 'nodeCount', isLacking: ({ nodeCount }) => nodeCount === 1,
-    says: { why: 'HA needs three nodes, or two nodes and a QDevice, and this site has only one node', next: 'an admin adds those first' } },
-  ceph: { commands: /^ceph /, asks: 'hasCeph', isLacking: ({ hasCeph }) => hasCeph === false,
-    says: { why: 'The node that Bascule talks to has no Ceph', next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any' } },
-  proxy: { commands: /^proxy /, isLacking: ({ house }) => house !== undefined && !house.proxy,
-    says: { why: 'The config names no reverse proxy', next: 'an admin adds house.proxy to the config, as docs/maintenance.md shows' } },
-  vmSources: { commands: /^vm create$/, isLacking: ({ house }) => house !== undefined && !house.vm,
-    says: { why: 'The config names no cloud image and no template for VMs', next: 'an admin adds house.vm to the config, as docs/guests.md shows' } },
-  snapshotRules: { commands: /^snapshot keep$/, isLacking: ({ house }) => house?.snapshots.length === 0,
-    says: { why: 'The config has no rules for snapshots', next: 'an admin adds house.snapshots to the config, as docs/backups.md shows' } },
-  units: { commands: /^service /, isLacking: ({ programs }) => programs?.every(({ allowances }) => !allowances?.units.length) === true,
-    says: { why: 'No node allows any service', next: cardText`an admin adds house.units to the config, then runs: ${asCode('bascule setup node --allow')}` } },
+  secondNode: {
+    commands: /^((ct|vm) (migrate|recover)|replication (add|enable|keep|renew|run))$/,
+    asks: 'nodeCount',
+    isLacking: ({ nodeCount }) => nodeCount === 1,
+    says: {
+      why: 'This takes a second node, and the cluster has only one node',
+      next: cardText`an admin adds a node. Until then, keep backups on another machine: ${asCode('{root}backup list')}`,
+    },
+  },
+  votesForHa: {
+    commands: /^ha add$/,
+    asks: 'nodeCount',
+    isLacking: ({ nodeCount }) => nodeCount === 1,
+    says: {
+      why: 'HA needs three nodes, or two nodes and a QDevice, and this site has only one node',
+      next: 'an admin adds those first',
+    },
+  },
+  ceph: {
+    commands: /^ceph /,
+    asks: 'hasCeph',
+    isLacking: ({ hasCeph }) => hasCeph === false,
+    says: {
+      why: 'The node that Bascule talks to has no Ceph',
+      next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any',
+    },
+  },
+  proxy: {
+    commands: /^proxy /,
+    isLacking: ({ house }) => house !== undefined && !house.proxy,
+    says: {
+      why: 'The config names no reverse proxy',
+      next: 'an admin adds house.proxy to the config, as docs/maintenance.md shows',
+    },
+  },
+  vmSources: {
+    commands: /^vm create$/,
+    isLacking: ({ house }) => house !== undefined && !house.vm,
+    says: {
+      why: 'The config names no cloud image and no template for VMs',
+      next: 'an admin adds house.vm to the config, as docs/guests.md shows',
+    },
+  },
+  snapshotRules: {
+    commands: /^snapshot keep$/,
+    isLacking: ({ house }) => house?.snapshots.length === 0,
+    says: {
+      why: 'The config has no rules for snapshots',
+      next: 'an admin adds house.snapshots to the config, as docs/backups.md shows',
+    },
+  },
+  units: {
+    commands: /^service /,
+    isLacking: ({ programs }) => programs?.every(({ allowances }) => !allowances?.units.length) === true,
+    says: {
+      why: 'No node allows any service',
+      next: cardText`an admin adds house.units to the config, then runs: ${asCode('bascule setup node --allow')}`,
+    },
+  },
 } satisfies Record<string, SiteNeed>;
 
 export const siteNeedOf = (command: string): SiteNeed | undefined =>

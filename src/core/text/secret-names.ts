@@ -58,8 +58,12 @@ export function isSecretName(name: string): boolean {
 const TRIVIAL_VALUE =
   /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|cannot|permission|operation|read-only|input\/output|0|1)$/i;
 /** These refer to a value, and do not hold it: `${DB_PASSWORD}`, `$DB_PASSWORD`, `{{ vault_pw }}`, `os.environ["X"]`, `<password>`. */
-const REFERENCE =
-  /^(?:\$\{[^}]*\}|\$\([^)]*\)|\{\{.*\}\}|%\([^)]*\)s|<[^<>]*>|process\.env\.\w+;?|[\w.]{0,60}(?:env|environ|getpass|lookup|prompt|vault|secrets?|config|settings)[\w.]{0,60}[([].*[)\]];?|!(?:vault|secret|env|reference)\b.*|ENC\[.*\])$/is;
+const REFERENCE = new RegExp(
+  String.raw`^(?:\$\{[^}]*\}|\$\([^)]*\)|\{\{.*\}\}|%\([^)]*\)s|<[^<>]*>|process\.env\.\w+;?|` +
+    String.raw`[\w.]{0,60}(?:env|environ|getpass|lookup|prompt|vault|secrets?|config|settings)[\w.]{0,60}[([].*[)\]];?|` +
+    String.raw`!(?:vault|secret|env|reference)\b.*|ENC\[.*\])$`,
+  'is',
+);
 const VARIABLE = /^\$(?:[A-Z_][A-Z0-9_]*|(?:http|arg|cookie)_\w+);?$/;
 const TOP_FOLDERS =
   'etc|var|usr|opt|run|srv|home|root|tmp|mnt|data|proc|dev|secrets?|certs?|app|config|ssl|keys?|lib|media|boot|bin|sbin|private|work';

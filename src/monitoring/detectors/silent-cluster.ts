@@ -237,10 +237,11 @@ function describeSilence(
   const { cluster, isShutDown } = world;
   const reason = why ? [cardText`${quoted(why)}`] : [];
   const means = 'Until that is fixed, no alert about the cluster is posted, and commands for it fail.';
+  const replaceToken = asCode(`bascule init --replace clusters.${cluster}.token`);
   if (obstacle === 'token')
     return worded(`API token REFUSED by cluster ${cluster}`, [...reason, means], {
       id: 'renew-token',
-      says: cardText`check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions. For a new token, run ${asCode(`bascule init --replace clusters.${cluster}.token`)} on the bot’s machine.`,
+      says: cardText`check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions. For a new token, run ${replaceToken} on the bot’s machine.`,
       needs: [],
     });
   if (obstacle) {

@@ -187,10 +187,11 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
   const reason = failure.error ? [[quoted(failure.error.slice(0, 200))]] : [];
   const lines = [...reason, 'Until it answers, no alert about its jobs and datastores is posted.'];
+  const replaceToken = asCode(`bascule init --replace pbs.${server}.token`);
   const advice = isRefused
     ? {
         id: 'renew-token',
-        says: cardText`check under Access Control on that server that the token has not expired and has the role Audit on /. For a new one, run ${asCode(`bascule init --replace pbs.${server}.token`)} on the bot’s machine.`,
+        says: cardText`check under Access Control on that server that the token has not expired and has the role Audit on /. For a new one, run ${replaceToken} on the bot’s machine.`,
         needs: [],
       }
     : { id: 'check-power', says: `check power and network of ${server}.`, needs: [server] };

@@ -135,8 +135,19 @@ function recordZpool(activity: DiskActivity, pool: string, observation: Observat
 }
 
 /** Tasks that read or write whole disks of guests. */
-// biome-ignore format: this is a table
-export const HEAVY_TASKS = ['vzdump', 'vzrestore', 'qmrestore', 'vzmigrate', 'qmigrate', 'vzclone', 'qmclone', 'qmmove', 'move_volume', 'imgcopy', 'wipedisk'];
+export const HEAVY_TASKS = [
+  'vzdump',
+  'vzrestore',
+  'qmrestore',
+  'vzmigrate',
+  'qmigrate',
+  'vzclone',
+  'qmclone',
+  'qmmove',
+  'move_volume',
+  'imgcopy',
+  'wipedisk',
+];
 
 function recordTasks(all: Record<string, DiskActivity>, { data, at }: Observation): void {
   for (const { node, type = '', endtime = at } of taskRows(data)) {

@@ -115,6 +115,7 @@ export function assessNodeVersions(
       lines: [versionLine, 'Bascule knows no check for a next major upgrade of this version.'],
       commands: [],
     };
-  const upgrade = cardText`Before the next major upgrade, run ${commandText('update check')} for each node, or ${check} there: it may mount storage and hang. Read its count of FAILURES; it exits with 0 all the same.`;
+  const howToRead = 'Read its count of FAILURES; it exits with 0 all the same.';
+  const upgrade = cardText`Before the next major upgrade, run ${commandText('update check')} for each node, or ${check} there: it may mount storage and hang. ${howToRead}`;
   return { advice, lines: [versionLine, upgrade], commands: [`${check} --full`] };
 }
