@@ -148,7 +148,7 @@ import { vmUnlock } from './vm/unlock.ts';
 import { vmUnprotect } from './vm/unprotect.ts';
 import { whoami } from './whoami.ts';
 
-// Written by `npm run docs` from the files beside it.
+// Written by `npm run generate` from the files beside it.
 
 /** Everything that can be asked of the bot, sorted by name. */
 export const commands: readonly Command[] = [

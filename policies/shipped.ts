@@ -8,7 +8,7 @@ import type { Policy } from './read.ts';
 import { splitPolicies } from './split.ts';
 
 /**
- * This file has a line for each shipped file: its hash, and its policies as Cedar has parsed them. `npm run docs`
+ * This file has a line for each shipped file: its hash, and its policies as Cedar has parsed them. `npm run generate`
  * writes it, and a test compares it with what Cedar's parser and validator say.
  */
 export const PARSED_POLICIES_FILE = join(import.meta.dirname, 'parsed.jsonl');

@@ -69,7 +69,7 @@ export function commandIndex(): string {
     "import type { Schedule } from '../src/core/commands/schedule.ts';",
     ...handlers.map(({ path, exportName }) => `import { ${exportName} } from './${path}';`),
     '',
-    '// Written by `npm run docs` from the files beside it.',
+    '// Written by `npm run generate` from the files beside it.',
     '',
     '/** Everything that can be asked of the bot, sorted by name. */',
     declareList('commands', 'Command', commands),

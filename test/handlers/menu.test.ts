@@ -11,7 +11,7 @@ const folder = new URL('../../handlers/', import.meta.url);
 
 describe('the menu', () => {
   test('is written from the files: one for each command, named like it', () => {
-    expect(readFileSync(new URL('index.ts', folder), 'utf8')).toBe(commandIndex());
+    expect(readFileSync(new URL('index.ts', folder), 'utf8'), 'run npm run generate').toBe(commandIndex());
     for (const command of commands) {
       const file = new URL(`${shownCommandName(command).replace(' ', '/')}.ts`, folder);
       expect(existsSync(file), `${command.name} is in ${file.pathname}`).toBe(true);

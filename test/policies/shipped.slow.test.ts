@@ -12,7 +12,7 @@ test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, 
   for (const more of [[], ['dba', 'on-call']]) {
     const schema = buildPolicySchema(['viewer', 'operator', 'admin', ...more], allPolicyActions(commands));
     const validated = readPolicies(files, [], schema);
-    expect(readPreparsedPolicies(files), 'a changed file needs npm run docs').toEqual(
+    expect(readPreparsedPolicies(files), 'a changed file needs npm run generate').toEqual(
       validated.map((policy) => ({ ...policy, isJsonExact: true })),
     );
   }

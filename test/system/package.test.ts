@@ -101,7 +101,7 @@ describe('in a fresh clone, on Node 20', () => {
     return spawnSync('npm', [...args, '--no-audit'], { cwd: join(place, 'repository'), env, encoding: 'utf8' });
   }
 
-  test('npm ci has nothing to warn of; if it names a library, see bin/generate/lock-file.ts', () => {
+  test('npm ci has nothing to warn of; if it names a library, run npm run lockfile', () => {
     const { status, stderr } = npm('ci', '--dry-run', '--ignore-scripts');
     expect(stderr.split('\n').filter((line) => /EBADENGINE|deprecated/.test(line))).toEqual([]);
     expect(status, stderr).toBe(0);
