@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { type Kysely, sql, type Transaction } from 'kysely';
+import { RUNNABLE_STATES, RUNNING_STATES } from '../../src/core/plans/request.ts';
 import type {
   BotMembership,
   BotRoster,
@@ -88,7 +89,7 @@ function createMembership(
       return createOwnership(db, cluster, id, createFencedStore);
     },
     async withRuns(now) {
-      const open = db.selectFrom('requests').where('state', 'in', ['approved', 'running', 'undoing']);
+      const open = db.selectFrom('requests').where('state', 'in', RUNNABLE_STATES);
       return (await open.where(isDueBy(now)).select('cluster').distinct().execute()).map(({ cluster }) => cluster);
     },
     send: (address, body) => send(db, address, body),
@@ -152,7 +153,7 @@ async function hasOpenCall(tx: Transaction<Tables>, cluster: string): Promise<bo
     .selectFrom('requests')
     .select('id')
     .where('cluster', '=', cluster)
-    .where('state', 'in', ['running', 'undoing']);
+    .where('state', 'in', RUNNING_STATES);
   const open = tx
     .selectFrom('steps')
     .select('n')

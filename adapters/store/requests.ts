@@ -1,6 +1,6 @@
 import type { ExpressionBuilder, Kysely, Transaction } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
-import type { RequestRecord, RequestState } from '../../src/core/plans/request.ts';
+import { type RequestRecord, type RequestState, RUNNABLE_STATES } from '../../src/core/plans/request.ts';
 import type { NewRequest, RequestButton, RequestFilter, RequestPatch } from '../../src/core/store/store.ts';
 import { adjustRequestCounts, adjustVoteCounts } from './counts.ts';
 import { fromRequest, toRequest, toVote } from './rows.ts';
@@ -10,8 +10,6 @@ import { storableText, type Tables } from './schema.ts';
 
 /** In these states a request has ended, and its reservations and locks are free again. */
 const FINAL_STATES: readonly RequestState[] = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'];
-/** In these states a request may lock its guest. */
-const LOCKING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing'];
 
 const COUNTED_COLUMNS = ['cluster', 'command', 'state'] as const;
 
@@ -123,7 +121,7 @@ export async function acquireRequestLocks(
 ): Promise<void> {
   const state = await readRequestState(tx, request);
   // The request was cancelled or sent back meanwhile: no run begins, and nothing would release these locks.
-  if (!state || !LOCKING_STATES.includes(state)) return;
+  if (!state || !RUNNABLE_STATES.includes(state)) return;
   const lost = await lostLocks(tx, request);
   for (const lockName of locks.filter((wanted) => !lost.includes(wanted)).sort()) {
     const name = `lock:${lockName}`;

@@ -3,7 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { RUN_MARKER } from '../../src/core/plans/plan.ts';
-import type { RequestRecord } from '../../src/core/plans/request.ts';
+import { LOCK_HOLDING_STATES, type RequestRecord, RUNNING_STATES } from '../../src/core/plans/request.ts';
 import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore } from '../../src/core/pve/upid.ts';
@@ -118,11 +118,11 @@ async function findInterruptedCreate(
   what: string,
 ): Promise<InterruptedCreate | undefined> {
   const filter = { cluster: reader.name, commands: ['ct create'], limit: 500 };
-  const requests = await records.requests({ ...filter, states: ['failed', 'in-doubt', 'running', 'undoing'] });
+  const requests = await records.requests({ ...filter, states: ['failed', ...LOCK_HOLDING_STATES] });
   const creates = requests.filter(({ plan, startedAt }) => plan.target.vmid === guest.vmid && startedAt !== undefined);
   const request = creates.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
   if (!request) return undefined;
-  if (request.state === 'running' || request.state === 'undoing')
+  if (RUNNING_STATES.includes(request.state))
     fail('conflict', {
       what,
       why: `Run ${request.id} still works on it`,

@@ -2,7 +2,7 @@ import type { Card, Tone } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { splitLeftovers } from '../../src/core/plans/leftover-lines.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
-import { isClosedAsUnknown, type RunRecord } from '../../src/core/plans/request.ts';
+import { isClosedAsUnknown, RUNNING_STATES, type RunRecord } from '../../src/core/plans/request.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { requestFacts, requestStateText, stepRows } from '../cards/requests.ts';
@@ -46,6 +46,6 @@ export const runShow = defineCommand({
 function toneOf({ state }: RunRecord): Tone {
   if (state === 'failed' || state === 'in-doubt') return 'bad';
   if (state === 'done') return 'good';
-  if (state === 'running' || state === 'undoing') return 'busy';
+  if (RUNNING_STATES.includes(state)) return 'busy';
   return 'plain';
 }

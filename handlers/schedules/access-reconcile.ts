@@ -5,6 +5,7 @@ import { defineSchedule, type ScheduleContext } from '../../src/core/commands/sc
 import { Failed } from '../../src/core/failure.ts';
 import type { JumpKey } from '../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
+import { APPROVED_OPEN_STATES } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { type Grant, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -27,7 +28,7 @@ import {
   perhapsRevokedLines,
 } from '../ssh/grants/forgotten.ts';
 import { containerOrVm, isGrantedGuest, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
-import { RUNNING_STATES, readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
+import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { findMisledGrants } from '../ssh/grants/jump-address.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';
@@ -122,7 +123,7 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
 /** Finds keys on jump hosts that nobody was granted. A key that a run is writing just now is recorded a moment later. */
 async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>): Promise<readonly AccessFinding[]> {
   const { strays, unseen } = await readStrayJumpKeys(context.cluster, context);
-  const open = new Set((await context.requests(RUNNING_STATES)).map(({ id }) => id));
+  const open = new Set((await context.requests(APPROVED_OPEN_STATES)).map(({ id }) => id));
   for (const { jump } of unseen) skipped.add(jump);
   return [
     ...strays

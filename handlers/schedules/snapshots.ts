@@ -4,7 +4,7 @@ import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { strictLocks } from '../../src/core/plans/locks.ts';
-import { OPEN_REQUEST_STATES, type RequestState } from '../../src/core/plans/request.ts';
+import { LOCK_HOLDING_STATES, OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDate, formatDateAndTime } from '../../src/core/text/format.ts';
@@ -31,16 +31,13 @@ export const snapshots = defineSchedule({
   run: (context) => run(context),
 });
 
-/** A request in these states holds the locks of its guests. One whose result is unknown does until somebody closes it. */
-const LOCKING_STATES: readonly RequestState[] = ['running', 'undoing', 'in-doubt'];
-
 const MAX_LINES = 15;
 
 async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   const { defaults, reader, requestCommand } = context;
   if (defaults.snapshots.length === 0) return undefined;
   const open = await context.requests(OPEN_REQUEST_STATES);
-  const held = open.filter(({ state }) => LOCKING_STATES.includes(state)).flatMap(({ plan }) => strictLocks(plan));
+  const held = open.filter(({ state }) => LOCK_HOLDING_STATES.includes(state)).flatMap(({ plan }) => strictLocks(plan));
   const reserved = new Set([...open.flatMap(({ plan }) => plan.reserves), ...held.map((lock) => `lock:${lock}`)]);
   const skipped: SkippedSnapshotWork[] = [];
   const guests = await reader.guests();

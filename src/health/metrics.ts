@@ -3,7 +3,7 @@ import type { Incident } from '../core/alerts/incident.ts';
 import type { DetectorWorld } from '../core/alerts/news.ts';
 import { toSeconds } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
-import type { RequestState } from '../core/plans/request.ts';
+import { APPROVED_OPEN_STATES, type RequestState } from '../core/plans/request.ts';
 import type { Store, StoreCounts } from '../core/store/store.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
 import type { PollCounts } from '../monitoring/polling/poller-types.ts';
@@ -98,7 +98,7 @@ function oldestMessageAge({ waitingSince }: StoreCounts, now: number): number {
   return Math.max(0, now - toSeconds(waitingSince));
 }
 
-const RUN_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt', 'done', 'failed'];
+const RUN_STATES: readonly RequestState[] = [...APPROVED_OPEN_STATES, 'done', 'failed'];
 
 /** States without any run are included, since an alarm needs the zero before the one. */
 function runSamples({ requests }: StoreCounts): readonly MetricSample[] {

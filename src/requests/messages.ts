@@ -8,10 +8,12 @@ import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
+  LOCK_HOLDING_STATES,
   noteWithWarnings,
   OPEN_REQUEST_STATES,
   type RequestRecord,
   type RequestState,
+  RUNNING_STATES,
   type StepRecord,
 } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
@@ -24,13 +26,7 @@ import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } fro
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { announcementPlaces, approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
-import {
-  describeRivalRun,
-  describeSetRival,
-  isRecovery,
-  LOCK_HOLDING_STATES,
-  requestsSharingLocks,
-} from '../runs/queue.ts';
+import { describeRivalRun, describeSetRival, isRecovery, requestsSharingLocks } from '../runs/queue.ts';
 import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin } from './approvers.ts';
 import { requestCard } from './cards/cards.ts';
 import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
@@ -346,7 +342,7 @@ export class RequestMessages {
 function decisionOf({ actor, cluster, id, state, votes }: RequestRecord, card: Card, place: ChatPlace): CardDecision {
   const common = { id, cluster, account: actor.platform === place.platform ? actor.id : undefined };
   if (state === 'waiting') return { ...common, stage: state, count: votes.length };
-  if (state === 'running' || state === 'undoing') return { ...common, stage: 'running', count: card.progress?.done };
+  if (RUNNING_STATES.includes(state)) return { ...common, stage: 'running', count: card.progress?.done };
   return { ...common, stage: state === 'approved' ? state : 'ended' };
 }
 

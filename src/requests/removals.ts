@@ -1,6 +1,7 @@
 import type { People } from '../access/people.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
 import { hasElapsed } from '../core/clock.ts';
+import { NOT_STARTED_STATES } from '../core/plans/request.ts';
 import { type KeptRecord, REMOVAL_RECORDS } from '../core/store/kept-records.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { Notices } from '../messages/notices.ts';
@@ -58,7 +59,7 @@ export class Removals {
   async #endRequestsAndVotes(): Promise<void> {
     const { clock, isUnchecked, people, requests, store } = this.#parts;
     this.#sweptAt = clock.now();
-    for (const request of await store.requests({ states: ['waiting', 'approved'] })) {
+    for (const request of await store.requests({ states: NOT_STARTED_STATES })) {
       const votes = request.votes.filter(({ person }) => people.removed.has(person));
       const isTheirs = people.removed.has(request.requester);
       const person = isTheirs ? request.requester : votes[0]?.person;

@@ -11,7 +11,7 @@ import type { PolicyVerdict } from '../core/people/policy.ts';
 import { APPROVAL_LASTS_MS, hasMissedSetTime } from '../core/plans/due.ts';
 import { membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
-import { describeRequestState, type RequestRecord, type Vote } from '../core/plans/request.ts';
+import { describeRequestState, NOT_STARTED_STATES, type RequestRecord, type Vote } from '../core/plans/request.ts';
 import { isScriptUnderWay, stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { NewAuditEntry } from '../core/store/store.ts';
 import { expiredWhileWaitingNote } from '../runs/queue.ts';
@@ -230,9 +230,7 @@ export class Requests {
     const name = people.nameOf(by);
     const cancelled = { endedAt: at, note: why ?? `cancelled by ${name}` };
     if (
-      await store.changeRequestState(id, ['waiting', 'approved'], 'withdrawn', cancelled, [
-        entry('outcome', 'withdrawn'),
-      ])
+      await store.changeRequestState(id, NOT_STARTED_STATES, 'withdrawn', cancelled, [entry('outcome', 'withdrawn')])
     ) {
       await this.#parts.messages.changed(id);
       return 'withdrawn';
@@ -342,7 +340,7 @@ export class Requests {
     entries.push(entry('asks-again'));
     await this.#parts.store.changeRequestState(
       id,
-      ['approved', 'waiting'],
+      NOT_STARTED_STATES,
       'waiting',
       { note, dropVotes: persons },
       entries,

@@ -7,7 +7,7 @@ import { unlessFailed } from '../core/failure.ts';
 import { hasMissedSetTime, isApprovedForSetTime } from '../core/plans/due.ts';
 import { isNodeMaintenance } from '../core/plans/locks.ts';
 import { isNodeCall } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
+import { NOT_STARTED_STATES, type RequestRecord, RUNNING_STATES } from '../core/plans/request.ts';
 import { saveStoreDoubt } from '../core/store/store-doubt.ts';
 import { countOf } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
@@ -152,7 +152,7 @@ export class StartCheck {
       return previous?.channels.find((one) => placeKey(one) === placeKey(place)) ?? { ...place, after };
     });
     const window = { from, notBefore: Math.min(from, previous?.until ?? 0) };
-    const open = await store.requests({ states: ['waiting', 'approved', 'running', 'undoing'] });
+    const open = await store.requests({ states: [...NOT_STARTED_STATES, ...RUNNING_STATES] });
     return {
       from: unfinished?.from ?? from,
       until,
@@ -264,7 +264,7 @@ export class StartCheck {
     // What the store still has to post may have been posted, so the outbox looks for it first.
     for (const { key, posted } of await store.undelivered()) if (!posted) await store.markSending(key);
     // The proof may come after requests were believed.
-    const notBegun = await store.requests({ states: ['waiting', 'approved'] });
+    const notBegun = await store.requests({ states: NOT_STARTED_STATES });
     unchecked.requests = this.#openAtStart.filter(
       (id) => unchecked.requests.includes(id) || notBegun.some((one) => one.id === id),
     );

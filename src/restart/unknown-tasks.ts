@@ -3,6 +3,7 @@ import type { ClusterConnection, ClusterReader } from '../core/cluster/cluster.t
 import type { ProxmoxTask } from '../core/cluster/tasks.ts';
 import { unlessFailed } from '../core/failure.ts';
 import { isNodeCall } from '../core/plans/plan.ts';
+import { LOCK_HOLDING_STATES } from '../core/plans/request.ts';
 import { CONSOLE_TASKS } from '../core/pve/locks.ts';
 import { isSameTokenSeries } from '../core/pve/token-series.ts';
 import { readUpid } from '../core/pve/upid.ts';
@@ -67,7 +68,7 @@ export async function withoutJournaledTasks(
   if (unknown.length === 0) return [];
 
   const requests = [
-    ...(await store.requests({ states: ['running', 'undoing', 'in-doubt'] })),
+    ...(await store.requests({ states: LOCK_HOLDING_STATES })),
     ...(await store.requests({ states: ['done', 'failed'], endedSince: 0 })),
   ];
   for (const { id, plan } of requests) {

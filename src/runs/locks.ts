@@ -13,16 +13,9 @@ import {
 import { currentPart, isNodeMaintenance } from '../core/plans/locks.ts';
 import { busyMembers, currentMember, membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
-import type { RequestRecord, StepRecord } from '../core/plans/request.ts';
+import { LOCK_HOLDING_STATES, type RequestRecord, type StepRecord } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
-import {
-  isUrgent,
-  knownChanges,
-  LOCK_HOLDING_STATES,
-  passesWorkInPlace,
-  requestsSharingLocks,
-  worksInPlace,
-} from './queue.ts';
+import { isUrgent, knownChanges, passesWorkInPlace, requestsSharingLocks, worksInPlace } from './queue.ts';
 
 /**
  * A plan names all its locks. Its run holds those of guests and nodes only for the part that works on them, and the

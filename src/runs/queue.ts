@@ -8,7 +8,7 @@ import { Failed } from '../core/failure.ts';
 import { APPROVAL_LASTS_MS, MAX_DELAY_MS } from '../core/plans/due.ts';
 import { isGuestLock } from '../core/plans/lock-names.ts';
 import { isNodeMaintenance } from '../core/plans/locks.ts';
-import type { RequestRecord, RequestState } from '../core/plans/request.ts';
+import type { RequestRecord } from '../core/plans/request.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import { formatDuration } from '../core/text/format.ts';
 
@@ -42,9 +42,6 @@ const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
 ]);
 
 const URGENT_EFFECTS: readonly EffectName[] = ['keeps-data', 'ends-access', 'gives-access'];
-
-/** In these states a request has begun and holds its locks. */
-export const LOCK_HOLDING_STATES: readonly RequestState[] = ['running', 'undoing', 'in-doubt'];
 
 /**
  * Each lane has its own places, so that long runs hold up neither short ones nor `urgent` ones, such as a snapshot. An

@@ -3,7 +3,13 @@ import { hasElapsed } from '../core/clock.ts';
 import { manualCleanupLines } from '../core/plans/leftover-lines.ts';
 import { currentMember, membersOfPlan } from '../core/plans/members.ts';
 import { planFingerprint } from '../core/plans/plan.ts';
-import type { RequestRecord } from '../core/plans/request.ts';
+import {
+  APPROVED_OPEN_STATES,
+  LOCK_HOLDING_STATES,
+  type RequestRecord,
+  RUNNABLE_STATES,
+  RUNNING_STATES,
+} from '../core/plans/request.ts';
 import { LostLead, type NewAuditEntry } from '../core/store/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { Interrupted } from './abort-signal.ts';
@@ -13,7 +19,6 @@ import {
   type AdmittedRun,
   fullLaneNote,
   isRecovery,
-  LOCK_HOLDING_STATES,
   passesWorkInPlace,
   type RunLane,
   recoveryOvertakes,
@@ -67,7 +72,7 @@ export class Runner {
     const { store, clock, cluster, leaves } = this.#parts;
     const now = clock.now();
     for (const [id, at] of this.#postponedAt) if (hasElapsed(RETRY_MS, at, now)) this.#postponedAt.delete(id);
-    const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, dueBy: now });
+    const ready = await store.requests({ states: RUNNABLE_STATES, cluster, dueBy: now });
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id) || this.#postponedAt.has(request.id)) continue;
       if (await this.#parts.isUnchecked?.(request.id)) continue;
@@ -130,10 +135,7 @@ export class Runner {
 
   async #findRivals(request: RequestRecord): Promise<readonly RequestRecord[]> {
     const { clock, store } = this.#parts;
-    return requestsSharingLocks(
-      request,
-      await store.requests({ states: ['approved', ...LOCK_HOLDING_STATES], dueBy: clock.now() }),
-    );
+    return requestsSharingLocks(request, await store.requests({ states: APPROVED_OPEN_STATES, dueBy: clock.now() }));
   }
 
   /** Resolves whether the request now holds all its locks. An emergency takes them from the runs that it overtakes. */
@@ -207,13 +209,9 @@ export class Runner {
       if (begun.some((row) => row.n === n)) left.push(...manualCleanupLines(step, request.id));
     const endedAt = this.#parts.clock.now();
     const upids = rows.map(({ upid }) => upid).filter(Boolean);
-    await this.#parts.store.changeRequestState(
-      request.id,
-      ['running', 'undoing'],
-      'in-doubt',
-      { endedAt, note, left },
-      [{ at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'in-doubt', note, left, upids } }],
-    );
+    await this.#parts.store.changeRequestState(request.id, RUNNING_STATES, 'in-doubt', { endedAt, note, left }, [
+      { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'in-doubt', note, left, upids } },
+    ]);
     await this.#parts.side.changed(request.id);
   }
 

@@ -2,7 +2,7 @@ import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { isRecordWrite, type Plan, type PlannedStep } from '../../../src/core/plans/plan.ts';
-import type { RunRecord, StepRecord } from '../../../src/core/plans/request.ts';
+import { RUNNING_STATES, type RunRecord, type StepRecord } from '../../../src/core/plans/request.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
@@ -143,7 +143,7 @@ function oldServiceLines(states: readonly TurnState[]): readonly string[] {
 
 export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> {
   const states = readTurnStates(plan, run);
-  if (run.state === 'running' || run.state === 'undoing') {
+  if (RUNNING_STATES.includes(run.state)) {
     const soFar = turnStateLines(states.map((state) => ({ ...state, needsReturn: false })));
     return { lines: [...soFar, ...waitingLines(plan, run)] };
   }

@@ -2,6 +2,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { RoleSource } from '../../../src/core/people/person.ts';
+import { NOT_STARTED_STATES } from '../../../src/core/plans/request.ts';
 import { REMOVAL_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { listFirstNames } from '../../../src/core/text/format.ts';
 
@@ -10,7 +11,7 @@ export async function planLockout(id: string, name: string, sources: readonly Ro
   const { asker, records, removed } = context;
   if (removed.has(id)) return undefined;
   const call = { shelf: REMOVAL_RECORDS, key: id, value: { accounts: removed.accountsOf(id) } };
-  const rows = await records.requests({ states: ['waiting', 'approved'] });
+  const rows = await records.requests({ states: NOT_STARTED_STATES });
   const factAbout = (label: string, some: typeof rows): Fact[] => {
     const names = some.map((request) => `${request.id} (${request.command})`);
     return names.length > 0 ? [{ label, value: listFirstNames(names, 5), stands: 'among-dangers' }] : [];

@@ -4,7 +4,7 @@ import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { because, type Failure, failure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
-import { describeRequestState } from '../../core/plans/request.ts';
+import { describeRequestState, NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { untyped } from '../../core/text/card-text.ts';
@@ -65,7 +65,7 @@ const BUTTON_LABELS: Readonly<Record<ButtonVerb, string>> = {
 /** The states of a request in which a button works, if not just `waiting`. A review works in any state. */
 const ACTIVE_STATES: Readonly<Partial<Record<ButtonVerb, readonly string[]>>> = {
   stop: ['running'],
-  withdraw: ['waiting', 'approved'],
+  withdraw: NOT_STARTED_STATES,
 };
 
 /** These buttons only ever stop something, so they have to work while a chat platform cannot say who has which role. */

@@ -3,6 +3,7 @@ import { CLUSTER_OPTION } from '../../commands/registry.ts';
 import { ALL_CLUSTERS, type ChangeCommand } from '../../core/commands/command.ts';
 import { commandForKind } from '../../core/commands/guest-selection.ts';
 import { Failed, fail } from '../../core/failure.ts';
+import { NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { plannedVmids } from '../../requests/plan-for-guests.ts';
 import { refusalOfMembers } from '../../requests/refused-part.ts';
@@ -76,7 +77,7 @@ export async function runChangeCommand(
 async function assertBelowWaitingLimit({ person, at }: CommandInvocation, { config, store }: ChatParts): Promise<void> {
   const limit = config.limits.waiting;
   const waiting = await store.requests({
-    states: at ? ['waiting', 'approved'] : ['waiting'],
+    states: at ? NOT_STARTED_STATES : ['waiting'],
     requester: person.id,
     limit,
   });

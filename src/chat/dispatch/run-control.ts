@@ -5,6 +5,7 @@ import { asText } from '../../core/basics/json.ts';
 import type { AlertCommand, Command, ControlCommand, SwitchCommand } from '../../core/commands/command.ts';
 import { Failed } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
+import { RUNNING_STATES } from '../../core/plans/request.ts';
 import type { NewAuditEntry } from '../../core/store/store.ts';
 import { decisionFooter } from '../../messages/decision-footer.ts';
 import { newRequestId } from '../../requests/draft.ts';
@@ -211,7 +212,7 @@ export async function runSwitchCommand(
   const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, clusterOrBot(cluster)));
   if (verdict.answer !== 'allowed') return refuseByPolicy(asked, verdict, tools.parts);
   const scope = cluster === undefined ? {} : { cluster };
-  const running = await store.requests({ states: ['running', 'undoing'], ...scope });
+  const running = await store.requests({ states: RUNNING_STATES, ...scope });
   const card = await command.switchMode(values as never, {
     ...tools.contexts.askContext(person, ask.place, cluster),
     cluster,

@@ -5,6 +5,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { CompletionChoice, IncomingCommand } from '../../core/chat/chat.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
+import { PENDING_STATES } from '../../core/plans/request.ts';
 import { formatIsoDateTime } from '../../core/text/format.ts';
 import { within } from '../../core/waiting/within.ts';
 import type { Completer } from '../completion/complete.ts';
@@ -61,7 +62,7 @@ export async function readVisibleNames(
     suggestions('alert show', 'id'),
     suggestions('run show', 'id'),
     suggestions('replication run', 'job'),
-    contexts.records(person, place).requests({ states: ['waiting', 'approved', 'running'] }),
+    contexts.records(person, place).requests({ states: PENDING_STATES }),
     Promise.all(clusters.map((cluster) => contexts.alerts(person, place).silences(cluster))),
     Promise.all(clusters.map((cluster) => visibleLastSeen(cluster, asker, parts))),
   ]);

@@ -22,8 +22,22 @@ export type RequestState =
   | 'expired'
   | 'superseded';
 
-/** In these states something may still happen. */
-export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+type States = readonly RequestState[];
+
+/** No step has run, so the request can still be withdrawn. */
+export const NOT_STARTED_STATES: States = ['waiting', 'approved'];
+/** Its steps are being run or undone. */
+export const RUNNING_STATES: States = ['running', 'undoing'];
+/** The runner has work to do for it. */
+export const RUNNABLE_STATES: States = ['approved', ...RUNNING_STATES];
+/** It has begun and holds its locks. One whose result is unknown does so until somebody closes it. */
+export const LOCK_HOLDING_STATES: States = [...RUNNING_STATES, 'in-doubt'];
+/** It holds its locks, or will take them without another vote. */
+export const APPROVED_OPEN_STATES: States = ['approved', ...LOCK_HOLDING_STATES];
+/** Its plan may still be carried out. */
+export const PENDING_STATES: States = [...NOT_STARTED_STATES, 'running'];
+/** Something may still happen. All other states are final. */
+export const OPEN_REQUEST_STATES: States = [...NOT_STARTED_STATES, ...LOCK_HOLDING_STATES];
 
 export const REQUEST_STATE_LABELS: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',

@@ -1,5 +1,5 @@
 import { currentMember, membersOfPlan, rowsOfMember } from '../../core/plans/members.ts';
-import type { RequestRecord, StepRecord } from '../../core/plans/request.ts';
+import { type RequestRecord, RUNNING_STATES, type StepRecord } from '../../core/plans/request.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
 import type { RequestCardContext } from '../cards/plan-card.ts';
 import { isUndoStep } from '../cards/step-lines.ts';
@@ -22,7 +22,7 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
   const current = currentMember(request.plan, scene.steps);
   const stoppedBy = audit.find(({ kind }) => kind === 'undo')?.body['stoppedBy'];
   const isJournalBehind = audit.some(({ body }) => body['isUnknown']);
-  const isRunning = request.state === 'running' || request.state === 'undoing';
+  const isRunning = RUNNING_STATES.includes(request.state);
 
   return membersOfPlan(request.plan).map((member) => {
     const { plan, first } = member;

@@ -2,7 +2,7 @@ import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { describeWhatStepsMade, manualCleanupLines } from '../../core/plans/leftover-lines.ts';
 import { type MemberPlan, membersOfPlan } from '../../core/plans/members.ts';
 import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
-import type { RequestRecord, StoppedBy } from '../../core/plans/request.ts';
+import { type RequestRecord, RUNNING_STATES, type StoppedBy } from '../../core/plans/request.ts';
 import type { StoredStep } from '../../core/store/store.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
 import { noteStoppedGuests, startsAfterBoot } from '../guards/own-guests.ts';
@@ -383,13 +383,9 @@ export class PlanRun {
     if (state === 'in-doubt') await new RunLocks(this.#parts.store, this.#request).keepForUnknown(this.#journal.rows);
     const endedAt = this.#parts.clock.now();
     const upids = this.#journal.rows.map(({ upid }) => upid).filter(Boolean);
-    await this.#parts.store.changeRequestState(
-      this.#request.id,
-      ['running', 'undoing'],
-      state,
-      { endedAt, note, left },
-      [this.#journal.auditEntry('outcome', { state, note, left, upids })],
-    );
+    await this.#parts.store.changeRequestState(this.#request.id, RUNNING_STATES, state, { endedAt, note, left }, [
+      this.#journal.auditEntry('outcome', { state, note, left, upids }),
+    ]);
     await this.#parts.side.changed(this.#request.id);
   }
 }
