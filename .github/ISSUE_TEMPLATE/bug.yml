@@ -36,7 +36,7 @@ body:
   - type: textarea
     id: log
     attributes:
-      label: The bot's log, or what `bascule doctor` says
+      label: The bot's log, or what `bascule doctor --all` says
       description: Both name your nodes, guests and people. Read them first, and take out what is private.
       render: text
   - type: checkboxes

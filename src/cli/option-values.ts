@@ -54,6 +54,7 @@ export interface OptionValues extends InitValues {
   readonly 'dry-run'?: boolean;
   readonly 'keep-access'?: boolean;
   readonly demo?: boolean;
+  readonly all?: boolean;
   readonly list?: boolean;
   readonly remove?: boolean;
 }

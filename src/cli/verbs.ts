@@ -1,6 +1,7 @@
 import type { ChatService } from '../core/chat/platforms.ts';
 import { initFlags } from './init/flags.ts';
 import type { CliOption, OptionValues } from './option-values.ts';
+import { print } from './print.ts';
 
 /** A verb is something that `bascule` does at a terminal. Each is loaded when it is typed, so small ones start fast. */
 export interface CliVerb {
@@ -69,11 +70,13 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     group: RUN,
     says: 'Checks everything the bot needs, and says how to fix what is wrong.',
     more: 'It changes nothing. The exit code is 1 if something is wrong.',
-    options: { config },
-    examples: ['bascule doctor'],
+    options: { config, all: { says: 'Also lists each check that passed.' } },
+    examples: ['bascule doctor', 'bascule doctor --all'],
     async run(_, options) {
       const { runDoctor } = await import('./doctor/index.ts');
-      const isOk = await runDoctor(options.config);
+      const brief = (await import('./doctor/run-and-print.ts')).briefReport(print);
+      const isOk = await runDoctor(options.config, options.all ? print : brief.report);
+      brief.finish();
       return isOk ? 0 : 1;
     },
   },

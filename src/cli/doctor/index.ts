@@ -30,7 +30,6 @@ import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { fetchServerCertificate } from '../init/proxmox-server.ts';
-import { print } from '../print.ts';
 import { obstaclesToStart } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { offCommandFindings } from './commands.ts';
@@ -53,10 +52,10 @@ import { storeAndKeyChecks } from './store.ts';
 import { systemdChecks } from './systemd.ts';
 import { vnetFindings } from './vnets.ts';
 
-/** Runs `bascule doctor`, which prints a line for each thing the bot relies on. Resolves false when one is wrong. */
+/** Reports a line for each thing the bot relies on. Resolves false when one is wrong. */
 export async function runDoctor(
   file: string,
-  report: DoctorReport = (line) => print(line),
+  report: DoctorReport,
   { withInstallation = true } = {},
 ): Promise<boolean> {
   let read: ConfigWithRemarks;

@@ -1,6 +1,7 @@
 import { Failed } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
+import { countOf } from '../../core/text/format.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
 export interface DoctorCheck {
@@ -37,6 +38,27 @@ export async function runDoctorChecks(checks: readonly DoctorCheck[], report: Do
     }
   }
   return isOk;
+}
+
+/**
+ * One warning would get lost among dozens of lines that say ok, so those are only counted. Failures are printed as they
+ * are found. `finish` prints the rest, the gravest first.
+ */
+export function briefReport(print: (line: string) => void): { report: DoctorReport; finish(): void } {
+  const held = { warning: [] as string[], unknown: [] as string[], off: [] as string[] };
+  let passed = 0;
+  return {
+    report(line, { state }) {
+      if (state === 'ok') passed += 1;
+      else if (state === 'wrong') print(line);
+      else held[state].push(line);
+    },
+    finish() {
+      for (const line of Object.values(held).flat()) print(line);
+      const summary = okFinding(`${countOf(passed, 'check')} passed`, 'bascule doctor --all lists them');
+      if (passed > 0) print(findingLine(summary));
+    },
+  };
 }
 
 async function runCheck(check: DoctorCheck): Promise<readonly DoctorFinding[]> {

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readConfig } from '../../config/read.ts';
 import { Failed, fail } from '../../core/failure.ts';
-import { countOf, listAtMost } from '../../core/text/format.ts';
+import { listAtMost } from '../../core/text/format.ts';
 import { runDoctor } from '../doctor/index.ts';
 import { installationChecks } from '../doctor/installation.ts';
-import { type DoctorReport, findingLine, okFinding, runDoctorChecks } from '../doctor/run-and-print.ts';
+import { briefReport, type DoctorReport, findingLine, runDoctorChecks } from '../doctor/run-and-print.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { start } from '../start.ts';
@@ -85,19 +85,17 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
   return exitCode;
 }
 
-/** One warning would get lost among dozens of lines that say ok, so those are only counted. */
+/** It prints what `doctor` does, with one line for all commands that are off. */
 async function checkBriefly(file: string): Promise<boolean> {
-  let passed = 0;
+  const brief = briefReport(print);
   const off: string[] = [];
-  const report: DoctorReport = (line, { state, commands = [] }) => {
-    if (state === 'ok') passed += 1;
-    else if (state === 'off') off.push(...commands);
-    else print(line);
-  };
+  const report: DoctorReport = (line, finding) =>
+    finding.state === 'off' ? off.push(...(finding.commands ?? [])) : brief.report(line, finding);
   const isWell = await runDoctor(file, report, { withInstallation: false });
   const remedy = 'bascule doctor says how to turn each on';
-  if (off.length > 0) print(findingLine({ about: 'commands', state: 'off', says: listAtMost(off, 12), remedy }));
-  if (passed > 0) print(findingLine(okFinding(`${countOf(passed, 'check')} passed`, 'bascule doctor lists them')));
+  const allOff = { about: 'commands', state: 'off', says: listAtMost(off, 12), remedy } as const;
+  if (off.length > 0) brief.report(findingLine(allOff), allOff);
+  brief.finish();
   return isWell;
 }
 

@@ -48,7 +48,7 @@ writeFileSync(join(folder, 'bascule.yaml'), JSON.stringify(config), { mode: 0o60
 
 function doctor(envFile: string, env: NodeJS.ProcessEnv): Promise<string> {
   writeFileSync(join(folder, 'bascule.env'), envFile, { mode: 0o600 });
-  const args = [BUNDLED_MAIN, 'doctor', '--config', join(folder, 'bascule.yaml')];
+  const args = [BUNDLED_MAIN, 'doctor', '--all', '--config', join(folder, 'bascule.yaml')];
   const options = { env: { ...process.env, ...WITHOUT_PROXY, NODE_EXTRA_CA_CERTS: undefined, ...env } };
   return new Promise((resolve) => execFile(process.execPath, args, options, (_, out, errors) => resolve(out + errors)));
 }

@@ -124,7 +124,8 @@ test('doctor looks on after a failure, gives a remedy for each, and ends with 1'
   written();
   const { stdout, status } = bascule('doctor');
   expect(status).toBe(1);
-  expect(stdout).toContain('ok    policies: the policies are valid, preset team');
+  expect(stdout).toMatch(/^(FAIL .*\n)+(WARN .*\n)+(\? .*\n)*(OFF .*\n)*ok +\d+ checks passed: .*--all.*\n$/);
+  expect(bascule('doctor', '--all').stdout).toContain('ok    policies: the policies are valid, preset team');
   expect(stdout).toMatch(/^FAIL {2}off: API: .+ → .+$/m);
   expect(stdout).toMatch(/^FAIL {2}node ovh1: login: .+ → .+$/m);
 });
@@ -139,7 +140,7 @@ test('doctor finds a sound cluster sound, and misses nothing but a chat', async 
     );
     // The simulator lives in this process, so this one must not stand still meanwhile.
     const { spawn } = await import('node:child_process');
-    const child = spawn(process.execPath, [BUNDLED_MAIN, 'doctor', '--config', config]);
+    const child = spawn(process.execPath, [BUNDLED_MAIN, 'doctor', '--all', '--config', config]);
     let said = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       said += text;
