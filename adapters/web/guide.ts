@@ -9,9 +9,9 @@ export interface GuideStep {
   readonly about: string;
   /** The visitor becomes this person when the step is chosen. */
   readonly person?: string;
-  /** This text is put into the input line when the step is chosen. */
-  readonly fill?: string;
-  /** The focus goes to the button whose label begins with this. */
+  /** This line is sent when the step is chosen. */
+  readonly send?: string;
+  /** The newest button whose label begins with this is pressed. */
   readonly press?: string;
   /** This switch of the panel is flipped when the step is chosen. */
   readonly flip?: { readonly id: string; readonly on: boolean };

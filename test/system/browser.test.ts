@@ -284,18 +284,13 @@ describe.skipIf(!CHROMIUM)('the chat page in Chromium', () => {
     await page.locator('#toast', { hasText: 'There is no button “Approve” yet' }).waitFor();
     expect(await done(page)).toBe(0);
     await steps.nth(0).click();
-    expect(await page.locator('#line').inputValue()).toBe('ct create hostname:hello node:ovh1');
-    await keys(page, 'Enter');
     await shows(page, 'create CT 112 hello on ovh1');
     await steps.nth(1).click();
-    await expect.poll(() => focused(page)).toBe('Approve');
-    await keys(page, 'Enter');
     await shows(page, 'CT 112 hello runs on ovh1');
     await steps.nth(2).focus();
     await keys(page, 'Enter');
     await page.locator('[data-switch=ovh1][aria-checked=false]').waitFor();
     await steps.nth(3).click();
-    await keys(page, 'Enter');
     await shows(page, 'Quorum OK, 3 of 4 votes');
     await expect.poll(() => done(page)).toBe(4);
     await expect.poll(() => done(other)).toBe(4);
@@ -308,7 +303,7 @@ describe.skipIf(!CHROMIUM)('the chat page in Chromium', () => {
     await page.locator('#panel-close', { hasText: 'Back to the chat: 1 new' }).waitFor();
     await page.locator('#guide button', { hasText: 'Create a container' }).tap();
     await page.locator('#panel').waitFor({ state: 'hidden' });
-    expect(await page.locator('#line').inputValue()).toBe('ct create hostname:hello node:ovh1');
+    await shows(page, 'create CT 112 hello on ovh1');
   });
 
   test('a thread unfolds only for trouble, and lies folded for who comes later', async () => {
@@ -420,11 +415,8 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
       const step = (title: string) => page.locator(`#guide button[aria-label^="${title}"]`).press('Enter');
 
       await step('Ask for a container');
-      await page.keyboard.press('Enter');
       await shows(CAN_APPROVE_UNTIL);
       await step('Approve the container as Oscar');
-      await expect.poll(() => probe(page, 'focusedText')).toBe('Approve');
-      await page.keyboard.press('Enter');
       await shows('hello runs on');
       const made = [...whole.simulator.world.state.guests.values()].filter(({ config }) => config.hostname === 'hello');
       expect(made).toHaveLength(1);

@@ -164,16 +164,12 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     const page = await open();
     const steps = page.locator('#guide button');
     const choose = (title: string) => steps.filter({ hasText: title }).click();
-    const take = async (title: string) => {
-      await choose(title);
-      await page.keyboard.press('Enter');
-    };
     const isDone = (title: string) =>
       page.locator('#guide li[data-state=done]', { hasText: title }).waitFor({ timeout: 90_000 });
     const askAndApprove = async (ask: string, plan: string, approve: string) => {
-      await take(ask);
+      await choose(ask);
       await card(page, APPROVAL_NEEDED, plan).locator('.action', { hasText: 'Approve' }).waitFor();
-      await take(approve);
+      await choose(approve);
       await isDone(approve);
     };
     await expect.poll(() => steps.count()).toBe(20);
@@ -181,24 +177,24 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'CT 100 hello runs on ovh1');
     await askAndApprove('Ask for access', '117 wiki', 'Approve the access');
     await shows(page, 'ssh -J bascule-jump@');
-    await take('Replicate off-query');
+    await choose('Replicate off-query');
     await press(page, RUN_IT, RUN_IT);
     await isDone('Replicate off-query');
-    await take('See how many nodes');
+    await choose('See how many nodes');
     await shows(page, QUORUM_OK);
-    await take('Find its older versions');
+    await choose('Find its older versions');
     await shows(page, 'older 2');
-    await take('Restore one');
+    await choose('Restore one');
     await press(page, RUN_IT, RUN_IT);
     await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
     await choose('Lock container');
     await shows(page, `${BACKUP_FAILED}: 117 wiki`);
-    // An alert shows a button until its check has answered. That first Retry could go away under the key that presses it.
+    // An alert shows a button until its check has answered. That first Retry could go away under the click that presses it.
     await page.locator('.action:visible', { hasText: 'Retry 117' }).waitFor({ state: 'hidden' });
     await choose('Unlock it');
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
     await shows(page, `${BACKUP_FAILED}: 117 wiki`, 'Retry 117');
-    await take('Press Retry');
+    await choose('Press Retry');
     await press(page, 'back up CT 117', RUN_IT);
     await shows(page, 'Resolved: 117 wiki is backed up again');
     await choose('Let a log fill');

@@ -151,10 +151,10 @@ function startStep(step) {
   togglePanel(false);
   if (step.flip)
     return flip(step.flip.id, step.flip.on, byId('plugs').querySelector(`[data-switch="${step.flip.id}"]`));
-  if (step.fill) return line.fill(step.fill);
+  if (step.send) return send(step.send);
   const buttons = [...byId('messages').querySelectorAll('.message:not([hidden]) .action')];
   const wanted = step.press && buttons.findLast((button) => button.textContent.startsWith(step.press));
-  if (wanted) return wanted.focus();
+  if (wanted) return wanted.click();
   if (step.press)
     showProblem({ what: `There is no button “${step.press}” yet`, why: 'the step before may still be running' });
   line.focus();

@@ -139,7 +139,7 @@ export function createGuide(start) {
         { type: 'button', onclick: () => start(step) },
         h('b', {}, step.title),
         about,
-        step.fill && h('code', {}, step.fill),
+        step.send && h('code', {}, step.send),
       );
       const item = h('li', {}, button);
       parts.at(-1).append(item);

@@ -97,7 +97,7 @@ test.concurrent.for(SITES)(
         expect(done(), `before: ${step.title}`).toBe(index);
         person = step.person ?? person;
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
-        if (step.fill) await deliver('/api/say', { person, channel: 'ops', input: { text: step.fill } });
+        if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
         if (step.press)
           await press(person, step.press, step.press.endsWith('elsewhere') ? { seen: 'I pulled its plug' } : undefined);
         if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);

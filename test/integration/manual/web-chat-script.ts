@@ -190,7 +190,7 @@ function guideOf(
       title: 'Create a container',
       about: 'You see the whole plan first.',
       person: 'olga',
-      fill: 'ct create hostname:hello node:ovh1',
+      send: 'ct create hostname:hello node:ovh1',
       happened: () => said('ct create') > 0,
     },
     {
@@ -211,7 +211,7 @@ function guideOf(
       title: 'Check the quorum',
       about: 'See who is missing.',
       person: 'olga',
-      fill: 'quorum',
+      send: 'quorum',
       happened: () => said('quorum') > 0,
     },
   ];
