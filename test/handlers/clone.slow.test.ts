@@ -93,6 +93,15 @@ test.each<[string, number, (simulator: World['simulator']) => unknown]>([
   expect(leftovers(vmid)).toEqual([]);
 });
 
+test('a failed clone says only once that it failed', async () => {
+  world = await openWorld({ ssh: true });
+  world.simulator.onTask({ type: 'qmclone' }, { fail: 'out of space', stage: 'copying' });
+  await approve('clone 200 trial');
+  const { note } = await world.becomes('failed');
+  expect(note).toContain('failed: out of space');
+  expect(note).not.toContain('clone failed');
+});
+
 test('a killed clone of a container says how to free the original and remove the copy', async () => {
   world = await openWorld();
   world.simulator.onTask({ type: 'vzclone' }, { kill: true, stage: 'copying' });

@@ -195,7 +195,8 @@ export class JournaledStep {
 /** The first line is the exit status. The others are what the task's log says of the cause. */
 export function describeTaskFailure({ cause = [], exit, killed }: TaskResult): string {
   if (killed) return `the task was killed: ${exit}`;
-  return [shortenQuotedCommand(exit), ...cause].join('\n');
+  // Cards put the name of the step and `failed:` before this.
+  return [shortenQuotedCommand(exit.replace(/^clone failed: /, '')), ...cause].join('\n');
 }
 
 /** The failure of a task is a warning too, since its step may end as done all the same. */
