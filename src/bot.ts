@@ -7,7 +7,7 @@ import type { Observation } from './core/alerts/news.ts';
 import { HOUR, toMs } from './core/basics/time-units.ts';
 import type { Platform } from './core/chat/chat.ts';
 import { hasElapsed } from './core/clock.ts';
-import { Failed } from './core/failure.ts';
+import { Failed, plainFailure } from './core/failure.ts';
 import { DELIVERIES_KEPT_MS, INCIDENTS_KEPT_MS, REQUESTS_KEPT_MS } from './core/store/retention.ts';
 import type { StoreFault } from './core/store/store.ts';
 import { metricsText } from './health/metrics.ts';
@@ -98,7 +98,8 @@ export class Bot {
     const disconnected = this.#parts.chats.flatMap((chat) => {
       const failure = chat.connectionFailure?.();
       if (!failure) return [];
-      return [`${chat.platform} is disconnected: ${failure.why}. Next: ${failure.next}`];
+      const { why, next } = plainFailure(failure);
+      return [`${chat.platform} is disconnected: ${why}. Next: ${next}`];
     });
     return [...disconnected, ...(this.#wired.spread?.status() ?? []), ...(await this.outbox.status())];
   }
@@ -135,7 +136,7 @@ export class Bot {
       leads = await this.#tryToLead().catch((error: unknown) => {
         // A standby is needed most after the database has failed over, so it waits for it.
         if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
-        log.warn({ why: error.failure.why }, 'the standby cannot reach the store; it tries again');
+        log.warn({ why: error.why }, 'the standby cannot reach the store; it tries again');
         return false;
       });
     }

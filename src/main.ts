@@ -5,7 +5,7 @@ import { readArguments } from './cli/arguments.ts';
 import { print } from './cli/print.ts';
 import { asSystemFailure } from './cli/system-errors.ts';
 import { servicePlaces } from './cli/systemd/places.ts';
-import { Failed } from './core/failure.ts';
+import { Failed, plainFailure } from './core/failure.ts';
 import { withRoot } from './core/text/card-text.ts';
 
 async function main(argv: readonly string[]): Promise<void> {
@@ -29,7 +29,7 @@ async function main(argv: readonly string[]): Promise<void> {
 
 /** An expected failure says what, why and what next. Anything else is a bug, and shows its stack. */
 function describeError(error: unknown): string {
-  const failure = error instanceof Failed ? error.failure : asSystemFailure(error);
+  const failure = error instanceof Failed ? plainFailure(error.failure) : asSystemFailure(error);
   if (!failure) return String((error as Error)?.stack ?? error);
   return [failure.what, ...failure.why.split('\n'), `Next: ${withRoot(failure.next, '')}`].join('\n  ');
 }

@@ -7,6 +7,7 @@ import {
   Routes,
 } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat/chat.ts';
+import { plainFailure } from '../../src/core/failure.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
@@ -56,7 +57,7 @@ export async function examineDiscord(
 }
 
 function failedFinding(about: string, error: unknown): DoctorFinding {
-  const { why, next } = failedFromDiscordError(error, about).failure;
+  const { why, next } = plainFailure(failedFromDiscordError(error, about).failure);
   return { about, state: 'wrong', says: why, remedy: next };
 }
 

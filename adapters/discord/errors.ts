@@ -1,6 +1,6 @@
 import { DiscordAPIError, HTTPError, RateLimitError } from 'discord.js';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import { Failed, type Failure, failure, type SentState } from '../../src/core/failure.ts';
+import { Failed, type Failure, failure, plainFailure, type SentState } from '../../src/core/failure.ts';
 import { explainConnectionError } from '../../src/core/network/explain.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import {
@@ -124,7 +124,7 @@ export function networkCode(error: unknown): string {
 
 /** The log gets our explanation of an error and, for a bug of ours, its stack. */
 export function errorLogFields(error: unknown, what: string): { reason: string; stack?: string } {
-  const { kind, why } = failedFromDiscordError(error, what).failure;
+  const { kind, why } = plainFailure(failedFromDiscordError(error, what).failure);
   const isOurBug = kind === 'internal' && error instanceof Error && !(error instanceof Failed);
   if (isOurBug && error.stack) return { reason: why, stack: error.stack };
   return { reason: why };

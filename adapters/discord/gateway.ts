@@ -13,7 +13,7 @@ import {
 } from 'discord.js';
 import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed, type Failure, failure } from '../../src/core/failure.ts';
+import { Failed, type Failure, failure, plainFailure } from '../../src/core/failure.ts';
 import { describeConnectionError, explainConnectionError } from '../../src/core/network/explain.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { within } from '../../src/core/waiting/within.ts';
@@ -146,7 +146,7 @@ export function watchMembership(
       return;
     }
     const why = notAMember(application, guildId, NOTHING_ARRIVES);
-    log({ level: 'error', says: 'the bot was removed from its Discord server', next: why.next });
+    log({ level: 'error', says: 'the bot was removed from its Discord server', next: plainFailure(why).next });
     onChange(why);
   }
 
@@ -233,7 +233,7 @@ export function watchConnection(client: Client, log: DiscordLog, clock: Clock): 
   client.on(Events.ShardDisconnect, ({ code }) => {
     ended = closedWith(code, NOTHING_ARRIVES);
     const says = 'Discord ended the connection for good: commands and buttons there no longer work';
-    log({ level: 'error', says, code, reason: ended.why, next: ended.next });
+    log({ level: 'error', says, code, reason: ended.why, next: plainFailure(ended).next });
   });
 
   return () => {

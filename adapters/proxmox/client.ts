@@ -1,4 +1,4 @@
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../src/core/failure.ts';
 import type { RefusedCertificate } from '../../src/core/network/refused-certificate.ts';
 import type { ApiCall } from '../../src/core/plans/plan.ts';
 import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
@@ -191,7 +191,7 @@ export class ProxmoxClient {
         this.#reportUnreachable(base, new Error(`${answer.status} ${answer.reason}`));
         firstFailure ??= { url: base, answer };
       } catch (error) {
-        const { why } = unansweredCallFailure(attempt, base, error, sentStateOf(error));
+        const { why } = plainFailure(unansweredCallFailure(attempt, base, error, sentStateOf(error)));
         if (isSlow && isTimeoutError(error)) return { url: base, error: why };
         this.#reportUnreachable(base, error);
         const certificate = refusedCertificateOf(base, error);

@@ -1,5 +1,5 @@
 import type { CardText } from '../../src/core/chat/card.ts';
-import { type Failure, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
+import { type Failure, type FailureKind, failure, plainFailure, type SentState } from '../../src/core/failure.ts';
 import { ProxyError } from '../../src/core/network/proxy-error.ts';
 import type { RefusedCertificate } from '../../src/core/network/refused-certificate.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -139,7 +139,7 @@ function classifyMessage(message: string): { readonly kind: FailureKind; readonl
 /** This turns an answer that is not a success into one of our failures. */
 export function failureFromRefusal(attempt: ApiAttempt, answer: ApiResponse): Failure {
   const refusal = classifyRefusal(attempt, answer);
-  const isNeedless = isWrite(attempt) && (refusal.kind === 'not-found' || ALREADY_SO.test(refusal.why));
+  const isNeedless = isWrite(attempt) && (refusal.kind === 'not-found' || ALREADY_SO.test(plainFailure(refusal).why));
   return isNeedless ? { ...refusal, needless: true } : refusal;
 }
 

@@ -32,7 +32,7 @@ export async function probeCluster(
     return await probe(probedCluster(client, clock), wanted, { ...trace, now: clock.now() });
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { state: 'unknown', evidence: `${error.failure.what}: ${error.failure.why}` };
+    return { state: 'unknown', evidence: `${error.failure.what}: ${error.why}` };
   }
 }
 

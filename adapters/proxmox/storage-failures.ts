@@ -1,4 +1,4 @@
-import { Failed, fail, failure } from '../../src/core/failure.ts';
+import { Failed, fail, failure, plainFailure } from '../../src/core/failure.ts';
 import { describeSilentStorage } from '../../src/core/pve/silent-storage.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { isTimeoutError } from './error-kinds.ts';
@@ -9,7 +9,7 @@ const NOT_ACTIVE = /is not online|(unable to|could not) activate storage|connect
 /** A question to one storage that runs out of time is blamed on that storage, and not on its node. */
 export function blameStorage(error: unknown, node: string, storage: string): unknown {
   if (!(error instanceof Failed)) return error;
-  const { what, why, sent, status } = error.failure;
+  const { what, why, sent, status } = plainFailure(error.failure);
   const hasTimedOut = status === 596 || status === 504 || (error.cause instanceof Error && isTimeoutError(error.cause));
   if (!hasTimedOut && !NOT_ACTIVE.test(why)) return error;
   const blamed = failure('unavailable', { what, sent, status, ...describeSilentStorage(node, storage) });

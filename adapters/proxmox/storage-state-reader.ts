@@ -106,7 +106,7 @@ export class StorageStateReader extends CachingReader {
           return { id, rows: await this.listIfAllowed(node, id, readOf(id)) };
         } catch (error) {
           if (!(error instanceof Failed)) throw error;
-          return { ...storage, why: error.failure.why };
+          return { ...storage, why: error.why };
         }
       }),
     );

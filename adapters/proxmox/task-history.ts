@@ -69,7 +69,7 @@ export async function fetchTaskWithLog(client: ReadOnlyClient, upid: string): Pr
     return { ...known, ...log, lines: await runGivingWay(maskLogLines(log.lines)) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { ...known, lines: [], gap: `Its log could not be read: ${error.failure.why}.` };
+    return { ...known, lines: [], gap: `Its log could not be read: ${error.why}.` };
   }
 }
 

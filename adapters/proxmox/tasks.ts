@@ -173,7 +173,7 @@ class LogReader {
       }
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return [`(the log could not be read: ${error.failure.why})`];
+      return [`(the log could not be read: ${error.why})`];
     }
     return [];
   }

@@ -9,7 +9,7 @@ import {
 } from '../../src/core/backups/vm-backups.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../src/core/failure.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { decompressDownload } from './backup-archive.ts';
 import { backupFilesFrom, type FileRows } from './backup-files.ts';
@@ -99,7 +99,7 @@ async function findEntry(access: BackupAccess, path: string): ReturnType<OpenVmB
     return backupFilesFrom(itself)[0] ?? { name, type: 'directory' };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { why } = error.failure;
+    const { why } = plainFailure(error.failure);
     if (/^mounting '.*' failed/.test(why)) return 'unreadable';
     if (/ENOENT|ENOTDIR|ELOOP|bucket\/component path not found/.test(why)) return 'absent';
     if (/unsupported file type/.test(why)) return { name, type: 'special file' };

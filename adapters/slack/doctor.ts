@@ -82,7 +82,7 @@ async function examineAppToken(appToken: string, apiUrl: string): Promise<Doctor
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const remedy = cardText`Basic Information, App-Level Tokens: make one with connections:write, and enter it: ${asCode('bascule init --replace slack.appToken')}`;
-    return { about, state: 'wrong', says: error.failure.why, remedy };
+    return { about, state: 'wrong', says: error.why, remedy };
   } finally {
     api.stop();
   }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
 import { type Card, type CardFile, withoutPlanFile } from '../../src/core/chat/card.ts';
 import type { PostedMessage } from '../../src/core/chat/chat.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../src/core/failure.ts';
 import type { SlackApi } from './api.ts';
 import { httpPost } from './http-post.ts';
 import { redactedReason, type SlackLog } from './log.ts';
@@ -61,7 +61,8 @@ async function shareInThread(
     return true;
   } catch (error) {
     log({ level: 'warn', says: 'the files of a message were not attached', reason: redactedReason(error) });
-    const { why, next } = error instanceof Failed ? error.failure : { why: redactedReason(error), next: 'ask again' };
+    const { why, next } =
+      error instanceof Failed ? plainFailure(error.failure) : { why: redactedReason(error), next: 'ask again' };
     const text = `Files are MISSING here: ${files.map(({ name }) => name).join(', ')}. ${why}. Next: ${next}`;
     const blocks = [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }];
     await api

@@ -1,4 +1,4 @@
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../src/core/failure.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
 import { OPTIONAL_SCOPES, REQUIRED_SCOPES, type SlackManifest } from './manifest.ts';
@@ -138,6 +138,6 @@ export async function withSlack<T>(token: string, apiUrl: string, work: (api: Sl
 /** Says what went wrong and what to do. Any error that is no failure of Slack is our bug, and is thrown on. */
 function describeFailure(error: unknown): string {
   if (!(error instanceof Failed)) throw error;
-  const { why, next } = error.failure;
+  const { why, next } = plainFailure(error.failure);
   return `${capitalize(why)}. Next: ${next}`;
 }

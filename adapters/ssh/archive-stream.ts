@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import type { ClientChannel } from 'ssh2';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed, type Failure } from '../../src/core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../src/core/failure.ts';
 import { type ChannelOutput, readNodeResult } from './answer.ts';
 import type { ChannelOpener } from './connection.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
@@ -60,8 +60,8 @@ export function explainBrokenUpload(request: RequestSummary, error: unknown, upl
   });
 }
 
-function describeUploadError(error: unknown): Pick<Failure, 'why' | 'next' | 'kind'> {
-  if (error instanceof Failed) return error.failure;
+function describeUploadError(error: unknown): Pick<PlainFailure, 'why' | 'next' | 'kind'> {
+  if (error instanceof Failed) return plainFailure(error.failure);
   const [firstLine = ''] = inspect(error, { depth: 0 }).split('\n');
   return { why: safeNodeText(firstLine), next: 'check the log of the bot, and report this', kind: 'internal' };
 }

@@ -1,7 +1,7 @@
 /** What `bascule doctor` checks on a node. */
 
 import { z } from 'zod';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../src/core/failure.ts';
 import type { NodeAllowances } from '../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/node-program/nodes.ts';
 import { allowVmsLine } from '../../src/core/node-program/vm-allowance.ts';
@@ -135,7 +135,7 @@ async function checkSetup(
     if (error instanceof z.ZodError)
       return [{ about: about('set-up'), state: 'unknown', says: 'its answer cannot be read', remedy: RUN_SETUP }];
     if (!(error instanceof Failed)) throw error;
-    const { why, next } = error.failure;
+    const { why, next } = plainFailure(error.failure);
     return [{ about: about('set-up'), state: 'unknown', says: why, remedy: next }];
   }
   return [

@@ -1,5 +1,5 @@
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import { Failed, nextOf } from '../../src/core/failure.ts';
+import { Failed } from '../../src/core/failure.ts';
 import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/core/node-program/nodes.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { Json } from '../../src/core/plans/plan.ts';
@@ -179,7 +179,7 @@ export class NodeProgramClient {
     } catch (error) {
       // This request was not sent, whatever became of the hello.
       if (error instanceof Failed)
-        throw new Failed(notSentFailure(summary, error.failure.why, nextOf(error.failure), error.failure.kind));
+        throw new Failed(notSentFailure(summary, error.why, error.failure.next, error.failure.kind));
       throw error;
     }
   }

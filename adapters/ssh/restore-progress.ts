@@ -43,7 +43,7 @@ export async function logRestoreProgress(
       if (signal.aborted) return;
       // The copy has not begun yet, or has just been moved into place.
       if (error instanceof Failed && error.failure.kind === 'not-found') continue;
-      const why = error instanceof Failed ? error.failure.why : String(error);
+      const why = error instanceof Failed ? error.why : String(error);
       onLog(`how far it has come cannot be told: ${why}`);
       return;
     }

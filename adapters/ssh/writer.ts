@@ -84,8 +84,8 @@ function probeByKeptAnswer(answer: Json, call: NodeCall): ProbeAnswer {
     return { state: 'done', evidence: says, log, result };
   } catch (error) {
     if (error instanceof EndedBadly)
-      return { state: 'partial', evidence: error.failure.why, log: error.log, result: error.result };
-    if (error instanceof Failed) return { state: 'unknown', evidence: error.failure.why };
+      return { state: 'partial', evidence: error.why, log: error.log, result: error.result };
+    if (error instanceof Failed) return { state: 'unknown', evidence: error.why };
     throw error;
   }
 }

@@ -126,7 +126,7 @@ async function flipOnce(
     return { status: 200, body: { done: true } };
   } catch (error) {
     if (!(error instanceof Failed)) log.error({ err: error, switch: name }, 'a switch of the panel did not flip');
-    const why = error instanceof Failed ? error.failure.why : 'there was an error in the demo';
+    const why = error instanceof Failed ? error.why : 'there was an error in the demo';
     return { ...pageRefusal(409, 'flip', why, 'try again'), what: 'The switch was not changed' };
   }
 }

@@ -1,8 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Failure } from '../../src/core/failure.ts';
+import type { PlainFailure } from '../../src/core/failure.ts';
 
 /** The page gets this when something is refused. Like a card, it says what, why and what to do next. */
-export type PageRefusal = Pick<Failure, 'what' | 'why' | 'next'> & { readonly status: number; readonly reason: string };
+export type PageRefusal = Pick<PlainFailure, 'what' | 'why' | 'next'> & {
+  readonly status: number;
+  readonly reason: string;
+};
 
 const MAX_BODY_BYTES = 256 * 1024;
 

@@ -33,7 +33,7 @@ async function inspectNode(node: string, isToUpgrade: boolean, { nodes }: CheckC
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     // This is no refusal, since a reboot may be what a sick node needs.
-    return { risks: [{ code: 'boot-unknown', says: `${notChecked} Cause: ${error.failure.why}.` }] };
+    return { risks: [{ code: 'boot-unknown', says: `${notChecked} Cause: ${error.why}.` }] };
   }
 }
 

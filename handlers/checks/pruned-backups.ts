@@ -4,7 +4,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { labelsAfter } from '../../src/core/changes/guest-actions.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
-import { fail, nextOf } from '../../src/core/failure.ts';
+import { fail, plainFailure } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
@@ -235,7 +235,7 @@ function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): r
 const unknownDanger = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): PlanDanger => ({
   code: 'may-delete-backups',
   vmid: guest.vmid,
-  says: `A backup job may delete backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
+  says: `A backup job may delete backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${plainFailure(failure).why}.`,
 });
 
 /** Each job prunes the backups of the other too, so the one that keeps less decides. */
@@ -255,8 +255,8 @@ function otherJobDangers(known: readonly Pruning[]): readonly PlanDanger[] {
 }
 
 function refuseUnknown({ storage, failure }: UnknownPruning, { what }: CheckContext): never {
-  const why = `Which backups would be deleted is unknown: ${storage} cannot be read: ${failure.why}`;
-  if (failure.kind === 'no-privilege') return fail('no-privilege', { what, why, next: nextOf(failure) });
+  const why = `Which backups would be deleted is unknown: ${storage} cannot be read: ${plainFailure(failure).why}`;
+  if (failure.kind === 'no-privilege') return fail('no-privilege', { what, why, next: failure.next });
   return fail('unavailable', { what, why, next: 'ask again when it answers' });
 }
 

@@ -81,7 +81,7 @@ async function vmidsWithCardOn(node: string, guest: Guest, { everything, label, 
     return await everything.vmidsWithInterfacesOn(node);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const why = `Whether a second copy of ${label(guest)} runs on ${node} cannot be checked: ${error.failure.why}`;
+    const why = `Whether a second copy of ${label(guest)} runs on ${node} cannot be checked: ${error.why}`;
     throw new Failed({ ...error.failure, what, why }, { cause: error });
   }
 }

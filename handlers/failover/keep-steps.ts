@@ -111,7 +111,7 @@ async function planHold(
     return { hold, steps: await holdSteps(hold, guest, setup, context) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const byHand = { why: error.failure.why, line: haSwitchLine(haSid(guest), hold.setting, false, setup) };
+    const byHand = { why: error.why, line: haSwitchLine(haSid(guest), hold.setting, false, setup) };
     return { hold: { ...hold, byHand }, steps: [] };
   }
 }

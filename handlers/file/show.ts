@@ -2,7 +2,7 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../src/core/failure.ts';
 import type { FilePath } from '../../src/core/node-program/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -181,7 +181,7 @@ async function compareWithCurrent(
     );
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, why } = error.failure;
+    const { kind, why } = plainFailure(error.failure);
     const lines = [`Not compared with the current one: ${why}`];
     return kind === 'not-found' ? { lines, code: [], current: 'deleted' } : { lines, code: [] };
   }

@@ -59,7 +59,7 @@ export async function askGuestAgent(
       return { value: [...new Set(written.flatMap((cidr) => canonicalIp(cidr) ?? []))] };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      if (error.failure.kind !== 'no-privilege') return { failed: error.failure.why };
+      if (error.failure.kind !== 'no-privilege') return { failed: error.why };
       return 'not allowed';
     }
   };

@@ -1,4 +1,4 @@
-import { Failed, fail, nextOf } from '../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plans/plan.ts';
@@ -78,8 +78,8 @@ export async function requireNodesAllow(steps: readonly PlannedStep[], nodes: No
         await nodes.dryRun(call);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
-        const { kind, why } = error.failure;
-        fail(kind, { what, why: `${call.node}: ${why}`, next: nextOf(error.failure) }, error);
+        const { kind, why } = plainFailure(error.failure);
+        fail(kind, { what, why: `${call.node}: ${why}`, next: error.failure.next }, error);
       }
     }),
   );

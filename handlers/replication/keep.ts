@@ -1,7 +1,7 @@
 import type { CardText } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
 import { findSelectedGuests } from '../../src/core/commands/guest-selection.ts';
-import { because, fail, unlessFailed } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { isCopyAtRisk, isCopyKept, type JudgedCopy } from '../../src/core/ha/endangered-copy.ts';
 import { readHaView } from '../../src/core/ha/ha-moves.ts';
 import { type OldCopy, readOldCopies } from '../../src/core/ha/old-copies.ts';
@@ -168,17 +168,17 @@ function refuseWithoutSteps(copies: readonly OldCopy[], holds: readonly HaHold[]
   const open = copies.find(({ judged }) => !isCopyKept(judged))?.judged;
   if (!open) return fail('conflict', { what, why: 'The lost changes are kept already', next: 'nothing to do' });
   const reasons = [...foundCopyLines([open]), ...leftToPersonLines(holds), ...removalWarnings(copies)];
-  const why = because([joinText(reasons, ' ')]);
+  const why = joinText(reasons, ' ');
   const typed = linesToType(holds);
   if (typed.length > 0)
     return fail('unavailable', {
       what,
-      ...why,
+      why,
       needs: [],
       next: cardText`on a node that is up: ${asCode(typed.join('; '))}`,
     });
   const next = holdInProxmox(open) ?? commandText('replication list', {});
-  return fail('conflict', { what, ...why, next });
+  return fail('conflict', { what, why, next });
 }
 
 function preview(plan: Plan<KeepIntent>): PlanPreview {

@@ -190,7 +190,7 @@ async function checkGuest(
     skipped.add(`${vmid}`);
     // A container without grants is not the bot's concern, and its node may forbid checking it.
     if (grants.length === 0) return [];
-    return [accessFinding('unseen', vmid, `${guestLabel(guest)}: ${error.failure.why}`)];
+    return [accessFinding('unseen', vmid, `${guestLabel(guest)}: ${error.why}`)];
   }
 }
 

@@ -1,12 +1,12 @@
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
-import { because, Failed, fail } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { type Json, type Plan, type PlanDanger, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/store/kept-records.ts';
-import { cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
+import { cardText, commandText, joinLines, untyped } from '../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -171,7 +171,7 @@ async function fetchPeopleWithKeys(
       else unconfirmed.push(`${name}: not compared, ${seen.stale ?? 'GitHub did not confirm the keys'}`);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      unconfirmed.push(`${name}: not compared, ${error.failure.why}`);
+      unconfirmed.push(`${name}: not compared, ${error.why}`);
     }
   }
   return { people: withKeys, unconfirmed };
@@ -183,7 +183,7 @@ function refuseWithoutMatches({ stays }: AccountMatches, unconfirmed: readonly s
     fail('not-found', { what, why: 'No account has keys that the bot does not manage already', next: 'nothing to do' });
   return fail('not-found', {
     what,
-    ...because(linesAtMost(lines, MAX_LINES).map(untyped)),
+    why: joinLines(linesAtMost(lines, MAX_LINES).map(untyped)),
     next: 'link the people who own these keys, or leave them as they are',
   });
 }

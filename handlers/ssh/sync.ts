@@ -1,6 +1,6 @@
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
-import { because, fail, unlessFailed } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { countsAsPrivileged, findPrivilegedRefusal } from '../../src/core/node-program/privileged-containers.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
@@ -96,7 +96,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   if (steps.length === 0)
     fail('conflict', {
       what,
-      ...because([untyped(left.join('; '))]),
+      why: untyped(left.join('; ')),
       next: all.length > 0 ? 'start the guests, or wait until they run; then ask again' : 'fix that, then ask again',
     });
   const applied = syncs.map(({ change, reachable }) => (reachable ? change : { ...change, added: [] }));

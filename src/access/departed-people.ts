@@ -3,7 +3,7 @@ import type { Config } from '../config/schema.ts';
 import type { CardText } from '../core/chat/card.ts';
 import type { Chat, Platform } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import { Failed, type Failure } from '../core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../core/failure.ts';
 import { parseStamp } from '../core/plans/plan.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import {
@@ -80,7 +80,7 @@ async function examinePerson(id: string, grants: readonly Grant[], parts: Depart
 
 async function askChats(id: string, { chats, people }: DepartureParts) {
   const left: Platform[] = [];
-  let failure: Failure | undefined;
+  let failure: PlainFailure | undefined;
   for (const chat of chats) {
     const account = people.accountsOf(id)[chat.platform];
     if (account === undefined || !chat.hasLeft) continue;
@@ -88,7 +88,7 @@ async function askChats(id: string, { chats, people }: DepartureParts) {
       people.noteMembership(chat.platform, account, await chat.hasLeft(account));
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      failure = error.failure;
+      failure = plainFailure(error.failure);
     }
     // While a chat cannot be asked, its last answer holds.
     if (people.hasLeft(chat.platform, account)) left.push(chat.platform);

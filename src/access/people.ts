@@ -370,7 +370,7 @@ export class People {
         if ((await chat.groupsOf(actor.id, [group])).length > 0) roles.add(name);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
-        unknown.set(name, error.failure.why);
+        unknown.set(name, error.why);
       }
     };
     await Promise.all(

@@ -2,7 +2,7 @@ import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatListener, Platform } from '../core/chat/chat.ts';
 import { isChatService } from '../core/chat/platforms.ts';
-import { Failed } from '../core/failure.ts';
+import { Failed, plainFailure } from '../core/failure.ts';
 import { within } from '../core/waiting/within.ts';
 
 /** Seconds to wait before each of the first retries, and before every later one. */
@@ -53,7 +53,7 @@ async function retryUntilConnected(chat: Chat, first: Error, parts: ConnectingPa
   let failed: Error | undefined = first;
   for (let retries = 0; failed; retries += 1) {
     if (signal.aborted) return;
-    const facts = { platform, error: failed instanceof Failed ? failed.failure : String(failed) };
+    const facts = { platform, error: failed instanceof Failed ? plainFailure(failed.failure) : String(failed) };
     if (hasWrongCredentials(failed))
       return log.error(facts, 'a chat platform refuses the bot and is not asked again; fix this and restart the bot');
     log.warn(facts, 'a chat platform cannot be reached; the bot tries again and posts its messages later');

@@ -18,7 +18,7 @@ import type {
   MenuEntry,
   Platform,
 } from '../core/chat/chat.ts';
-import { asAudited, Failed, type Failure, fail } from '../core/failure.ts';
+import { Failed, type Failure, fail, plainFailure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { StoredOffer } from '../core/store/store.ts';
 import { openDetails } from '../messages/details.ts';
@@ -231,7 +231,7 @@ export class ChatReceiver implements ChatListener {
       if (this.#limits.countUse(this.#personIdOf(query.actor), 'completions')) return [];
       return this.#isRemoved(query.actor) ? [] : await this.#completer(query);
     } catch (error) {
-      const cause = error instanceof Failed ? error.failure : String(error);
+      const cause = error instanceof Failed ? plainFailure(error.failure) : String(error);
       this.#parts.log.warn({ error: cause, option: query.option }, 'suggestions failed');
       return [];
     }
@@ -284,13 +284,13 @@ export class ChatReceiver implements ChatListener {
       await this.#entryQueue.enter();
       const isNew = await store.firstSeen(id, clock.now());
       if (!isNew || !this.#isRemoved(actor)) return isNew;
-      const body = { why: YOU_WERE_REMOVED.why, actor: { ...actor }, place: { ...place } };
+      const body = { why: plainFailure(YOU_WERE_REMOVED).why, actor: { ...actor }, place: { ...place } };
       await store.audit([refusalRecord({ at: clock.now(), id, kind: 'refused', who: account, body })]);
       throw new Failed(YOU_WERE_REMOVED);
     }
     if (exceeded.isFirst) {
       log.warn({ account, kind }, 'one account sends too much; the rest is refused for a moment');
-      const body = { why: exceeded.failure.why, actor: { ...actor }, place: { ...place } };
+      const body = { why: plainFailure(exceeded.failure).why, actor: { ...actor }, place: { ...place } };
       await store.audit([{ at: clock.now(), id, kind: 'too-much', who: account, body }]);
     }
     if (exceeded.shouldReply) await reply(failureCard(exceeded.failure));
@@ -344,7 +344,12 @@ export class ChatReceiver implements ChatListener {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;
       const { actor, input, place } = ask;
-      const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure: asAudited(error.failure) };
+      const body = {
+        typed: { ...input },
+        actor: { ...actor },
+        place: { ...place },
+        failure: plainFailure(error.failure),
+      };
       const id = deliveryId(ask);
       await store.audit([refusalRecord({ at: clock.now(), id, kind: 'not-understood', who: person.id, body })]);
       throw error;

@@ -3,7 +3,7 @@ import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, MenuEntry } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
 import type { Notice } from '../core/commands/schedule.ts';
-import { Failed, type Failure, nextOf } from '../core/failure.ts';
+import { Failed, type Failure, plainFailure } from '../core/failure.ts';
 import { formatStamp } from '../core/plans/plan.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { within } from '../core/waiting/within.ts';
@@ -41,7 +41,7 @@ async function tryToRegister(chat: Chat, { log, menu, signal }: RegisteringParts
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     if (!signal.aborted)
-      log.warn({ platform: chat.platform, error: error.failure }, 'the commands were not registered');
+      log.warn({ platform: chat.platform, error: plainFailure(error.failure) }, 'the commands were not registered');
     return error.failure;
   }
 }
@@ -55,7 +55,7 @@ async function retryUntilRegistered(chat: Chat, first: Failure, parts: Registeri
   for (let retries = 0; failure && !signal.aborted; retries += 1) {
     if (failure.kind !== 'unavailable' || retries >= FIRST_RETRY_DELAYS.length) {
       const effect = 'Commands may be missing or outdated there. The bot tries again by itself.';
-      const lines = [failure.why, effect, cardText`Next: ${nextOf(failure)}`];
+      const lines = [failure.why, effect, cardText`Next: ${failure.next}`];
       await postOnce(parts, { key, card: { title: `Commands NOT registered on ${name}`, tone: 'warning', lines } });
       wasPosted = true;
     }

@@ -23,7 +23,7 @@ export async function readSilences(store: () => Config['store'], now: number): P
     const entries = await peekAtRecords(storeConfig, SILENCE_RECORDS);
     return { of: (cluster) => readActiveSilences({ entries: async () => entries }, cluster, now) };
   } catch (error) {
-    if (error instanceof Failed) return unknownBecause(error.failure.why);
+    if (error instanceof Failed) return unknownBecause(error.why);
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     return unknownBecause(`the store does not answer (${code})`);

@@ -4,7 +4,7 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import type { News, Observation } from '../core/alerts/news.ts';
 import { isKind, KINDS } from '../core/alerts/news-kinds.ts';
-import { Failed, fail } from '../core/failure.ts';
+import { Failed, fail, plainFailure } from '../core/failure.ts';
 import { withRoot } from '../core/text/card-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
 import {
@@ -254,7 +254,7 @@ export function readRecordings(
 
 function describeReadError(path: string, error: unknown): string {
   if (error instanceof Failed)
-    return `${error.failure.what}: ${error.failure.why}. Next: ${withRoot(error.failure.next, '')}`;
+    return `${error.failure.what}: ${error.why}. Next: ${withRoot(plainFailure(error.failure).next, '')}`;
   return `${path} was not replayed: ${describeFileError(path, error)}. Next: check the path`;
 }
 

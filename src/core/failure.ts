@@ -46,14 +46,10 @@ export interface Failure extends ReasonCode {
   readonly kind: FailureKind;
   /** What did not happen, for example `robotoff was not created`. */
   readonly what: string;
-  /** The reason, for example `ovh2 is offline`. */
-  readonly why: string;
-  /** The lines that `why` was made of, if {@link because} made it. Cards read them with {@link whyOf}. */
-  readonly whyLines?: readonly CardText[];
+  /** The reason, for example `ovh2 is offline`. It may have several lines. */
+  readonly why: CardText;
   /** What to try, for example `choose another node: node:ovh1`. */
-  readonly next: string;
-  /** The parts that `next` was made of, if it has any. Cards read them with {@link nextOf}. */
-  readonly nextParts?: CardText;
+  readonly next: CardText;
   /** The nodes that one must start or reach to follow `next`. */
   readonly needs?: NeededNodes;
   /** A sentence that is still right while one of those nodes must stay off. */
@@ -74,31 +70,25 @@ export interface Failure extends ReasonCode {
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
-export type FailureText = Omit<Failure, 'kind' | 'next'> & { readonly next: CardText };
+export type FailureText = Omit<Failure, 'kind'>;
 
-export function failure(kind: FailureKind, { next, ...text }: FailureText): Failure {
-  if (typeof next === 'string') return { kind, ...text, next };
-  return { kind, ...text, next: cardTextAsString(next), nextParts: next };
+export const failure = (kind: FailureKind, text: FailureText): Failure => ({ kind, ...text });
+
+export const withNext = (other: Failure, next: CardText): Failure => ({ ...other, next });
+
+export interface PlainFailure extends Failure {
+  readonly why: string;
+  readonly next: string;
+  readonly otherwise?: string;
 }
 
-export const withNext = (other: Failure, next: CardText): Failure => failure(other.kind, { ...other, next });
-
-/** A reason of several lines, which may have typed parts. */
-export const because = (whyLines: readonly CardText[]) => ({
-  why: whyLines.map(cardTextAsString).join('\n'),
-  whyLines,
+/** Only cards show the typed parts of a text. The audit, the log, stored notes and terminals take its words. */
+export const plainFailure = ({ why, next, otherwise, ...rest }: Failure): PlainFailure => ({
+  ...rest,
+  why: cardTextAsString(why),
+  next: cardTextAsString(next),
+  ...(otherwise !== undefined && { otherwise: cardTextAsString(otherwise) }),
 });
-
-export const whyOf = ({ why, whyLines = [] }: Failure): readonly CardText[] =>
-  because(whyLines).why === why ? whyLines : why.split('\n');
-
-/** A copy of a failure that was given another `next` still has the parts of the first, which no longer count. */
-export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
-  cardTextAsString(nextParts) === next ? nextParts : next;
-
-/** The audit keeps the words, without their parts. */
-export const asAudited = ({ nextParts: _, whyLines: __, otherwise, ...audited }: Failure) =>
-  otherwise === undefined ? audited : { ...audited, otherwise: cardTextAsString(otherwise) };
 
 /** The other side said no, and will again until somebody changes something. */
 export const isLastingRefusal = ({ sent, kind, status }: Failure): boolean =>
@@ -110,10 +100,15 @@ export class Failed extends Error {
   /** The refusal of a plan shows these as buttons. */
   readonly offers: readonly CommandOffer[];
   constructor(value: Failure, options?: { cause?: unknown; offers?: readonly CommandOffer[] }) {
-    super(`${value.what}: ${value.why}`, options);
+    super(`${value.what}: ${cardTextAsString(value.why)}`, options);
     this.name = 'Failed';
     this.failure = value;
     this.offers = options?.offers ?? [];
+  }
+
+  /** The reason in plain words. */
+  get why(): string {
+    return cardTextAsString(this.failure.why);
   }
 }
 

@@ -2,7 +2,7 @@ import type { BasicParts } from '../config/basic-parts.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Chat, ChatFindings, ChatPlace, Platform } from '../core/chat/chat.ts';
 import { isChatService, PLATFORMS } from '../core/chat/platforms.ts';
-import { nextOf } from '../core/failure.ts';
+import { plainFailure } from '../core/failure.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import type { DeliveryFailures } from '../messages/delivery-failures.ts';
 import { substitutesOf } from '../messages/pick-other-channel.ts';
@@ -78,7 +78,7 @@ export class ChatHealth {
     const { token, channels } = this.#examined.get(place.platform) ?? {};
     const found = [token, channels?.get(place.channel)].find((finding) => finding?.blocksPosts);
     const refusal = this.#parts.failures.refusalAt(place);
-    return found ?? (refusal && { says: refusal.why, remedy: nextOf(refusal) });
+    return found ?? (refusal && { says: plainFailure(refusal).why, remedy: refusal.next });
   }
 
   #works(place: ChatPlace): boolean {
@@ -150,8 +150,8 @@ function connectionFinding(chat: Chat, { token }: ChatFindings): DoctorFinding {
   const about = `${name}: connection`;
   const lost = chat.connectionFailure?.();
   if (!lost) return { about, state: 'ok', says: 'commands arrive' };
-  if (token.state !== 'ok') return { about, state: 'unknown', says: lost.why };
+  if (token.state !== 'ok') return { about, state: 'unknown', says: plainFailure(lost).why };
   const titles = { title: `Bascule gets NO COMMANDS from ${name}`, over: `Bascule gets commands from ${name} again` };
   const alert = { ...titles, severity: 'error', after: 5 * MINUTE } as const;
-  return { about, state: 'wrong', says: lost.why, remedy: nextOf(lost), alert };
+  return { about, state: 'wrong', says: plainFailure(lost).why, remedy: lost.next, alert };
 }

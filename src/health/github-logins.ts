@@ -34,7 +34,7 @@ export function githubLoginCheck({ config, github, store, clock }: LoginParts): 
       return recorded;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      if (error.failure.kind !== 'not-found') return { about, state: 'unknown', says: error.failure.why };
+      if (error.failure.kind !== 'not-found') return { about, state: 'unknown', says: error.why };
       return {
         about,
         state: 'warning',

@@ -1,5 +1,5 @@
 import type { ChatPlace } from '../core/chat/chat.ts';
-import { type Failure, isLastingRefusal } from '../core/failure.ts';
+import { type Failure, isLastingRefusal, plainFailure } from '../core/failure.ts';
 import { placeKey } from './places.ts';
 
 interface FailingMessage {
@@ -28,7 +28,7 @@ export class DeliveryFailures {
   ) {
     const earlier = this.#byKey.get(key);
     const refusal = failure && isLastingRefusal(failure) ? failure : earlier?.refusal;
-    const why = failure?.why ?? 'an error in Bascule, see its log';
+    const why = failure ? plainFailure(failure).why : 'an error in Bascule, see its log';
     this.#byKey.set(key, { place, since, isNewPost, why, refusal, isOvertaken: earlier?.isOvertaken ?? false });
   }
 

@@ -6,7 +6,7 @@ import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { CardText, CommandOffer } from '../core/chat/card.ts';
 import { type Clock, hasElapsed } from '../core/clock.ts';
 import type { CardWithOffers, ChangeCommand, Command } from '../core/commands/command.ts';
-import { Failed, type Failure } from '../core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { quoted } from '../core/text/parts.ts';
@@ -23,9 +23,9 @@ type MakePlan = (
 ) => Promise<unknown>;
 
 /** An offer also `stands` where nothing is known against it. Pressing it then says what is wrong. */
-export type OfferVerdict = 'stands' | 'pending' | Failure;
+export type OfferVerdict = 'stands' | 'pending' | PlainFailure;
 export type JudgeOffer = (use: Use) => OfferVerdict;
-type CheckResult = 'stands' | 'unanswered' | Failure;
+type CheckResult = 'stands' | 'unanswered' | PlainFailure;
 
 export interface OfferChecksParts {
   readonly commands: ReadonlyMap<string, Command>;
@@ -85,7 +85,7 @@ export class OfferChecks {
   async screenAnswer<C extends CardWithOffers>(cluster: string, card: C, plan: MakePlan): Promise<C> {
     const uses = usesOn(card).filter((use) => this.#commandOf(use));
     if (uses.length === 0) return card;
-    const refusals = new Map<string, Failure>();
+    const refusals = new Map<string, PlainFailure>();
     const checks = [...new Map(uses.map((use) => [keyOf(use), use]))].map(async ([key, use]) => {
       const verdict = await this.#check(cluster, use, plan);
       if (typeof verdict === 'object' && !verdict.passesWithin) refusals.set(key, verdict);
@@ -119,7 +119,7 @@ export class OfferChecks {
     } catch (error) {
       if (!(error instanceof Failed))
         log.warn({ command: use.command, error: String(error) }, 'a button was not checked');
-      else return resultOf(error.failure);
+      else return resultOf(plainFailure(error.failure));
     }
     return 'stands';
   }
@@ -142,7 +142,7 @@ export class OfferChecks {
 }
 
 /** Input that is missing is asked of the person, and a question without an answer says nothing about the command. */
-function resultOf(failure: Failure): CheckResult {
+function resultOf(failure: PlainFailure): CheckResult {
   const { kind, sent = 'refused' } = failure;
   if (kind === 'bad-input') return 'stands';
   return sent === 'refused' ? failure : 'unanswered';

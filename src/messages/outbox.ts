@@ -2,7 +2,7 @@ import { DAY, MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { Chat, ChatPlace, Platform, PostedMessage, Reply } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import { Failed } from '../core/failure.ts';
+import { Failed, plainFailure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { within } from '../core/waiting/within.ts';
@@ -198,7 +198,7 @@ export class Outbox {
         increment(this.#counts.failed, place.platform);
         const failure = error instanceof Failed ? error.failure : undefined;
         this.#log.warn(
-          { key, tries, error: failure ?? String(error) },
+          { key, tries, error: failure ? plainFailure(failure) : String(error) },
           'a message could not be delivered; it is tried again',
         );
         // A platform that is down takes nothing else either; one that refuses just this must not hold up the rest.
@@ -224,7 +224,7 @@ export class Outbox {
     const message = await this.#store.message(key);
     const mayWait = message && !isTestAlert(key) && this.#waitsForChannel?.(key, message.place);
     if (mayWait && !this.failures.of(key)?.isOvertaken) return false;
-    const { kind, why } = error.failure;
+    const { kind, why } = plainFailure(error.failure);
     const now = this.#clock.now();
     if (message?.posted) {
       if (now - failingSince < GIVE_UP_AFTER_MS) return false;
@@ -279,7 +279,7 @@ export class Outbox {
    * Nobody is mentioned again. Returns the new message, or undefined where none was posted.
    */
   async #replaceUneditable({ key, posted, card }: OutboxMessage, error: unknown): Promise<PostedMessage | undefined> {
-    const { kind, why } = error instanceof Failed ? error.failure : {};
+    const { kind, why } = error instanceof Failed ? plainFailure(error.failure) : {};
     if (!posted || (kind !== 'not-found' && kind !== 'conflict')) throw error;
     const isResolved = !card.actions?.length && (card.tone === 'good' || card.tone === 'plain');
     const suffix = isResolved ? RESOLVED_SUFFIX : REPOSTED_SUFFIX;
@@ -307,7 +307,7 @@ export class Outbox {
   /** A thread that is gone or locked will never take the reply, and the card above it shows the state anyway. */
   async #dropIfThreadIsGone({ key, place }: OutboxMessage, error: unknown): Promise<void> {
     if (place.thread === undefined || !(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
-    this.#log.warn({ key, why: error.failure.why }, 'a reply was not posted: its thread takes none');
+    this.#log.warn({ key, why: error.why }, 'a reply was not posted: its thread takes none');
     await this.#abandon(key);
   }
 

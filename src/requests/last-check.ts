@@ -7,7 +7,7 @@ import { partOfStep, partsOfPlan } from '../core/changes/parts.ts';
 import { riskOfPlan } from '../core/changes/risk.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand, PlanContext } from '../core/commands/command.ts';
-import { Failed, type Failure, fail, failure } from '../core/failure.ts';
+import { Failed, type Failure, fail, failure, plainFailure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/people/person.ts';
 import { describePolicyNeed, type PolicyNeed } from '../core/people/policy.ts';
@@ -64,8 +64,8 @@ export class LastCheck {
     const result = await this.#checkOrRefuse(request);
     if (!result.go) {
       if (!result.failure) return result;
-      if (mayPass(result.failure)) return { go: false, waits: result.failure.why };
-      await requests.endWithoutRun(request, result.failure.why);
+      if (mayPass(result.failure)) return { go: false, waits: plainFailure(result.failure).why };
+      await requests.endWithoutRun(request, plainFailure(result.failure).why);
       return { go: false };
     }
     if (clock.check?.isInDoubt() && !(await clock.check.agreesWithNodes()))

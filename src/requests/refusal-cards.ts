@@ -1,16 +1,16 @@
 import { nextStep } from '../core/alerts/advice.ts';
 import type { Card, CardText } from '../core/chat/card.ts';
-import { because, type Failure, failure, nextOf, whyOf } from '../core/failure.ts';
+import { type Failure, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
-import { cardTextAsString, mapCardTextWords, untyped } from '../core/text/card-text.ts';
+import { cardTextAsString, cardTextLines, joinLines, mapCardTextWords, untyped } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 
 /** These cards say why something did not happen. Only the person who asked sees them. */
 
 export function failureCard(failure: Failure, details: readonly string[] = []): Card {
   const isSerious = failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt';
-  const lines: CardText[] = whyOf(failure)
+  const lines: CardText[] = cardTextLines(failure.why)
     .filter((line) => !['', failure.what].includes(cardTextAsString(line)))
     .map((line) => mapCardTextWords(line, (words, index) => (index === 0 ? capitalizeUnlessName(words) : words)));
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
@@ -22,7 +22,7 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
 }
 
 export const stepOfFailure = (failure: Failure): CardText =>
-  nextStep({ id: failure.kind, says: nextOf(failure), needs: failure.needs ?? [], otherwise: failure.otherwise });
+  nextStep({ id: failure.kind, says: failure.next, needs: failure.needs ?? [], otherwise: failure.otherwise });
 
 /** These beginnings of a reason are known not to be names. */
 const PLAIN_BEGINNING = new RegExp(
@@ -48,7 +48,7 @@ export function notAllowedFailure(
   const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
   const lines = [...(part?.lines ?? []), reason];
   if (doubt) lines.push(doubt);
-  return failure('forbidden', { what, ...because(lines.flatMap((line) => line.split('\n')).map(untyped)), next });
+  return failure('forbidden', { what, why: joinLines(lines.flatMap((line) => line.split('\n')).map(untyped)), next });
 }
 
 function rolesInWords(roles: readonly string[]): string {

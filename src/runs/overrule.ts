@@ -1,4 +1,4 @@
-import { Failed } from '../core/failure.ts';
+import { Failed, plainFailure } from '../core/failure.ts';
 import { isShutdownTask } from '../core/operations/guest/power.ts';
 import { stopTaskStep } from '../core/operations/guest/stop-task.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
@@ -45,7 +45,7 @@ export async function overruleShutdown(request: RequestRecord, { clock, clusters
     await clusters.get(request.cluster)?.writer.send(call);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { sent, why } = error.failure;
+    const { sent, why } = plainFailure(error.failure);
     log.warn({ run: request.id, upid, why }, 'a forced stop could not end the shutdown before it, and tries again');
     if (sent !== 'unknown') await record({ why });
   }

@@ -1,5 +1,6 @@
 import { toMs, toSeconds } from '../core/basics/time-units.ts';
 import { hasElapsed } from '../core/clock.ts';
+import { plainFailure } from '../core/failure.ts';
 import { manualCleanupLines } from '../core/plans/leftover-lines.ts';
 import { currentMember, membersOfPlan } from '../core/plans/members.ts';
 import { planFingerprint } from '../core/plans/plan.ts';
@@ -248,9 +249,10 @@ export class Runner {
       await store.changeRequestState(request.id, ['approved'], 'approved', { note: check.waits }, []);
     }
     if (check.failure) {
-      const note = `${check.failure.why.replace(/\.$/, '')}. Nothing was changed\nNext: ${check.failure.next}`;
+      const failure = plainFailure(check.failure);
+      const note = `${failure.why.replace(/\.$/, '')}. Nothing was changed\nNext: ${failure.next}`;
       await store.changeRequestState(request.id, ['approved'], 'failed', { endedAt: at, note }, [
-        entry('outcome', { state: 'failed', failure: check.failure }),
+        entry('outcome', { state: 'failed', failure }),
       ]);
     }
     await side.changed(request.id);

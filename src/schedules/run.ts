@@ -11,7 +11,7 @@ import { isAboutSilentCluster } from '../core/alerts/incident.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { Notice, Schedule, ScheduleContext } from '../core/commands/schedule.ts';
-import { asAudited, Failed, type Failure, failure } from '../core/failure.ts';
+import { Failed, type Failure, failure, plainFailure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { formatStamp, type Json } from '../core/plans/plan.ts';
 import { LostLead } from '../core/store/store.ts';
@@ -172,7 +172,7 @@ class ScheduleRun {
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       await this.#auditRefusal(command, options, error.failure);
-      return { refused: error.failure.why || error.failure.what };
+      return { refused: error.why || error.failure.what };
     }
   }
 
@@ -218,7 +218,7 @@ class ScheduleRun {
 
   async #auditRefusal(command: string, options: Readonly<Record<string, string>>, why: Failure): Promise<void> {
     const { clock, store } = this.#parts;
-    const body = { command, options, cluster: this.#cluster, failure: asAudited(why) };
+    const body = { command, options, cluster: this.#cluster, failure: plainFailure(why) };
     await store.audit([{ at: clock.now(), id: this.#person.id, kind: 'not-planned', who: this.#person.id, body }]);
   }
 
@@ -226,18 +226,19 @@ class ScheduleRun {
   async reportFailure(problem: Failure): Promise<void> {
     const { clock, log } = this.#parts;
     const { name } = this.#schedule;
-    log.warn({ automation: name, cluster: this.#cluster, failure: problem }, 'a schedule failed');
+    const plain = plainFailure(problem);
+    log.warn({ automation: name, cluster: this.#cluster, failure: plain }, 'a schedule failed');
     const now = clock.now();
     const previous = await this.#loadFailure();
-    if (previous?.why === problem.why) return;
-    const state = { since: now, key: `automation/${name}/${formatStamp(now)}`, ...previous, why: problem.why };
+    if (previous?.why === plain.why) return;
+    const state = { since: now, key: `automation/${name}/${formatStamp(now)}`, ...previous, why: plain.why };
     await this.#save('failing', state);
     await this.#post({
       key: state.key,
       card: {
         title: `Schedule FAILED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',
-        lines: [problem.what, ...problem.why.split('\n'), stepOfFailure(problem)],
+        lines: [problem.what, ...plain.why.split('\n'), stepOfFailure(problem)],
         nodes: problem.nodes,
         details: [
           `Since ${this.#formatTime(state.since)}. It runs again when it is due; this message then shows the result.`,

@@ -50,7 +50,7 @@ async function orUnknown(
   try {
     return await lookup;
   } catch (error) {
-    if (error instanceof Failed) return [unknownLeftover(what, error.failure.why)];
+    if (error instanceof Failed) return [unknownLeftover(what, error.why)];
     throw error;
   }
 }

@@ -151,7 +151,7 @@ async function checkStepResult(
   try {
     return await SELFTEST_STEPS[step].checkResult(stepContext(progress, sponsor, parts));
   } catch (error) {
-    if (error instanceof Failed) return error.failure.why;
+    if (error instanceof Failed) return error.why;
     throw error;
   }
 }
@@ -247,7 +247,7 @@ async function leftoversOrUnknown(progress: SelftestProgress, sponsor: Sponsor, 
     const requester = await identifySponsor(sponsor, parts);
     return await findSelftestLeftovers(progress, chooseStopCommand(requester, progress.site, parts), parts);
   } catch (error) {
-    if (error instanceof Failed) return [unknownLeftover(progress.site.hostname, error.failure.why)];
+    if (error instanceof Failed) return [unknownLeftover(progress.site.hostname, error.why)];
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { toMs } from '../core/basics/time-units.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
-import { asAudited, Failed, type Failure, fail } from '../core/failure.ts';
+import { Failed, type Failure, fail, plainFailure } from '../core/failure.ts';
 import { splitLeftovers } from '../core/plans/leftover-lines.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { titleInSentence } from '../core/plans/plan-title.ts';
@@ -51,8 +51,8 @@ export async function followOrder(
     const { failure } = error;
     const at = parts.clock.now();
     const isTransient = failure.kind === 'conflict' || failure.kind === 'unavailable';
-    if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${failure.why}` };
-    const body = { ...current.order, cluster, failure: asAudited(failure) };
+    if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${error.why}` };
+    const body = { ...current.order, cluster, failure: plainFailure(failure) };
     await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
     return { obstacle: obstacleFromFailure(failure) };
   }
@@ -134,7 +134,8 @@ export function findPlanObstacle(plan: Plan): SelftestObstacle | undefined {
   return undefined;
 }
 
-export function obstacleFromFailure({ kind, sent, why }: Failure): SelftestObstacle {
+export function obstacleFromFailure(failure: Failure): SelftestObstacle {
+  const { kind, sent, why } = plainFailure(failure);
   if (kind === 'no-privilege') return { cause: 'no-right', detail: why };
   if (kind === 'forbidden' && sent === 'refused') return { cause: 'node-forbids', detail: why };
   if (kind === 'forbidden') return { cause: 'policy', detail: why };

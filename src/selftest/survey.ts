@@ -162,7 +162,7 @@ async function placeContainer(
     const isAboutSite = ['bad-input', 'not-found', 'conflict'].includes(error.failure.kind);
     if (!isAboutSite) return obstacle;
     const cause = (await mayHaveTemplate(template, wish.node, reader)) ? 'no-place' : 'no-template';
-    return { cause, detail: `${error.failure.why}\nNext: choose with --node, --storage or --template` };
+    return { cause, detail: `${error.why}\nNext: choose with --node, --storage or --template` };
   }
 }
 

@@ -25,7 +25,7 @@ function refusal(text: string, name = 'bascule.yaml', mode = 0o600): string {
     if (!(error instanceof Failed)) throw error;
     expect(error.failure.what).toBe('The config was refused');
     expect(JSON.stringify([error.failure, error.message, error.stack])).not.toContain('5ecf7e1d');
-    return error.failure.why;
+    return error.why;
   }
   throw new Error('the config was taken');
 }

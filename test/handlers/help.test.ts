@@ -12,6 +12,7 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { MenuEntry } from '../../src/core/chat/chat.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
+import { failureOf } from '../support/fakes/failures.ts';
 import { answerOf, noAlerts } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
@@ -98,7 +99,7 @@ describe('help', () => {
     expect(JSON.stringify(await help('disk', onlyReads))).not.toMatch(/resize|delete:/);
     for (const name of ['ct destroy', 'ct stop', 'ct unlock', 'run cancel'])
       await expect(help(name, onlyReads)).rejects.toThrow(/no such command/);
-    await expect(help('dsik')).rejects.toMatchObject({ failure: { next: 'did you mean /pve help disk?' } });
+    expect((await failureOf(help('dsik'))).next).toBe('did you mean /pve help disk?');
   });
 
   test('finds the command that creates a VM', async () => {

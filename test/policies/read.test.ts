@@ -7,7 +7,7 @@ import { PreparsedPolicies } from '../../policies/preparsed.ts';
 import { readPolicies, shippedPolicyFiles, sitePolicyFiles } from '../../policies/read.ts';
 import { actionGroupsOf, allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import { readPreparsedPolicies } from '../../policies/shipped.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../src/core/failure.ts';
 import type { PolicyResource } from '../../src/core/people/policy.ts';
 import { ask, asksItself, refusal, request, robotoff, site, tuesday } from '../support/fakes/policy-questions.ts';
 import { forbid, only, permit, smallPolicies } from '../support/fakes/small-policies.ts';
@@ -23,7 +23,7 @@ function failureOf(act: () => unknown) {
   try {
     act();
   } catch (error) {
-    if (error instanceof Failed) return error.failure;
+    if (error instanceof Failed) return plainFailure(error.failure);
     throw error;
   }
   return undefined;

@@ -1,6 +1,6 @@
 import type { BackupJob, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
 import { addToJobStep } from '../../../src/core/operations/backup-jobs.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -80,7 +80,7 @@ export async function findNodeForCall<V extends ChangingVerbName>(
     const why = "The bot's token may not change a backup job, and the bot has SSH access to no node that is online";
     return fail('no-privilege', { what, why, next });
   }
-  const { kind, why } = firstRefusal.failure;
+  const { kind, why } = plainFailure(firstRefusal.failure);
   return fail(
     kind,
     { what, why: `${names[0] ?? 'A node'}: ${why}`, next: cardText`${next}; or update bascule-node there` },

@@ -1,5 +1,5 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import { Failed, type Failure, failure, nextOf } from '../../../src/core/failure.ts';
+import { Failed, type Failure, failure } from '../../../src/core/failure.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 
 /** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
@@ -16,7 +16,7 @@ export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
     return { value: await asOptional(read) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { failed: error.failure.why, reason: error.failure.reason };
+    return { failed: error.why, reason: error.failure.reason };
   }
 }
 
@@ -48,7 +48,7 @@ export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, 
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { kind } = error.failure;
-    const next = kind === 'not-found' && nextIfMissing ? nextIfMissing : nextOf(error.failure);
+    const next = kind === 'not-found' && nextIfMissing ? nextIfMissing : error.failure.next;
     throw new Failed(failure(kind, { ...error.failure, what, next }), { cause: error, offers: error.offers });
   }
 }

@@ -1,6 +1,6 @@
 import type { Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf, withNext } from '../../../src/core/failure.ts';
+import { Failed, fail, plainFailure, withNext } from '../../../src/core/failure.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 
 /** Where the storage or the template of the config is not there, nobody typed anything wrong: the config needs a line. */
@@ -34,8 +34,10 @@ export async function withTemplateAdvice<T>(choosing: Promise<T>, node: string, 
     const names = [...new Set((await reader.templates(node)).found.map(({ name }) => name))].slice(0, 5);
     const [newest] = names;
     if (newest === undefined) throw error;
-    let next = nextOf(error.failure);
-    const unnamed = names.map((name) => `template:${name}`).filter((choice) => !error.failure.next.includes(choice));
+    let next = error.failure.next;
+    const unnamed = names
+      .map((name) => `template:${name}`)
+      .filter((choice) => !plainFailure(error.failure).next.includes(choice));
     if (unnamed.length > 0) next = cardText`${next}; ${node} has ${unnamed.join(', ')}`;
     // Without its version, the line stays right when a newer one is downloaded.
     next = cardText`${next}. ${describeLineToWrite(`template: ${newest.replace(/_.*/, '')}`)}`;

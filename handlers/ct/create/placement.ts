@@ -1,7 +1,7 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
@@ -90,9 +90,9 @@ export async function chooseContainerPlacement(
         return placement;
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
-        refusals.push({ node: candidate.name, why: error.failure.why });
+        refusals.push({ node: candidate.name, why: error.why });
         isAnyUnread ||= error.failure.kind === 'unavailable';
-        if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= nextOf(error.failure);
+        if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= error.failure.next;
       }
     }
   }

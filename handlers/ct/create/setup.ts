@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { SETUP_MINUTES } from '../../../src/core/site/vm-setup.ts';
@@ -86,10 +86,10 @@ export async function dryRunSetupSteps(
         if (!repeated.includes(call)) await nodes.dryRun(call);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
-        const { kind, why } = error.failure;
+        const { kind, why } = plainFailure(error.failure);
         const isInGuest = verb.startsWith('ct.') || verb === 'script.run';
         if (kind !== 'not-found' || !isInGuest)
-          fail(kind, { what, why: `${node}: ${why}`, next: nextOf(error.failure) }, error);
+          fail(kind, { what, why: `${node}: ${why}`, next: error.failure.next }, error);
       }
     }),
   );

@@ -16,7 +16,10 @@ import type { RestoreObstacle } from './offers.ts';
 
 type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 
-export function refuseForObstacle({ offers, ...text }: RestoreObstacle, what: string): never {
+export function refuseForObstacle(
+  { offers, ...text }: Omit<RestoreObstacle, 'why'> & { readonly why: CardText },
+  what: string,
+): never {
   throw new Failed(failure('conflict', { what, ...text }), { offers });
 }
 

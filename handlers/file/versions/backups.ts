@@ -95,7 +95,7 @@ export async function findVersionsInBackups(
       else absent += 1;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      missing.push(`${backupVersionName(backup)}: ${error.failure.why}`);
+      missing.push(`${backupVersionName(backup)}: ${error.why}`);
     }
   });
   const next = backups[MAX_BACKUPS_OPENED];

@@ -1,9 +1,9 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { because, fail } from '../../../src/core/failure.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
-import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, typedPath } from '../../guest/file-paths.ts';
 import { readVersionLabel } from '../../options/files.ts';
@@ -69,7 +69,7 @@ export async function nameVersionByTime(
     refuseWithoutVersions(found, path, what, context);
   return fail('not-found', {
     what,
-    ...because([
+    why: joinLines([
       `No saved version of ${displayPath(path)} was found for “${wanted}”`,
       ...unchecked.map((source) => cardText`Not checked: ${source}`),
     ]),

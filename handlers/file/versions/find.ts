@@ -2,11 +2,11 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { because, Failed, type Failure, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
-import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
 import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
@@ -135,7 +135,7 @@ async function readOwnNode(guest: Guest, path: FilePath, context: FileReadContex
     if (obstacle) return { unread: [], missing: [], obstacle };
     return {
       unread: [],
-      missing: [describeNodeRefusal({ node: guest.node, why: error.failure.why })],
+      missing: [describeNodeRefusal({ node: guest.node, why: error.why })],
       failure: error.failure,
     };
   }
@@ -262,21 +262,21 @@ export function refuseWithoutVersions(
   if (!found.anyChecked)
     return fail('unavailable', {
       what,
-      ...because([`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing]),
-      next: failure ? nextOf(failure) : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
+      why: joinLines([`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing]),
+      next: failure ? failure.next : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
     });
   if (failure)
     return fail('unavailable', {
       what,
-      ...because([`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing]),
-      next: nextOf(failure),
+      why: joinLines([`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing]),
+      next: failure.next,
     });
   let next = cardText`check the spelling; ${asCode(`${context.root}file show vmid:${guest.vmid} path:/`)} shows what there is`;
   if (unopened !== undefined)
     next = cardText`search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context.root)}`;
   return fail('not-found', {
     what,
-    ...because([
+    why: joinLines([
       `${guestLabel(guest)} has no ${displayPath(path)}${limit || ', now or in what could be checked'}`,
       ...missing,
     ]),

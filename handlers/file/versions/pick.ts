@@ -1,10 +1,10 @@
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
-import { because, fail } from '../../../src/core/failure.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { otherOwnerDangers } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
@@ -108,7 +108,7 @@ async function requireBackup(guest: Guest, wanted: string, what: string, context
   if (!backup)
     return fail('not-found', {
       what,
-      ...because([
+      why: joinLines([
         `${guestLabel(guest)} has no such backup that the bot may read`,
         ...(await unlistedStorageLines(guest, context)).map((line) => cardText`Not checked: ${line}`),
       ]),

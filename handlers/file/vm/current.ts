@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions } from '../../../src/core/node-program/nodes.ts';
 import { allowVmsLine, assertVmAllowed } from '../../../src/core/node-program/vm-allowance.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -55,7 +55,7 @@ async function askVm(guest: Guest, path: FilePath, what: string, context: Nodes)
     if (!(error instanceof Failed) || !['conflict', 'unavailable'].includes(error.failure.kind)) throw error;
     if (guest.status === 'stopped') return { obstacle: stoppedVmObstacle(guest) };
     return {
-      obstacle: { why: capitalize(error.failure.why), next: cardText`${nextOf(error.failure)}. ${IN_PROXMOX}` },
+      obstacle: { why: capitalize(error.why), next: cardText`${error.failure.next}. ${IN_PROXMOX}` },
     };
   }
   const [link] = listing.troubles;

@@ -1,10 +1,9 @@
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { MAX_VM_FILE_BYTES } from '../../../src/core/backups/vm-backups.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
-import { because } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { asCode, aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText, joinLines } from '../../../src/core/text/card-text.ts';
 import { countOf, formatFileSize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
@@ -31,11 +30,11 @@ export async function findVmVersions(guest: Guest, path: FilePath, context: File
   if ('failed' in snapshots) missing.push(`snapshots: ${snapshots.failed}`);
   const newest = newestUsableBackup(backups) ?? backups[0];
   if (!newest) {
-    const why = because([
+    const why = joinLines([
       `Files of a VM come only from a Backup Server, and no backup of ${guest.vmid} was found on one`,
       ...missing.map((line) => cardText`Not checked: ${line}`),
     ]);
-    return refuseForObstacle({ ...why, ...withoutBackupServer(guest, files[0], snapshotCount) }, what);
+    return refuseForObstacle({ why, ...withoutBackupServer(guest, files[0], snapshotCount) }, what);
   }
   if (snapshotCount > 0) missing.push(`${countOf(snapshotCount, 'snapshot')}. For those, ${CLONE_SNAPSHOT}`);
   if (files.length > 0)

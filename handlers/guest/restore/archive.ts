@@ -2,7 +2,7 @@ import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
@@ -20,7 +20,7 @@ export async function readArchivedGuest(
     return await reader.backupGuest(node, volid);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, why } = error.failure;
+    const { kind, why } = plainFailure(error.failure);
     if (/missing key|encrypt/i.test(why)) {
       const storage = volid.split(':')[0]!;
       return fail(
@@ -39,7 +39,7 @@ export async function readArchivedGuest(
       {
         what,
         why: `${node} cannot read the backup: ${why}`,
-        next: kind === 'no-privilege' ? nextOf(error.failure) : cardText`choose another backup: ${listCommand}`,
+        next: kind === 'no-privilege' ? error.failure.next : cardText`choose another backup: ${listCommand}`,
       },
       error,
     );

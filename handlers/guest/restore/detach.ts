@@ -16,7 +16,7 @@ export async function whyNodeWouldRefuse(call: NodeCall, { nodes }: PlanContext)
     await nodes.dryRun(call);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    if (error.failure.kind !== 'not-found') return `${call.node}: ${error.failure.why}`;
+    if (error.failure.kind !== 'not-found') return `${call.node}: ${error.why}`;
   }
   return undefined;
 }

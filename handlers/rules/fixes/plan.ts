@@ -77,7 +77,7 @@ export async function planRuleFixes(
   const observations = refused.map(
     ({ label, error }): Fact => ({
       label: `Not changed: ${label}`,
-      value: error.failure.why,
+      value: error.why,
       stands: 'in-summary',
     }),
   );

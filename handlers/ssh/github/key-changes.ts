@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/people/github.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
@@ -170,7 +170,7 @@ export async function lookUpGrantedKeys(
     };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, why, next } = error.failure;
+    const { kind, why, next } = plainFailure(error.failure);
     if (kind === 'unavailable') return { state: 'unsure', why };
     if (kind === 'conflict' || kind === 'not-found' || kind === 'bad-input') return { state: 'stranger', why, next };
     throw error;

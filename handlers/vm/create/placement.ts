@@ -1,7 +1,7 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import type { Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, nextOf } from '../../../src/core/failure.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { configuredContent } from '../../../src/core/pve/content-types.ts';
 import type { VmRules } from '../../../src/core/site/vm-rules.ts';
@@ -71,13 +71,13 @@ export async function chooseVmPlacement(
       return placement;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      refusals.push({ node: candidate.name, why: error.failure.why });
+      refusals.push({ node: candidate.name, why: error.why });
       failures.push(error);
     }
   }
   const why = ['No node can take the new guest:', ...nodeRefusalLines(refusals)].join('\n');
   const kind = failures.some(({ failure }) => failure.kind === 'unavailable') ? 'unavailable' : 'conflict';
-  return fail(kind, { what, why, next: failures[0] ? nextOf(failures[0].failure) : 'wait until a node is back' });
+  return fail(kind, { what, why, next: failures[0] ? failures[0].failure.next : 'wait until a node is back' });
 }
 
 async function requirePlacementOn(

@@ -4,7 +4,7 @@ import { toMs } from '../../core/basics/time-units.ts';
 import type { Card, Table } from '../../core/chat/card.ts';
 import { type Clock, systemClock } from '../../core/clock.ts';
 import { type CardWithOffers, type ReadCommand, shownCommandName } from '../../core/commands/command.ts';
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countOf, listAtMost } from '../../core/text/format.ts';
 import { within } from '../../core/waiting/within.ts';
@@ -108,7 +108,7 @@ async function summarize(
     return { cluster, tone, table, private: card.private, text: withoutClusterName(title, cluster) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, sent, why } = error.failure;
+    const { kind, sent, why } = plainFailure(error.failure);
     // A cluster that lacks what was asked for, such as a proxy or that storage, has no problem.
     if (sent === undefined && kind === 'not-found') return { cluster, tone: 'plain', text: why };
     if (kind === 'unavailable') return { cluster, tone: 'bad', text: `No answer. ${why}` };

@@ -85,7 +85,7 @@ export async function readOrRemember<T>(
   const age = formatAge(toSeconds(parts.clock.now()) - seen.at);
   return fail('unavailable', {
     what: `NO ANSWER, last seen ${age} ago: cluster ${cluster}`,
-    why: [cause?.failure.why ?? [], `Monitoring has no saved data for ${shownCommandName(command)}`].flat().join('\n'),
+    why: [cause?.why ?? [], `Monitoring has no saved data for ${shownCommandName(command)}`].flat().join('\n'),
     next: cardText`see the last known state with ${asCode('{root}node list')} or ${asCode('{root}recovery plan')}`,
   });
 }

@@ -1,13 +1,13 @@
 import type { People } from '../../access/people.ts';
 import { notEnrolledError } from '../../access/second-factor.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
-import { because, type Failure, failure } from '../../core/failure.ts';
+import { type Failure, failure, plainFailure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { describeRequestState, NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
-import { untyped } from '../../core/text/card-text.ts';
+import { joinLines, untyped } from '../../core/text/card-text.ts';
 import { CANCEL_REQUEST, NOT_ALLOWED } from '../../core/text/common-words.ts';
 import { excludedApprovers } from '../../requests/approvers.ts';
 import { notAllowedFailure, verdictDetails } from '../../requests/refusal-cards.ts';
@@ -89,7 +89,7 @@ function planIsOutdated({ button, request }: ClickFacts): Objection | undefined 
   return {
     failure: failure('changed', {
       what,
-      ...because(request.note.split('\n').map(untyped)),
+      why: joinLines(request.note.split('\n').map(untyped)),
       next: 'decide on the newest card',
     }),
   };
@@ -100,7 +100,7 @@ function requestIsOver({ button: { verb }, request }: ClickFacts): Objection | u
   if (verb === 'review' || activeStates.includes(request.state)) return undefined;
   const what = `Not counted: the request is ${describeRequestState(request)}`;
   const lines = [request.plan.title, ...request.note.split('\n', 1).filter(Boolean).map(untyped)];
-  return { failure: failure('conflict', { what, ...because(lines), next: '' }) };
+  return { failure: failure('conflict', { what, why: joinLines(lines), next: '' }) };
 }
 
 /** The policies allow it as soon as the person gives a reason. */
@@ -168,7 +168,7 @@ function mayBeTheSamePerson({ platform, possiblySameAs }: ClickFacts, people: Pe
 
 function overrideIsImpossible({ overrideRefusal }: ClickFacts): Objection | undefined {
   if (!overrideRefusal) return undefined;
-  return { failure: overrideRefusal, auditReason: overrideRefusal.why };
+  return { failure: overrideRefusal, auditReason: plainFailure(overrideRefusal).why };
 }
 
 function hasNoSecondFactor({ secondFactor, person }: ClickFacts): Objection | undefined {

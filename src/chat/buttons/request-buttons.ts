@@ -90,8 +90,7 @@ async function carryOut(click: ButtonClick, facts: ClickFacts, parts: ButtonPart
         return await castVote(click, facts, button.verb, parts);
     }
   } catch (error) {
-    if (error instanceof Failed)
-      return { failure: error.failure, auditReason: `${error.failure.what}. ${error.failure.why}` };
+    if (error instanceof Failed) return { failure: error.failure, auditReason: `${error.failure.what}. ${error.why}` };
     throw error;
   }
 }

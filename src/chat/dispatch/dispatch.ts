@@ -4,7 +4,7 @@ import { applyOrdersToCard } from '../../core/alerts/keep-off.ts';
 import { GuestsRefused } from '../../core/changes/joint-text.ts';
 import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
-import { asAudited, Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { setTimeAsTyped } from '../../core/plans/set-time.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
 import { failureCard } from '../../requests/refusal-cards.ts';
@@ -87,7 +87,12 @@ export class CommandDispatcher {
     const { command } = asked.parsed;
     // A short form that names nothing is audited under its own name, since it is not known which command was meant.
     const name = command.shortFor ? shownCommandName(command) : command.name;
-    await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: asAudited(failure) }, this.#parts);
+    await auditNotRun(
+      asked,
+      auditKindOfFailure(command),
+      { command: name, failure: plainFailure(failure) },
+      this.#parts,
+    );
     const card = keepingSetTime(
       { ...failureCard(failure), offers },
       asked.parsed.options,

@@ -4,7 +4,7 @@ import { checkOptions, type ParsedCommand, parseStructuredCommand } from '../../
 import { fixSetTime } from '../../commands/set-time.ts';
 import type { ChatPlace, FieldErrors } from '../../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
-import { Failed, type Failure, type FailureKind } from '../../core/failure.ts';
+import { Failed, type Failure, type FailureKind, plainFailure } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
@@ -51,10 +51,8 @@ export async function checkCommandForm(
 }
 
 /** Puts a failure at the fields whose values caused it. The result is empty if it concerns none of them. */
-export function fieldErrorsOf(
-  { kind, next, parameters = {}, what, why }: Failure,
-  { command, options }: ParsedCommand,
-): FieldErrors {
+export function fieldErrorsOf(failure: Failure, { command, options }: ParsedCommand): FieldErrors {
+  const { kind, next, parameters = {}, what, why } = plainFailure(failure);
   const blamed = Object.entries(parameters).filter(([name]) => Object.hasOwn(command.options, name));
   if (blamed.length > 0)
     return Object.fromEntries(blamed.map(([name, problem]) => [name, fieldError(command, name, problem)]));
@@ -68,7 +66,7 @@ export function fieldErrorsOf(
 
 /** Whether a form with this option and the others that were typed can lead past the refusal. */
 export function canBeCorrected(name: string, failure: Failure, { command, options }: ParsedCommand): boolean {
-  const { kind, next, parameters, why } = failure;
+  const { kind, next, parameters, why } = plainFailure(failure);
   if (parameters?.[name] !== undefined) return true;
   const { completes, choices } = command.options[name] ?? {};
   const value = options[name] ?? '';

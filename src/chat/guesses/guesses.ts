@@ -15,7 +15,7 @@ import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
 import type { IncomingCommand } from '../../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { isGuestSelection, termsOfSelection } from '../../core/commands/guest-selection.ts';
-import { type Failed, type Failure, failure, nextOf } from '../../core/failure.ts';
+import { type Failed, type Failure, failure } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../../core/text/command-surroundings.ts';
@@ -79,7 +79,7 @@ export class Guesses {
       return { card: { title: 'Bascule cannot do that', tone: 'warning', lines: [resolution.limit], private: true } };
     const readings = readingsOf(resolution);
     const [best] = readings;
-    const isUnexplained = !best && !parsed && error.failure.why === '' && !this.#beginsAsCommand(words);
+    const isUnexplained = !best && !parsed && error.why === '' && !this.#beginsAsCommand(words);
     if (isUnexplained) return { card: notUnderstoodCard(error.failure, words, this.#lexicon, names) };
     if (!best || (parsed && !explainsMore(best, parsed, names))) return undefined;
     if ('answer' in resolution) return { meant: best, ask: asIfTyped(best, ask) };
@@ -140,7 +140,7 @@ function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexico
   const [words = []] = recogniseWords(typed, lexicon, names);
   const unclear = words.filter((word) => !word.isFiller && !namesSomething(word));
   const topic = unclear.flatMap(({ forms }) => forms).findLast((form) => lexicon.topics.has(form));
-  const next = topic ? cardText`${asCode(`{root}help ${topic}`)} lists related commands` : nextOf(refusal);
+  const next = topic ? cardText`${asCode(`{root}help ${topic}`)} lists related commands` : refusal.next;
   const card = failureCard(failure(refusal.kind, { ...refusal, next }));
   const text = truncate((unclear.length > 0 ? unclear : words).map((word) => word.typed).join(' '), MAX_UNUSED_LENGTH);
   return { ...card, lines: [cardText`Bascule did not understand “${text}”.`, ...(card.lines ?? [])] };

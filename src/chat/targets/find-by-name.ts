@@ -3,7 +3,7 @@ import type { ParsedCommand } from '../../commands/parse.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { adviceForEmptyGroup, isGroupKind } from '../../core/commands/guest-selection.ts';
-import { Failed, fail, nextOf } from '../../core/failure.ts';
+import { Failed, fail } from '../../core/failure.ts';
 import { canonicalIp } from '../../core/network/ip-addresses.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
@@ -172,7 +172,7 @@ function adviceForTypo({ name, is, type }: NamedTarget, contents: readonly Clust
   try {
     return `did you mean ${pickGuest(allGuests, name, type).name}?`;
   } catch (error) {
-    if (error instanceof Failed) return nextOf(error.failure);
+    if (error instanceof Failed) return error.failure.next;
     throw error;
   }
 }

@@ -117,7 +117,7 @@ async function chooseLongLine(line: ShortLine, reader: Names): Promise<LongLine>
     if (nearNode === undefined) throw error;
     return fail('not-found', {
       what: `There is no guest or node ${target}`,
-      why: error.failure.why,
+      why: error.why,
       next: `did you mean node ${nearNode}?`,
     });
   }

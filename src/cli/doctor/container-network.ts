@@ -4,7 +4,7 @@ import { resolveNetworkRequest } from '../../../handlers/ct/create/network-reque
 import { deriveAddress, toGuestAddress } from '../../../handlers/guest/address.ts';
 import { readTakenAddresses } from '../../../handlers/guest/taken-addresses.ts';
 import type { ClusterReader } from '../../core/cluster/cluster.ts';
-import { Failed, type Failure } from '../../core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../core/failure.ts';
 import { gatewayOnNode } from '../../core/site/address-rule.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import type { CtRules } from '../../core/site/house-rules.ts';
@@ -15,14 +15,14 @@ export async function containerNetworkFindings(
   ct: CtRules,
   reader: ClusterReader,
 ): Promise<DoctorFinding[]> {
-  let refusal: Failure | undefined;
+  let refusal: PlainFailure | undefined;
   for (const { name } of (await reader.nodes()).filter(({ online }) => online)) {
     try {
       const dangers = await findDangersOn(name, ct, reader);
       return dangers.map((says) => ({ about, state: 'warning', says, remedy: 'correct house.ct in the config' }));
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      refusal ??= error.failure;
+      refusal ??= plainFailure(error.failure);
     }
   }
   if (!refusal) return [];

@@ -68,6 +68,6 @@ async function cephStatusFinding(
     return warningFinding(about, `on ${node}, ${says}${detail}`, remedy);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return warningFinding(about, `it is not monitored: ${error.failure.why}`, `fix the lines of node ${node}`);
+    return warningFinding(about, `it is not monitored: ${error.why}`, `fix the lines of node ${node}`);
   }
 }

@@ -13,7 +13,7 @@ import { DAY, toMs } from '../../core/basics/time-units.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader, PveVersion } from '../../core/cluster/cluster.ts';
 import { describeVoteCount, isSingleNode } from '../../core/cluster/membership.ts';
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { siteConnector } from '../../core/network/connectors.ts';
 import { HttpClient } from '../../core/network/http.ts';
@@ -63,7 +63,7 @@ export async function runDoctor(
     read = readConfigWithRemarks(file);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { why, next } = error.failure;
+    const { why, next } = plainFailure(error.failure);
     return runDoctorChecks(
       [{ about: 'config', look: async () => why.split('\n').map((says) => failedFinding('config', says, next)) }],
       report,

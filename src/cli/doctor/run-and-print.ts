@@ -1,4 +1,4 @@
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
@@ -71,7 +71,7 @@ async function runCheck(check: DoctorCheck): Promise<readonly DoctorFinding[]> {
 }
 
 function describeError(error: unknown): { readonly why: string; readonly next: string } {
-  if (error instanceof Failed) return error.failure;
+  if (error instanceof Failed) return plainFailure(error.failure);
   const { message, code } = error as NodeJS.ErrnoException;
   return {
     // When all addresses of a host fail, the error has a code but no message.

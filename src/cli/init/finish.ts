@@ -119,7 +119,7 @@ async function startHere(options: OptionValues): Promise<void> {
     if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
     fail('conflict', {
       what: 'The bot runs already, with the config as it was',
-      why: error.failure.why,
+      why: error.why,
       next: 'stop it where it runs, and start it there again',
     });
   }

@@ -5,7 +5,7 @@ import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { commands } from '../../../handlers/index.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/operations/privileges.ts';
 import { UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import { explainMonitoringGap, findMonitoringGaps, rightsTableFrom } from '../../core/site/monitoring-rights.ts';
@@ -223,7 +223,7 @@ export async function privilegeProblem(connection: ClusterConnection, changes: b
 /** Says in two sentences what went wrong and what to do. */
 export function explainInitError(error: unknown): string {
   if (!(error instanceof Failed)) return (error as Error).message;
-  const { why, next } = error.failure;
+  const { why, next } = plainFailure(error.failure);
   let sentence = `${why.charAt(0).toUpperCase()}${why.slice(1)}`;
   if (!/[.!?]$/.test(why)) sentence += '.';
   return `${sentence} Next: ${withRoot(next, '')}`;

@@ -44,7 +44,7 @@ export async function backupOverlapFacts(
     ];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return [warning('Whether this runs into a backup job is unknown', error.failure.why)];
+    return [warning('Whether this runs into a backup job is unknown', error.why)];
   }
 }
 

@@ -1,7 +1,7 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { LINE_PIECE } from '../chat/card-limits.ts';
 import type { Guest } from '../cluster/guests.ts';
-import { Failed, type Failure, failure, nextOf } from '../failure.ts';
+import { Failed, type Failure, failure, plainFailure } from '../failure.ts';
 import type { Plan } from '../plans/plan.ts';
 import { type GuestWithCommand, offerForOthers } from '../plans/some-guests.ts';
 import { guestLabel } from '../pve/guest-label.ts';
@@ -38,7 +38,7 @@ export function describeReasons(unplanned: readonly RefusedGuest[]): readonly st
   return (['Refused', 'Left out'] as const).flatMap((state) => {
     const texts = (byState.get(state) ?? []).map(({ guest, failure }) => ({
       guest,
-      says: failure.why.replace(/:\n/, ': ').replaceAll('\n', '; '),
+      says: plainFailure(failure).why.replace(/:\n/, ': ').replaceAll('\n', '; '),
     }));
     // Without a total, guests are named even where all have the same reason.
     const lines = sayOnce(texts, Number.POSITIVE_INFINITY);
@@ -68,8 +68,8 @@ export function jointRefusal(unplanned: readonly RefusedGuest[], planned: readon
   const main = refused.find(({ failure }) => failure.kind === 'unavailable') ?? refused[0];
   if (!main) return new Failed(failure('conflict', { what: `Nothing to do for ${all}`, why, next: '' }));
   const what = `Nothing was done: ${refused.length} of ${all} would be refused`;
-  const hasOneRemedy = refused.every(({ failure }) => failure.next === main.failure.next);
-  const next = hasOneRemedy ? nextOf(main.failure) : cardText`for ${guestLabel(main.guest)}, ${nextOf(main.failure)}`;
+  const hasOneRemedy = refused.every(({ failure }) => plainFailure(failure).next === plainFailure(main.failure).next);
+  const next = hasOneRemedy ? main.failure.next : cardText`for ${guestLabel(main.guest)}, ${main.failure.next}`;
   const others = planned.map(({ guest, plan }) => ({ command: plan.command, vmid: guest.vmid }));
   return new GuestsRefused(failure(main.failure.kind, { ...main.failure, what, why, next }), others);
 }

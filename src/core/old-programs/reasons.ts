@@ -1,9 +1,9 @@
-import type { Failure, ReasonCode } from '../failure.ts';
+import type { PlainFailure, ReasonCode } from '../failure.ts';
 import type { CtUser } from '../node-program/nodes.ts';
 
 /** Programs up to 1.8.0 give no reason codes. Their sentences cannot change any more, and are read only here. */
 
-export function reasonOfReleasedFailure(verb: string, { kind, why }: Pick<Failure, 'kind' | 'why'>): ReasonCode {
+export function reasonOfReleasedFailure(verb: string, { kind, why }: Pick<PlainFailure, 'kind' | 'why'>): ReasonCode {
   // The first wording is that of 1.0.0.
   if (why === `no verb is named ${verb}` || why === `there is no verb ${verb}`) return { reason: 'unknown-verb' };
   if (why === `this node does not allow ${verb}`) return { reason: 'verb-not-allowed' };

@@ -14,7 +14,7 @@ export async function volumeFindings(node: string, reader: ClusterReader, nodes:
     return await ambiguousVolumeFindings(about, node, reader, nodes);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return [{ about, state: 'unknown', says: error.failure.why, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
+    return [{ about, state: 'unknown', says: error.why, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
   }
 }
 
@@ -41,7 +41,7 @@ async function ambiguousVolumeFindings(
       if (!(error instanceof Failed)) throw error;
       // The node keeps the bot away from that guest anyway.
       if (error.failure.kind === 'forbidden') return [];
-      return [{ about, state: 'unknown', says: `${label}: ${error.failure.why}`, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
+      return [{ about, state: 'unknown', says: `${label}: ${error.why}`, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
     }
   });
   return found.flat();

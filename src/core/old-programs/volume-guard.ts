@@ -192,7 +192,7 @@ function guardedWriter(writer: NodeWriter, guard: OldProgramGuard): NodeWriter {
         if (call.verb !== 'guest.return') await guard.assertSafeToChange(call);
       } catch (error) {
         if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
-        return { state: 'unknown', evidence: error.failure.why };
+        return { state: 'unknown', evidence: error.why };
       }
       return writer.probe(call, run);
     },

@@ -143,7 +143,7 @@ export const IMAGE_FITS = {
       return probeAnswer('done', `the disk in ${volid} fits into ${gib} GiB`);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return probeAnswer('done', `the size of the disk in ${volid} is unknown: ${error.failure.why}`);
+      return probeAnswer('done', `the size of the disk in ${volid} is unknown: ${error.why}`);
     }
   },
 } satisfies Condition<'image-fits'>;

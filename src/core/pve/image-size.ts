@@ -1,7 +1,10 @@
 import { GIB } from '../basics/byte-units.ts';
-import type { Failure } from '../failure.ts';
+import type { PlainFailure } from '../failure.ts';
 
-export function whyImageIsTooLarge(imageBytes: number, diskGiB: number): Pick<Failure, 'why' | 'next'> | undefined {
+export function whyImageIsTooLarge(
+  imageBytes: number,
+  diskGiB: number,
+): Pick<PlainFailure, 'why' | 'next'> | undefined {
   const least = Math.ceil(imageBytes / GIB);
   if (least <= diskGiB) return undefined;
   return {

@@ -36,7 +36,7 @@ export async function readVolumeUse(guests: readonly Guest[], reader: ClusterRea
       return { guest, names: await asOptional(() => readMentionedNames(guest, reader, scope)) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { guest, why: error.failure.why };
+      return { guest, why: error.why };
     }
   });
 

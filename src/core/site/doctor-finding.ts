@@ -1,7 +1,7 @@
 import type { Severity } from '../alerts/severity.ts';
 import type { CardText, CommandOffer } from '../chat/card.ts';
 import type { Platform } from '../chat/platforms.ts';
-import { type Failure, isLastingRefusal, nextOf } from '../failure.ts';
+import { type Failure, isLastingRefusal, plainFailure } from '../failure.ts';
 import { cardTextAsString } from '../text/card-text.ts';
 
 /** One line of `bascule doctor`. */
@@ -30,7 +30,7 @@ export const withRemedy = ({ says, remedy = 'run bascule doctor' }: DoctorFindin
 /** Makes the finding about a token or a channel that a chat platform did not confirm. */
 export function failedChatFinding(about: string, failure: Failure): DoctorFinding {
   const cause = isLastingRefusal(failure) ? { blocksPosts: true } : { isOutage: true };
-  return { about, state: 'wrong', says: failure.why, remedy: nextOf(failure), ...cause };
+  return { about, state: 'wrong', says: plainFailure(failure).why, remedy: failure.next, ...cause };
 }
 
 export interface FindingAlert {

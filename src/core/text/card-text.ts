@@ -70,6 +70,21 @@ export function cardTextAsString(text: CardText): string {
   return cardTextParts(text).map(partAsString).join('');
 }
 
+export const joinLines = (lines: readonly CardText[]): CardText =>
+  cardText(['', ...lines.slice(1).map(() => '\n')], ...lines);
+
+/** Splits a text where its plain words have a line break. */
+export function cardTextLines(text: CardText): CardText[] {
+  const lines: CardText[] = [];
+  for (const part of cardTextParts(text)) {
+    if (typeof part === 'string') {
+      const [first = '', ...others] = part.split('\n');
+      lines.push(cardText`${lines.pop() ?? ''}${first}`, ...others);
+    } else lines.push(cardText`${lines.pop() ?? ''}${part}`);
+  }
+  return lines;
+}
+
 function partAsString(part: CardTextPart): string {
   if (typeof part === 'string') return part;
   if ('says' in part) return part.says;

@@ -2,7 +2,7 @@ import type { Observation } from '../../core/alerts/news.ts';
 import type { BackupStorage, KnownBackups, ServerPruneJob } from '../../core/backups/backups.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { backupsFrom } from '../../core/pve/answers/storage.ts';
 import { mayListBackups } from '../../core/pve/token-privileges.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
@@ -49,7 +49,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
       return { ...answer, data: found.rows, fromLogs: isWhole ? 'all' : 'some' };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      const { kind, why } = error.failure;
+      const { kind, why } = plainFailure(error.failure);
       return { ...answer, status: kind === 'no-privilege' ? 403 : 502, data: undefined, error: why };
     }
   }

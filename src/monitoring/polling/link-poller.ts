@@ -75,7 +75,7 @@ export class CorosyncLinkPoller {
       return { status: 200, data: await nodes.quorumFacts(node) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      log.debug({ cluster, node, why: error.failure.why }, 'the Corosync links of a node could not be read');
+      log.debug({ cluster, node, why: error.why }, 'the Corosync links of a node could not be read');
       return nodeFailureAsAnswer(error);
     }
   }

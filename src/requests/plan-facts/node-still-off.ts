@@ -33,7 +33,7 @@ export async function whyNodeMayBeOn(
     if (sign) return `${node} still runs: it is cut off from the cluster, but answers ${sign}`;
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return `whether ${node} is still off cannot be checked: ${error.failure.why}`;
+    return `whether ${node} is still off cannot be checked: ${error.why}`;
   }
   const { aliveAt = 0 } = (await readNodeOutage(store, reader.name, node)) ?? {};
   if (aliveAt > since) return `${node} was there again at ${formatClockTime(aliveAt, zone)}, and may still run`;

@@ -4,7 +4,7 @@ import { onlyEndsAccess } from '../../core/changes/checked-plan.ts';
 import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../../core/changes/parts.ts';
 import { changesOfPlan, changesOfStep } from '../../core/changes/step-changes.ts';
 import { hasElapsed } from '../../core/clock.ts';
-import { type Failure, failure } from '../../core/failure.ts';
+import { type Failure, failure, type PlainFailure, plainFailure } from '../../core/failure.ts';
 import { hasMissedSetTime, lastTurnOf } from '../../core/plans/due.ts';
 import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
@@ -106,7 +106,7 @@ export class PartChecks {
     return this.#stop;
   }
 
-  async #findRefusal(n: number, part: PlanPart): Promise<Failure | undefined> {
+  async #findRefusal(n: number, part: PlanPart): Promise<PlainFailure | undefined> {
     const { clock } = this.#context.parts;
     const passedAt = this.#passedAt.get(n);
     if (passedAt !== undefined && !hasElapsed(CHECK_HOLDS_MS, passedAt, clock.now())) return undefined;
@@ -154,11 +154,11 @@ export class PartChecks {
     return steps;
   }
 
-  async #ask(steps: readonly number[]): Promise<Failure | undefined> {
+  async #ask(steps: readonly number[]): Promise<PlainFailure | undefined> {
     const { parts, request, signal } = this.#context;
     const result = await parts.side.lastCheck(request, steps);
     throwIfInterrupted(signal);
-    return result.go ? undefined : (result.failure ?? NOT_CHECKED);
+    return result.go ? undefined : plainFailure(result.failure ?? NOT_CHECKED);
   }
 
   #looksAgain(n: number, { kind, passesWithin }: Failure): boolean {

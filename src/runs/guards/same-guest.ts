@@ -156,7 +156,7 @@ export class SameGuestCheck {
     const objections = await mapWithLimit(this.#checkedChanges(n), (checked) =>
       findObjection(checked).catch((error: unknown) => {
         if (!(error instanceof Failed)) throw error;
-        return `${guestLabel(checked.guest)} could not be checked first: ${error.failure.why}`;
+        return `${guestLabel(checked.guest)} could not be checked first: ${error.why}`;
       }),
     );
     return objections.find((why) => why !== undefined);

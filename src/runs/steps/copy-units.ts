@@ -52,6 +52,6 @@ async function readFailedUnits(
     return { unknown, failed: container.facts.filter(({ active }) => active === 'failed').map(({ name }) => name) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { unknown: error.failure.why };
+    return { unknown: error.why };
   }
 }

@@ -173,7 +173,7 @@ export class RunJournal {
       return await this.#context.writer.probe(probe, trace);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { state: 'unknown', evidence: error.failure.why };
+      return { state: 'unknown', evidence: error.why };
     }
   }
 

@@ -154,7 +154,7 @@ export class JournaledStep {
       return seen;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { state: 'unknown', evidence: error.failure.why };
+      return { state: 'unknown', evidence: error.why };
     }
   }
 

@@ -37,7 +37,7 @@ export async function waitUntilListed(
       vmids = await guestLookup.findOutdatedInList(vmids);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      log.warn({ run: id, why: error.failure.why }, 'the list of guests could not be read after a run');
+      log.warn({ run: id, why: error.why }, 'the list of guests could not be read after a run');
       return;
     }
     if (vmids.length === 0) return;

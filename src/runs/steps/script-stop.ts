@@ -1,4 +1,4 @@
-import { Failed } from '../../core/failure.ts';
+import { Failed, plainFailure } from '../../core/failure.ts';
 import { type Effect, fillPlaceholders, type Json, type NodeCall } from '../../core/plans/plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { isScriptCall, stopLacksSecondPerson } from '../../core/plans/script-stop.ts';
@@ -34,7 +34,7 @@ async function stopWhenAsked(planned: NodeCall, { parts, request, signal }: Run)
       await ssh.get(call.cluster)?.writer.stopScript(call, id);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      const { why, next, reason } = error.failure;
+      const { why, next, reason } = plainFailure(error.failure);
       if (!signal.aborted) await side.changed(id, `The script was not stopped: ${why}. Next: ${next}`);
       if (reason === 'unknown-mode') return;
     }

@@ -1,6 +1,6 @@
 import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { CallResult, ProbeAnswer, TaskResult } from '../../core/cluster/cluster.ts';
-import { Failed, FailedWithResult, type Failure, unlessFailed } from '../../core/failure.ts';
+import { Failed, FailedWithResult, type PlainFailure, plainFailure, unlessFailed } from '../../core/failure.ts';
 import { operationOf } from '../../core/operations/index.ts';
 import { isNodeCall, type Probe } from '../../core/plans/plan.ts';
 import type { StoredStep } from '../../core/store/store.ts';
@@ -69,7 +69,7 @@ class StepPerformer implements NormalCourse {
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       if (error instanceof FailedWithResult && error.result !== undefined) step.update({ result: error.result });
-      return this.#afterCallFailed(error.failure);
+      return this.#afterCallFailed(plainFailure(error.failure));
     }
     for (const line of answer.log ?? []) step.log(line);
     if (answer.result !== undefined) step.update({ result: answer.result });
@@ -87,7 +87,7 @@ class StepPerformer implements NormalCourse {
     return unlessInterrupted(answer, tools, STOP_GRACE_MS);
   }
 
-  async #afterCallFailed(failure: Failure): Promise<StoredStep> {
+  async #afterCallFailed(failure: PlainFailure): Promise<StoredStep> {
     if (failure.sent === 'refused') return this.#afterRefusal(failure);
     const wasNeverSent = failure.sent === 'no' && !this.#step.wasRepeated;
     if (wasNeverSent) return this.#step.end('failed', this.#describeRefusal(failure));
@@ -100,7 +100,7 @@ class StepPerformer implements NormalCourse {
     return this.settle(`nothing to do: ${says}`, { ours: seen?.state === 'done' });
   }
 
-  async #afterRefusal(failure: Failure): Promise<StoredStep> {
+  async #afterRefusal(failure: PlainFailure): Promise<StoredStep> {
     const step = this.#step;
     if (await this.#waitForBackupLock(failure.why)) return this.send();
     if (step.wasRepeated) return this.#afterRepeatRefused(failure);
@@ -113,7 +113,7 @@ class StepPerformer implements NormalCourse {
   }
 
   /** A repeat may be refused because the first try got through. */
-  async #afterRepeatRefused(failure: Failure): Promise<StoredStep> {
+  async #afterRepeatRefused(failure: PlainFailure): Promise<StoredStep> {
     const step = this.#step;
     const seen = await step.probe();
     if (seen.state === 'done' || (seen.state === 'running' && seen.upid))
@@ -126,7 +126,7 @@ class StepPerformer implements NormalCourse {
   }
 
   /** A refusal is a failure whatever a probe sees, unless the refusal itself says that there is nothing to do. */
-  #mayMeanNothingToDo({ needless }: Failure): boolean {
+  #mayMeanNothingToDo({ needless }: PlainFailure): boolean {
     const { call, probe, undoes } = this.#step.work;
     // The node program answers yes to what is so already, and Proxmox shows a setting that it has refused as pending.
     if (isNodeCall(call) || probe.kind === 'guest-settings') return false;
@@ -135,7 +135,7 @@ class StepPerformer implements NormalCourse {
   }
 
   /** The node program's advice helps. That of the API mostly repeats what was asked, so it is left out. */
-  #describeRefusal({ why, next }: Failure): string {
+  #describeRefusal({ why, next }: PlainFailure): string {
     return isNodeCall(this.#step.work.call) ? `${why}\nNext: ${next}` : why;
   }
 
@@ -145,7 +145,7 @@ class StepPerformer implements NormalCourse {
       end = await this.#step.awaitTask(upid);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return this.#lostAnswer.recover(error.failure.why);
+      return this.#lostAnswer.recover(error.why);
     }
     const overruledBy = end.ok ? undefined : await this.#step.tools.overruledBy?.(upid);
     if (overruledBy !== undefined) {

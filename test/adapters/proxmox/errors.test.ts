@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Failure, FailureKind } from '../../../src/core/failure.ts';
+import type { FailureKind, PlainFailure } from '../../../src/core/failure.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { connect, pinned, read, replay, secret, write } from '../../support/fakes/proxmox-connection.ts';
 import {
@@ -102,7 +102,7 @@ const expected: Readonly<Record<string, FailureKind>> = {
 const errors = recordings().filter((one) => one.response?.status >= 400);
 
 /** Sends what was recorded and gives back our failure. */
-async function replayed(one: Recording): Promise<{ failure: Failure; server: Replay }> {
+async function replayed(one: Recording): Promise<{ failure: PlainFailure; server: Replay }> {
   const server = await replay(() => one.response);
   const client = connect([server], pinned(server));
   const [path] = one.request.path.replace('/api2/json', '').split('?');

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { socketReceiver } from '../../../adapters/slack/socket.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { type ScriptedDesk, scriptedDesk } from '../../contract/scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from '../../contract/slack-driver.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
@@ -254,12 +254,12 @@ describe('starting', () => {
     const chat = createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, ...wrong });
     const error = await chat.start(scriptedDesk()).catch((one: unknown) => one);
     expect(error).toBeInstanceOf(Failed);
-    expect((error as Failed).failure).toMatchObject({
+    expect(plainFailure((error as Failed).failure)).toMatchObject({
       kind: 'refused',
       reason: 'credentials',
       what: 'Slack was not started',
     });
-    expect((error as Failed).failure.why).toMatch(/invalid_auth|not_allowed_token_type/);
+    expect((error as Failed).why).toMatch(/invalid_auth|not_allowed_token_type/);
     expect((error as Failed).message).not.toContain('xoxb');
     await chat.stop();
     await slack.stop();

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { Failure } from '../../../src/core/failure.ts';
 import { untyped } from '../../../src/core/text/card-text.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { botKey, openTo, probe, run } from '../../support/fakes/ssh-client.ts';
@@ -11,18 +10,16 @@ afterEach(async () => {
   for (const one of open.splice(0).reverse()) await one.close();
 });
 
-/** What a request fails with when the node behaves like this. */
-async function outcome(
-  behaviour: Behaviour,
-  request: typeof probe | typeof run = run,
-  bytes = 10_000,
-): Promise<Failure> {
+async function askNode(behaviour: Behaviour, request: typeof probe | typeof run = run, bytes = 10_000) {
   const server = await startSshServer({ authorized: botKey.public, behaviour });
   open.push(server);
   const { shell } = openTo(server);
   open.push(shell);
-  return failureOf(shell.ask('ovh1', request(), { bytes }));
+  return shell.ask('ovh1', request(), { bytes });
 }
+
+/** What a request fails with when the node behaves like this. */
+const outcome = (...asked: Parameters<typeof askNode>) => failureOf(askNode(...asked));
 
 const doubt = { kind: 'in-doubt', sent: 'unknown' };
 const fine = JSON.stringify({ v: 1, ok: true, id: 'r1', result: {} });
@@ -76,6 +73,11 @@ function fault(kind: string, why = 'because', id: string | undefined = 'r1') {
 }
 
 describe('what the helper itself refuses', () => {
+  test('its next step is marked as untyped, so that cards find the commands in it', async () => {
+    const asked = askNode((call) => tell(call, JSON.stringify(fault('conflict')), 5));
+    await expect(asked).rejects.toMatchObject({ failure: { next: untyped('do this') } });
+  });
+
   test.each(['bad-input', 'not-found', 'forbidden', 'conflict', 'unavailable', 'refused', 'changed'])(
     '%s is told in its words, and certain',
     async (kind) => {
@@ -84,7 +86,6 @@ describe('what the helper itself refuses', () => {
         what: 'ovh1: nothing was done',
         why: 'because',
         next: 'do this',
-        nextParts: untyped('do this'),
         sent: 'refused',
       });
     },

@@ -7,6 +7,7 @@ import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { openSsh } from '../../../adapters/ssh/index.ts';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { plainFailure } from '../../../src/core/failure.ts';
 import { releasedAgent } from '../../../src/core/old-programs/releases.ts';
 import { installReleased } from './install.ts';
 import { hasHistory, RELEASED_VERSIONS } from './programs.ts';
@@ -23,7 +24,7 @@ afterAll(() => simulator.close());
 const failureOf = (reading: Promise<unknown>) =>
   reading.then(
     () => undefined,
-    (error) => error.failure,
+    (error) => plainFailure(error.failure),
   );
 
 describe.runIf(hasHistory).for(RELEASED_VERSIONS)('the program %s', (version) => {

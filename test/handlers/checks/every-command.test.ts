@@ -6,7 +6,7 @@ import type { PlanCheck } from '../../../src/core/changes/check.ts';
 import { changesForCheck, makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import { stagesOfPlan } from '../../../src/core/changes/stages.ts';
 import { changesOfPlan, changesOfStep } from '../../../src/core/changes/step-changes.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { canonicalJson, type Plan, type PlanBody } from '../../../src/core/plans/plan.ts';
 import { planContext, planOf } from '../../support/views/call-command.ts';
 import { type Case, cases } from './cases.ts';
@@ -27,7 +27,7 @@ async function outcomeOf(planning: Promise<Plan>): Promise<Plan | string> {
     return await planning;
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind === 'internal') throw error;
-    return `${error.failure.why}\n${error.failure.next}`;
+    return `${error.why}\n${plainFailure(error.failure).next}`;
   }
 }
 

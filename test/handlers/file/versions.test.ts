@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
-import { type Failure, fail } from '../../../src/core/failure.ts';
+import { fail, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, answerOf } from '../../support/views/call-command.ts';
 import { fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
@@ -18,10 +18,10 @@ const backupOf = (day: number) => ({
   at: Date.parse(pbs(day).slice(4)) / 1000,
   size: GIB,
 });
-const refusal = (asked: Promise<unknown>): Promise<Failure> =>
+const refusal = (asked: Promise<unknown>): Promise<PlainFailure> =>
   asked.then(
     () => Promise.reject(new Error('it was answered')),
-    (error) => error.failure,
+    (error) => plainFailure(error.failure),
   );
 /** What stands behind `From`; the current version needs no such name. */
 const sources = ({ table }: Card) => table!.rows.map(([version, , , from]) => from || version);
@@ -306,7 +306,7 @@ describe('file versions', () => {
     });
     const failure = await ask.then(
       () => undefined,
-      (error) => error.failure,
+      (error) => plainFailure(error.failure),
     );
     expect(`${failure?.why} ${failure?.next}`).toContain(words);
   });

@@ -46,7 +46,7 @@ async function asks(about: string): Promise<string> {
 const proves = (id: string, person = oscar, by = as.oscar) =>
   world.bot.requests.prove(id, person, { actor: by, place: { platform: 'slack', channel: OPS } }).then(
     () => 'counted',
-    (error: unknown) => (error instanceof Failed ? `${error.failure.what}\n${error.failure.why}` : String(error)),
+    (error: unknown) => (error instanceof Failed ? `${error.failure.what}\n${error.why}` : String(error)),
   );
 const kinds = async (id: string) => (await world.store.auditOf(id)).map(({ kind }) => kind);
 

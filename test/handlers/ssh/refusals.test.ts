@@ -154,7 +154,7 @@ describe('names of Linux accounts', () => {
     try {
       return linuxAccountName(login, alias);
     } catch (error) {
-      if (error instanceof Failed) return error.failure.why;
+      if (error instanceof Failed) return error.why;
       throw error;
     }
   };

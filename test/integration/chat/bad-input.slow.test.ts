@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { parseConfig } from '../../../src/config/read.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { NOT_ALLOWED, RUN_IT, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { type Name, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
@@ -195,7 +195,8 @@ describe('what cannot start', () => {
     }
     throw new Error('nothing was refused');
   };
-  const config = (text: string) => refusal(() => parseConfig(text, 'bascule.yaml', { TOKEN: 'user@pve!t=s' })).failure;
+  const config = (text: string) =>
+    plainFailure(refusal(() => parseConfig(text, 'bascule.yaml', { TOKEN: 'user@pve!t=s' })).failure);
   const good = `clusters:\n  off:\n    urls: [https://ovh1.example:8006]\n    token: \${env:TOKEN}\n`;
 
   test('a config that is right is read', () => {
@@ -238,6 +239,6 @@ describe('what cannot start', () => {
       (reason: unknown) => reason,
     );
     expect(error).toBeInstanceOf(Failed);
-    expect((error as Failed).failure.why).toMatch(/house\.cedar:2: .*ct\.detsroy/);
+    expect((error as Failed).why).toMatch(/house\.cedar:2: .*ct\.detsroy/);
   });
 });

@@ -75,7 +75,7 @@ function refusalOf(attempt: () => unknown): string | undefined {
     attempt();
     return undefined;
   } catch (error) {
-    return error instanceof Failed ? `${error.failure.what}: ${error.failure.why}` : String(error);
+    return error instanceof Failed ? `${error.failure.what}: ${error.why}` : String(error);
   }
 }
 

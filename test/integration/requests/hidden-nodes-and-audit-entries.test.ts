@@ -3,7 +3,7 @@ import { DEFAULT_TASK_POLLING } from '../../../adapters/proxmox/tasks.ts';
 import { ProxmoxWriter } from '../../../adapters/proxmox/writer.ts';
 import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import type { ApiCall } from '../../../src/core/plans/plan.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { hurried, openWorld, type World } from '../../support/fakes/bot-world.ts';
@@ -29,7 +29,7 @@ describe('a task that a call should have started', () => {
         .send(create)
         .catch((thrown: unknown) => thrown);
       expect(error).toBeInstanceOf(Failed);
-      expect((error as Failed).failure).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
+      expect(plainFailure((error as Failed).failure)).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
     },
   );
 

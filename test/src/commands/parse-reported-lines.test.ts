@@ -8,7 +8,7 @@ import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import { checkOptions, missingOptions, parseCommandText } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { resolved } from '../../support/views/resolve-line.ts';
 
 /** What people type, and what the bot makes of it: the command with its values, or the answer. */
@@ -48,7 +48,7 @@ async function outcome(line: string): Promise<string> {
     return [parsed.command.name, ...shown.sort(), ...asks].join(' ');
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { what, why, next } = error.failure;
+    const { what, why, next } = plainFailure(error.failure);
     return `REFUSED ${what}\n${why}\n${next}\n${resolved(line)}`;
   }
 }

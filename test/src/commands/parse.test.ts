@@ -13,7 +13,7 @@ import {
   parseStructuredCommand,
 } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { failureNow } from '../../support/fakes/failures.ts';
 import { splitCommandWords } from '../../support/views/command-words.ts';
@@ -32,7 +32,7 @@ function soundOrFailed(work: () => unknown): void {
     work();
   } catch (error) {
     expect(error).toBeInstanceOf(Failed);
-    const { kind, what, next } = (error as Failed).failure;
+    const { kind, what, next } = plainFailure((error as Failed).failure);
     expect(kind).toBe('bad-input');
     // The title may say all of why.
     expect([what, next].every((text) => text.length > 0)).toBe(true);

@@ -26,7 +26,7 @@ function saidOf(content: string | Uint8Array, more: NodeJS.ProcessEnv = {}): str
     return [...configLines(read), ...read.remarks].join('\n');
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return `refused: ${error.failure.why}`;
+    return `refused: ${error.why}`;
   }
 }
 

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseConfig, readConfig } from '../../../src/config/read.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../src/core/failure.ts';
 
 const SECRET = 'xoxb-the-marked-secret';
 const env = { SLACK: SECRET, APP: 'xapp-marked-secret', PVE: 'bot@pve!b=marked-secret', SHORT: 'a' };
@@ -28,7 +28,7 @@ function wrong(...lines: readonly string[]): string[] {
     if (!(error instanceof Failed)) throw error;
     expect(error.failure.kind).toBe('bad-input');
     expect(inspect(error, { depth: 9 })).not.toContain('marked-secret');
-    return error.failure.why.split('\n').map((line) => line.replace(`${FILE}:`, ''));
+    return error.why.split('\n').map((line) => line.replace(`${FILE}:`, ''));
   }
   throw new Error('the config was taken');
 }
@@ -76,7 +76,7 @@ describe('a config that is right', () => {
         const { store } = parseConfig(lines, FILE, DB ? { DB } : {}, needed);
         return 'url' in store ? store.url : 'no store';
       } catch (error) {
-        return (error as Failed).failure.why.replaceAll(`${FILE}:`, '').split('\n');
+        return (error as Failed).why.replaceAll(`${FILE}:`, '').split('\n');
       }
     };
     expect(why('none')).toBe('no store');
@@ -232,8 +232,8 @@ describe('a config that is wrong says where and what was meant', () => {
       }
     })();
     expect(failed).toBeInstanceOf(Failed);
-    expect((failed as Failed).failure.why).toContain('nope.yaml does not exist');
-    expect((failed as Failed).failure.next).toContain('bascule demo');
+    expect((failed as Failed).why).toContain('nope.yaml does not exist');
+    expect(plainFailure((failed as Failed).failure).next).toContain('bascule demo');
   });
 });
 
@@ -252,7 +252,7 @@ describe.skipIf(process.getuid === undefined)('what every account of the machine
     try {
       readConfig(file, { ...env, ...more });
     } catch (error) {
-      return (error as Failed).failure.why;
+      return (error as Failed).why;
     }
     return undefined;
   }
@@ -323,7 +323,7 @@ describe('no secret is ever in a message', () => {
         } catch (error) {
           expect(error).toBeInstanceOf(Failed);
           // A broken token is no longer the secret; a key made of one is named as any unknown key.
-          expect((error as Failed).failure.why).not.toContain(SECRET);
+          expect((error as Failed).why).not.toContain(SECRET);
         }
       }),
       { numRuns: 1500 },

@@ -39,8 +39,8 @@ function wrong(...lines: readonly string[]): string[] {
     parse(...lines);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    expect(error.failure.why).not.toContain('never shown');
-    return error.failure.why.split('\n').map((line) => line.replace(/^\S+:\d+:\d+: /, '').replaceAll(`${folder}/`, ''));
+    expect(error.why).not.toContain('never shown');
+    return error.why.split('\n').map((line) => line.replace(/^\S+:\d+:\d+: /, '').replaceAll(`${folder}/`, ''));
   }
   throw new Error('the config was taken');
 }

@@ -4,9 +4,9 @@ import { renderCard } from '../../../adapters/slack/render.ts';
 import { commands } from '../../../handlers/index.ts';
 import { makeShortForms } from '../../../src/commands/short-forms.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
-import { because, type Failure, failure } from '../../../src/core/failure.ts';
+import { type Failure, failure } from '../../../src/core/failure.ts';
 import { type GuestVisibility, redactText } from '../../../src/core/people/guest-visibility.ts';
-import { asCode, aside, cardText, commandText, untyped } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, commandText, joinLines, untyped } from '../../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 import { failureCard, notAllowedFailure } from '../../../src/requests/refusal-cards.ts';
@@ -62,10 +62,10 @@ test('a refusal keeps the commands of its reason, unless it was given another re
   const refusal = failure('conflict', {
     what: 'No',
     next: '',
-    ...because([cardText`it needs ${asCode('at now')} there`]),
+    why: joinLines([cardText`it needs ${asCode('at now')} there`, 'and more', asCode('at 5')]),
   });
   const drawn = (one: Failure) => failureCard(one).lines?.map((line) => asMarkdown(line, '/'));
-  expect(drawn(refusal)).toEqual(['It needs `at now` there']);
+  expect(drawn(refusal)).toEqual(['It needs `at now` there', 'and more', '`at 5`']);
   expect(drawn({ ...refusal, why: 'it is hidden' })).toEqual(['It is hidden']);
 });
 

@@ -19,6 +19,7 @@ import { acceptsOwnProof, needsSecondFactorFor } from '../../../src/requests/pla
 import { describeRefusedPart } from '../../../src/requests/refused-part.ts';
 import { againIfReservationLost, ReservationLost } from '../../../src/requests/reservation-lost.ts';
 import { readPlansUnderWay } from '../../../src/requests/under-way.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
 import { CT, failed, goldenRequest, inTurn, move, row, START, VM } from '../runs/scripted.ts';
 import { approvals, guest, PLACE, PLAN, sample, vote } from './samples.ts';
 
@@ -263,7 +264,7 @@ test.each([
     throw new ReservationLost(PLAN, { slot, by: 'r2' });
   };
   const [expectedWhy, expectedNext] = matching([why, next]);
-  await expect(againIfReservationLost(lose)).rejects.toMatchObject({ failure: { kind: 'conflict', why: expectedWhy, next: expectedNext } });
+  expect(await failureOf(againIfReservationLost(lose))).toMatchObject({ kind: 'conflict', why: expectedWhy, next: expectedNext });
   expect(planned).toBe(rounds);
 });
 

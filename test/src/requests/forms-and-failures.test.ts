@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { asAudited, failure } from '../../../src/core/failure.ts';
+import { failure, plainFailure } from '../../../src/core/failure.ts';
 import type { PolicyNeed, PolicyVerdict } from '../../../src/core/people/policy.ts';
 import { formForButton, readConfirmation, readDenialReason, readReviewNote } from '../../../src/requests/forms.ts';
 import {
@@ -115,7 +115,7 @@ test.each<[Partial<PolicyVerdict>, string[], RegExp, RegExp, RegExp[]]>([
 ])('the refusal of a policy %#', (more, roles, why, next, details) => {
   const verdict: PolicyVerdict = { answer: 'denied', needs: [], policies: [], why: 'whole', ...more };
   const refusal = notAllowedFailure('No', verdict, { roles }, 'ask');
-  expect(asAudited(refusal)).toEqual({ kind: 'forbidden', what: 'No', why: expect.stringMatching(why), next: expect.stringMatching(next) });
+  expect(plainFailure(refusal)).toEqual({ kind: 'forbidden', what: 'No', why: expect.stringMatching(why), next: expect.stringMatching(next) });
   expect(verdictDetails(verdict)).toEqual(details.map((pattern) => expect.stringMatching(pattern)));
   expect(notAllowedFailure('No', verdict, { roles }, 'ask', 'doubt').why).toBe(`${refusal.why}\ndoubt`);
 });

@@ -209,7 +209,7 @@ test('a schedule that nobody knows is refused at the start, with the one that wa
     (error: unknown) => error,
   );
   expect(refused).toBeInstanceOf(Failed);
-  expect((refused as Failed).failure.why).toContain('no schedule mornign, did you mean morning?');
+  expect((refused as Failed).why).toContain('no schedule mornign, did you mean morning?');
 });
 
 test('without any place to speak it does not run', async () => {

@@ -1,7 +1,7 @@
-import { Failed, type Failure } from '../../../src/core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 
 /** How a piece of work fails; throws when it does not, or not as expected failures do. */
-export async function failureOf(work: Promise<unknown> | (() => unknown)): Promise<Failure> {
+export async function failureOf(work: Promise<unknown> | (() => unknown)): Promise<PlainFailure> {
   try {
     await (typeof work === 'function' ? work() : work);
   } catch (error) {
@@ -11,7 +11,7 @@ export async function failureOf(work: Promise<unknown> | (() => unknown)): Promi
 }
 
 /** The same for work that is done at once. */
-export function failureNow(work: () => unknown): Failure {
+export function failureNow(work: () => unknown): PlainFailure {
   try {
     work();
   } catch (error) {
@@ -20,7 +20,7 @@ export function failureNow(work: () => unknown): Failure {
   throw new Error('it did not fail');
 }
 
-function expected(error: unknown): Failure {
-  if (error instanceof Failed) return error.failure;
+function expected(error: unknown): PlainFailure {
+  if (error instanceof Failed) return plainFailure(error.failure);
   throw error;
 }

@@ -116,7 +116,7 @@ export function refusal(load: () => unknown): string {
   try {
     load();
   } catch (error) {
-    if (error instanceof Failed) return error.failure.why;
+    if (error instanceof Failed) return error.why;
     throw error;
   }
   throw new Error('the policies loaded, but should not have');

@@ -1,6 +1,6 @@
 import { type CachedLogin, type GithubClient, type GithubOptions, openGithub } from '../../../adapters/github/index.ts';
 import type { Clock } from '../../../src/core/clock.ts';
-import { Failed, type Failure } from '../../../src/core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import type { AdapterEvent } from '../../../src/core/log.ts';
 import { type GithubPlatform, githubPlatform } from './github.ts';
 
@@ -89,11 +89,11 @@ export async function githubDesk(): Promise<GithubDesk> {
 }
 
 /** How a piece of work fails; throws when it does not, or not as expected failures do. */
-export async function failure(work: Promise<unknown> | (() => unknown)): Promise<Failure> {
+export async function failure(work: Promise<unknown> | (() => unknown)): Promise<PlainFailure> {
   try {
     await (typeof work === 'function' ? work() : work);
   } catch (error) {
-    if (error instanceof Failed) return error.failure;
+    if (error instanceof Failed) return plainFailure(error.failure);
     throw error;
   }
   throw new Error('it did not fail');

@@ -24,7 +24,7 @@ import type {
   ReadContext,
   RequestHistory,
 } from '../../../src/core/commands/command.ts';
-import { Failed, type Failure } from '../../../src/core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
 import type { Github } from '../../../src/core/people/github.ts';
 import type { Person, RoleSource } from '../../../src/core/people/person.ts';
@@ -240,11 +240,11 @@ export async function refusalOf(
   given: Readonly<Record<string, string>>,
   world: FakeWorld,
   around: Around = {},
-): Promise<Failure> {
+): Promise<PlainFailure> {
   try {
     await planOf(name, given, world, around);
   } catch (error) {
-    if (error instanceof Failed) return error.failure;
+    if (error instanceof Failed) return plainFailure(error.failure);
     throw error;
   }
   throw new Error(`${name} was planned although it should have been refused`);

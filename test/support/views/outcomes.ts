@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { Failed, type FailureKind, fail } from '../../../src/core/failure.ts';
+import { Failed, type FailureKind, fail, plainFailure } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
@@ -37,7 +37,7 @@ export function describePlan(plan: Plan, command: ChangeCommand, run: Partial<Ru
   };
 }
 
-const failureWithOffers = ({ failure, offers }: Failed): unknown => ({ ...failure, offers });
+const failureWithOffers = ({ failure, offers }: Failed): unknown => ({ ...plainFailure(failure), offers });
 
 /** Only a refusal is an outcome. Any other error is thrown on, so that no row can take a bug for one. */
 export async function orRefusal(work: () => unknown, describeRefusal = failureWithOffers): Promise<unknown> {

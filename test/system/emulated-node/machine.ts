@@ -7,7 +7,7 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { openSsh } from '../../../adapters/ssh/index.ts';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { Failed, type Failure } from '../../../src/core/failure.ts';
+import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { NodeRequestMode } from '../../../src/core/node-program/nodes.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
@@ -108,12 +108,12 @@ export const machine = await Machine.reach();
 aroundAll((runFile) => runFile().finally(() => machine.close()));
 
 /** Why a call failed that must fail. */
-export async function refusal(call: Promise<unknown>): Promise<Failure> {
+export async function refusal(call: Promise<unknown>): Promise<PlainFailure> {
   let result: unknown;
   try {
     result = await call;
   } catch (error) {
-    if (error instanceof Failed) return error.failure;
+    if (error instanceof Failed) return plainFailure(error.failure);
     throw error;
   }
   throw new Error(`It was not refused: ${JSON.stringify(result)}`);

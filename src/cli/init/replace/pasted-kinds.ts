@@ -88,7 +88,7 @@ async function trialOfCall(
     await call;
     return { where, state: 'accepted' };
   } catch (error) {
-    const why = error instanceof Failed ? error.failure.why : explainInitError(error);
+    const why = error instanceof Failed ? error.why : explainInitError(error);
     return { where, state: isRefusal(error) ? 'refused' : 'unknown', why };
   }
 }

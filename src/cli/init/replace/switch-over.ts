@@ -26,7 +26,7 @@ export async function switchToNewSecrets({ file, flags }: InitRun, say: (text: s
     return 'restarted';
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    say(`CAUTION: the service may not be using the new secret. ${error.failure.what}: ${error.failure.why}`);
+    say(`CAUTION: the service may not be using the new secret. ${error.failure.what}: ${error.why}`);
     return 'failed';
   }
 }

@@ -95,6 +95,6 @@ async function readAddresses(cluster: ProbedCluster, node: string, vmid: number,
     return { addresses: reachableAddresses(interfaces, card), failed: null };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { addresses: null, failed: error.failure.why };
+    return { addresses: null, failed: error.why };
   }
 }

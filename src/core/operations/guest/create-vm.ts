@@ -129,7 +129,7 @@ export const AGENT_READY = {
       return probeAnswer('done', 'the guest agent answers');
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return probeAnswer('absent', error.failure.why);
+      return probeAnswer('absent', error.why);
     }
   },
 } satisfies Condition<'agent-ready'>;
@@ -145,6 +145,6 @@ async function pingFrom(node: string, address: string, nodes: ProbedRun['nodes']
     return { ping: answer.result === 'ok' ? 'answered' : 'silent' };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { ping: 'not-asked', why: error.failure.why };
+    return { ping: 'not-asked', why: error.why };
   }
 }

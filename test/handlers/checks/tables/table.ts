@@ -3,7 +3,7 @@ import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import { readGuestsWithDetail } from '../../../../src/core/changes/changed-guests.ts';
 import type { CheckFindings, PlanCheck } from '../../../../src/core/changes/check.ts';
 import { createCheckContext, existingVmids, runChecks } from '../../../../src/core/changes/checked-plan.ts';
-import type { Failed, FailureKind } from '../../../../src/core/failure.ts';
+import { type Failed, type FailureKind, plainFailure } from '../../../../src/core/failure.ts';
 import type { Plan, PlanTarget } from '../../../../src/core/plans/plan.ts';
 import { orRefusal } from '../../../support/views/outcomes.ts';
 import { contextOf, type Given, plan as planned, planWith, sceneWith } from './given.ts';
@@ -64,7 +64,7 @@ function listFindings({ guards = [], risks = [], observations = [], notes = [], 
 }
 
 function describeRefusal({ failure }: Failed): Finding[] {
-  const { kind, what, why, next, nodes, needs, passesWithin } = failure;
+  const { kind, what, why, next, nodes, needs, passesWithin } = plainFailure(failure);
   const more = JSON.stringify({ nodes, needs, passesWithin });
   return [{ refused: kind, text: `${what}: ${why}. Next: ${next} ${more}` }];
 }

@@ -3,7 +3,7 @@ import type { CtCreateIntent } from '../../../../handlers/ct/create/intent.ts';
 import { ctCreate } from '../../../../handlers/ct/create.ts';
 import type { NetworkCard, VisibleCluster } from '../../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../../src/core/commands/command.ts';
-import type { Failed, FailureKind } from '../../../../src/core/failure.ts';
+import { type Failed, type FailureKind, plainFailure } from '../../../../src/core/failure.ts';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
@@ -34,10 +34,10 @@ export const CRASHES = 'the error is thrown on';
 
 const isRecord = (value: unknown): value is Record<string, unknown> => value?.constructor === Object;
 
-const describeRefusal = ({ failure: { kind, why, next, reason } }: Failed) => ({
-  refused: kind,
-  text: `${why}. Next: ${next}${reason ? ` [${reason}]` : ''}`,
-});
+const describeRefusal = ({ failure }: Failed) => {
+  const { kind, why, next, reason } = plainFailure(failure);
+  return { refused: kind, text: `${why}. Next: ${next}${reason ? ` [${reason}]` : ''}` };
+};
 
 function fieldsNamedBy(expected: unknown, answer: unknown): unknown {
   if (!isRecord(answer) || !isRecord(expected)) return answer;

@@ -12,7 +12,7 @@ import { askQuestions, runInit } from '../../../../src/cli/init/index.ts';
 import { readPastedToken } from '../../../../src/cli/init/pasted-token.ts';
 import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
 import { readConfig } from '../../../../src/config/read.ts';
-import { Failed } from '../../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { type FakeSlack, startSlack } from '../../../support/platforms/slack.ts';
@@ -97,7 +97,7 @@ async function init(line: string, { env = {}, isChecked = false } = {}): Promise
     const code = isChecked ? await runInit(parsed.options) : await askQuestions(parsed.options).then(() => 0);
     return `${said}exit ${code}`;
   } catch (error) {
-    if (error instanceof Failed) return `${said}${error.failure.why}\n${error.failure.next}\nexit 1`;
+    if (error instanceof Failed) return `${said}${error.why}\n${plainFailure(error.failure).next}\nexit 1`;
     throw error;
   } finally {
     output.mockRestore();

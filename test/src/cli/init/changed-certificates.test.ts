@@ -10,7 +10,7 @@ import { createPrompter } from '../../../../src/cli/init/prompter.ts';
 import { openSavedAnswers } from '../../../../src/cli/init/saved-answers.ts';
 import { readConfig } from '../../../../src/config/read.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
-import type { Failed } from '../../../../src/core/failure.ts';
+import { type Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { makeLog } from '../../../../src/core/log.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
 import { openConversation } from './conversation.ts';
@@ -42,7 +42,7 @@ async function askCluster(): Promise<string> {
     .version()
     .then(
       ({ text }) => text,
-      ({ failure }: Failed) => `${failure.why}. ${failure.next}`,
+      ({ failure }: Failed) => `${plainFailure(failure).why}. ${plainFailure(failure).next}`,
     )
     .finally(() => connection!.close());
 }

@@ -7,6 +7,7 @@ import {
   unitsIfOnlyTheyFailed,
 } from '../../../../src/core/backups/backup-test-script.ts';
 import { isUsableBackup, withLostChunks } from '../../../../src/core/backups/usable-backups.ts';
+import { plainFailure } from '../../../../src/core/failure.ts';
 import { backup } from '../../../support/views/fake-cluster-reader.ts';
 import { refused } from '../../../support/views/outcomes.ts';
 
@@ -52,6 +53,6 @@ test('a path is found among other arguments, as text or as bytes', () => {
 test('a download that breaks off keeps its cause, and suggests a verification', () => {
   const cause = new Error('socket closed');
   const error = brokenDownloadError(cause);
-  expect(error.failure).toMatchObject(refused('unavailable', 'socket closed', 'verify'));
+  expect(plainFailure(error.failure)).toMatchObject(refused('unavailable', 'socket closed', 'verify'));
   expect(error.cause).toBe(cause);
 });

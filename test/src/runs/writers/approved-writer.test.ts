@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
-import { Failed } from '../../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
 import { addReplicationStep } from '../../../../src/core/operations/replication.ts';
@@ -71,7 +71,7 @@ describe('the guard', () => {
     const { guarded, close } = await writer(plan([stop, create]));
     const refused = await guarded.send(call).catch((error: unknown) => error);
     expect(refused).toBeInstanceOf(Failed);
-    expect((refused as Failed).failure).toMatchObject({
+    expect(plainFailure((refused as Failed).failure)).toMatchObject({
       kind: 'internal',
       sent: 'no',
       why: 'the approved plan does not hold this call',

@@ -27,7 +27,7 @@ import { runUninstall } from '../../../../../src/cli/uninstall/index.ts';
 import { listSecretFilesOfInit } from '../../../../../src/cli/uninstall/this-machine.ts';
 import { readConfig } from '../../../../../src/config/read.ts';
 import { DAY } from '../../../../../src/core/basics/time-units.ts';
-import { Failed } from '../../../../../src/core/failure.ts';
+import { Failed, plainFailure } from '../../../../../src/core/failure.ts';
 import { hasReadingTokenName, isSameTokenSeries } from '../../../../../src/core/pve/token-series.ts';
 import { startBackupServer } from '../../../../support/fakes/backup-server.ts';
 import { startSshServer } from '../../../../support/fakes/ssh-server.ts';
@@ -98,7 +98,7 @@ async function init(
       if (!step.isDone(draft)) await step.run(prompter, draft);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    say(`FAILED: ${error.failure.why} → ${error.failure.next}`);
+    say(`FAILED: ${error.why} → ${plainFailure(error.failure).next}`);
   }
   return said.join('\n');
 }
