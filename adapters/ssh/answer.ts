@@ -3,7 +3,7 @@ import { asCode, cardText, untyped } from '../../src/core/text/card-text.ts';
 /** Turns the output of the node program into its result, or into a failure that says whether anything was done. */
 
 import { z } from 'zod';
-import { Failed, type Failure, failure, NODE_REASONS, withNext } from '../../src/core/failure.ts';
+import { Failed, type Failure, failure, NODE_REASONS } from '../../src/core/failure.ts';
 import { reasonOfReleasedFailure, withoutRootPipe } from '../../src/core/old-programs/reasons.ts';
 import type { Json } from '../../src/core/plans/plan.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
@@ -111,7 +111,7 @@ function reportedFailure({ error }: Extract<Envelope, { ok: false }>, request: R
   const { kind, what, why, next: advice, ...given } = error;
   const next = untyped(withoutRootPipe(advice));
   const isResultUnknown = kind === 'in-doubt' || (kind === 'internal' && request.changes);
-  if (isResultUnknown) return withNext(noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next);
+  if (isResultUnknown) return { ...noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next };
   const code = given.reason ? given : reasonOfReleasedFailure(request.verb, error);
   return failure(kind, { what: `${request.node}: ${what}`, why, next, sent: 'refused', ...code });
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { CallResult, ProbeAnswer } from '../../src/core/cluster/cluster.ts';
-import { Failed, fail, failure, withNext } from '../../src/core/failure.ts';
+import { Failed, fail, failure } from '../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeWriter } from '../../src/core/node-program/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -58,7 +58,7 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
         if (!(error instanceof Failed) || error.failure.reason !== 'unknown-mode') throw error;
         const why = `the program on ${node} is older than 1.10.0, so the script runs until it ends or its time is up`;
         const next = cardText`for later scripts, an admin runs: ${asCode(`bascule node update ${node}`)}`;
-        throw new Failed(withNext({ ...error.failure, why }, next));
+        throw new Failed({ ...error.failure, why, next });
       }
     },
     async probe(call, run) {

@@ -344,12 +344,8 @@ export class ChatReceiver implements ChatListener {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;
       const { actor, input, place } = ask;
-      const body = {
-        typed: { ...input },
-        actor: { ...actor },
-        place: { ...place },
-        failure: plainFailure(error.failure),
-      };
+      const failure = plainFailure(error.failure);
+      const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure };
       const id = deliveryId(ask);
       await store.audit([refusalRecord({ at: clock.now(), id, kind: 'not-understood', who: person.id, body })]);
       throw error;

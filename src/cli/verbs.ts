@@ -1,7 +1,6 @@
 import type { ChatService } from '../core/chat/platforms.ts';
 import { initFlags } from './init/flags.ts';
 import type { CliOption, OptionValues } from './option-values.ts';
-import { print } from './print.ts';
 
 /** A verb is something that `bascule` does at a terminal. Each is loaded when it is typed, so small ones start fast. */
 export interface CliVerb {
@@ -72,13 +71,7 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     more: 'It changes nothing. The exit code is 1 if something is wrong.',
     options: { config, all: { says: 'Also lists each check that passed.' } },
     examples: ['bascule doctor', 'bascule doctor --all'],
-    async run(_, options) {
-      const { runDoctor } = await import('./doctor/index.ts');
-      const brief = (await import('./doctor/run-and-print.ts')).briefReport(print);
-      const isOk = await runDoctor(options.config, options.all ? print : brief.report);
-      brief.finish();
-      return isOk ? 0 : 1;
-    },
+    run: async (_, options) => (await import('./doctor/index.ts')).printDoctor(options.config, options.all),
   },
   selftest: {
     group: RUN,

@@ -74,8 +74,6 @@ export type FailureText = Omit<Failure, 'kind'>;
 
 export const failure = (kind: FailureKind, text: FailureText): Failure => ({ kind, ...text });
 
-export const withNext = (other: Failure, next: CardText): Failure => ({ ...other, next });
-
 export interface PlainFailure extends Failure {
   readonly why: string;
   readonly next: string;

@@ -15,7 +15,7 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
     .map((line) => mapCardTextWords(line, (words, index) => (index === 0 ? capitalizeUnlessName(words) : words)));
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
   const { kind, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
-  if (failure.next) lines.push(stepOfFailure(failure));
+  if (cardTextAsString(failure.next)) lines.push(stepOfFailure(failure));
   let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines, nodes };
   if (details.length > 0) card = { ...card, details };
   return { ...card, private: true };

@@ -1,6 +1,6 @@
 import type { Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, plainFailure, withNext } from '../../../src/core/failure.ts';
+import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 
 /** Where the storage or the template of the config is not there, nobody typed anything wrong: the config needs a line. */
@@ -41,6 +41,6 @@ export async function withTemplateAdvice<T>(choosing: Promise<T>, node: string, 
     if (unnamed.length > 0) next = cardText`${next}; ${node} has ${unnamed.join(', ')}`;
     // Without its version, the line stays right when a newer one is downloaded.
     next = cardText`${next}. ${describeLineToWrite(`template: ${newest.replace(/_.*/, '')}`)}`;
-    throw new Failed({ ...withNext(error.failure, next), reason: 'unfit-default' }, { cause: error });
+    throw new Failed({ ...error.failure, next, reason: 'unfit-default' }, { cause: error });
   }
 }

@@ -1,7 +1,7 @@
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { Failed, failure } from '../../../src/core/failure.ts';
+import { Failed, type Failure, failure } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/old-programs/zfs-listing.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -17,7 +17,7 @@ import type { RestoreObstacle } from './offers.ts';
 type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 
 export function refuseForObstacle(
-  { offers, ...text }: Omit<RestoreObstacle, 'why'> & { readonly why: CardText },
+  { offers, ...text }: Omit<RestoreObstacle, 'why'> & Pick<Failure, 'why'>,
   what: string,
 ): never {
   throw new Failed(failure('conflict', { what, ...text }), { offers });

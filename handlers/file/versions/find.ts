@@ -263,7 +263,7 @@ export function refuseWithoutVersions(
     return fail('unavailable', {
       what,
       why: joinLines([`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing]),
-      next: failure ? failure.next : cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
+      next: failure?.next ?? cardText`an admin gives the bot SSH access: ${asCode('bascule init --ssh')}`,
     });
   if (failure)
     return fail('unavailable', {

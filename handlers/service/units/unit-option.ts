@@ -1,6 +1,6 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { CommandOption, SuggestionContext } from '../../../src/core/commands/command.ts';
-import { Failed, withNext } from '../../../src/core/failure.ts';
+import { Failed } from '../../../src/core/failure.ts';
 import { shortUnitName } from '../../../src/core/node-program/node-allowances.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systems/systemd-units.ts';
@@ -75,6 +75,6 @@ export async function withListedUnitsHint<T>(
     if (!(error instanceof Failed) || error.failure.kind !== 'forbidden' || listed.has(unit)) throw error;
     const add = cardText`an admin adds ${unit} under ${use} to house.units in the config, then runs ${asCode('bascule setup node --allow')}`;
     const next = listed.size > 0 ? cardText`choose ${[...listed].join(' or ')}; or ${add}` : add;
-    throw new Failed(withNext(error.failure, next), { cause: error });
+    throw new Failed({ ...error.failure, next }, { cause: error });
   }
 }

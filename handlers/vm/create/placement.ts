@@ -77,7 +77,7 @@ export async function chooseVmPlacement(
   }
   const why = ['No node can take the new guest:', ...nodeRefusalLines(refusals)].join('\n');
   const kind = failures.some(({ failure }) => failure.kind === 'unavailable') ? 'unavailable' : 'conflict';
-  return fail(kind, { what, why, next: failures[0] ? failures[0].failure.next : 'wait until a node is back' });
+  return fail(kind, { what, why, next: failures[0]?.failure.next ?? 'wait until a node is back' });
 }
 
 async function requirePlacementOn(

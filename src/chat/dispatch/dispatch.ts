@@ -87,12 +87,8 @@ export class CommandDispatcher {
     const { command } = asked.parsed;
     // A short form that names nothing is audited under its own name, since it is not known which command was meant.
     const name = command.shortFor ? shownCommandName(command) : command.name;
-    await auditNotRun(
-      asked,
-      auditKindOfFailure(command),
-      { command: name, failure: plainFailure(failure) },
-      this.#parts,
-    );
+    const body = { command: name, failure: plainFailure(failure) };
+    await auditNotRun(asked, auditKindOfFailure(command), body, this.#parts);
     const card = keepingSetTime(
       { ...failureCard(failure), offers },
       asked.parsed.options,

@@ -30,6 +30,7 @@ import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { fetchServerCertificate } from '../init/proxmox-server.ts';
+import { print } from '../print.ts';
 import { obstaclesToStart } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { offCommandFindings } from './commands.ts';
@@ -46,11 +47,26 @@ import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
 import { networkChecks } from './proxy-and-cas.ts';
 import { readingTokenFindings } from './reading-token.ts';
-import { type DoctorCheck, type DoctorReport, failedFinding, okFinding, runDoctorChecks } from './run-and-print.ts';
+import {
+  briefReport,
+  type DoctorCheck,
+  type DoctorReport,
+  failedFinding,
+  okFinding,
+  runDoctorChecks,
+} from './run-and-print.ts';
 import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';
 import { systemdChecks } from './systemd.ts';
 import { vnetFindings } from './vnets.ts';
+
+/** Runs `bascule doctor`, and resolves with its exit code. */
+export async function printDoctor(file: string, listsAll = false): Promise<number> {
+  const brief = briefReport();
+  const isWell = await runDoctor(file, listsAll ? print : brief.report);
+  brief.finish();
+  return isWell ? 0 : 1;
+}
 
 /** Reports a line for each thing the bot relies on. Resolves false when one is wrong. */
 export async function runDoctor(

@@ -2,6 +2,7 @@ import { Failed, plainFailure } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
+import { print } from '../print.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
 export interface DoctorCheck {
@@ -44,7 +45,7 @@ export async function runDoctorChecks(checks: readonly DoctorCheck[], report: Do
  * One warning would get lost among dozens of lines that say ok, so those are only counted. Failures are printed as they
  * are found. `finish` prints the rest, the gravest first.
  */
-export function briefReport(print: (line: string) => void): { report: DoctorReport; finish(): void } {
+export function briefReport(): { report: DoctorReport; finish(): void } {
   const held = { warning: [] as string[], unknown: [] as string[], off: [] as string[] };
   let passed = 0;
   return {

@@ -87,7 +87,7 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
 
 /** It prints what `doctor` does, with one line for all commands that are off. */
 async function checkBriefly(file: string): Promise<boolean> {
-  const brief = briefReport(print);
+  const brief = briefReport();
   const off: string[] = [];
   const report: DoctorReport = (line, finding) =>
     finding.state === 'off' ? off.push(...(finding.commands ?? [])) : brief.report(line, finding);

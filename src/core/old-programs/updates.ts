@@ -1,4 +1,4 @@
-import { Failed, fail, withNext } from '../failure.ts';
+import { Failed, fail } from '../failure.ts';
 import type { NodeUpdates } from '../node-program/node-updates.ts';
 import { cephUpgradeObstacles } from '../systems/ceph-upgrade.ts';
 import { asCode, cardText } from '../text/card-text.ts';
@@ -23,5 +23,5 @@ export function explainOldProgram(node: string, error: unknown): never {
   if (!(error instanceof Failed) || error.failure.reason !== 'unknown-verb') throw error;
   const why = `the program on ${node} is older than 1.7.0, and knows nothing of packages`;
   const next = cardText`an admin runs ${asCode('bascule node update')} in a terminal, and allows the verbs update.* in /etc/bascule-node.json`;
-  throw new Failed(withNext({ ...error.failure, kind: 'unavailable', why }, next), { cause: error });
+  throw new Failed({ ...error.failure, kind: 'unavailable', why, next }, { cause: error });
 }

@@ -1,10 +1,6 @@
 import { GIB } from '../basics/byte-units.ts';
-import type { PlainFailure } from '../failure.ts';
 
-export function whyImageIsTooLarge(
-  imageBytes: number,
-  diskGiB: number,
-): Pick<PlainFailure, 'why' | 'next'> | undefined {
+export function whyImageIsTooLarge(imageBytes: number, diskGiB: number): { why: string; next: string } | undefined {
   const least = Math.ceil(imageBytes / GIB);
   if (least <= diskGiB) return undefined;
   return {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { tokenRightsCheck } from '../../../handlers/checks/token-rights.ts';
 import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
+import { plainFailure } from '../../../src/core/failure.ts';
 import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
 import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
@@ -65,7 +66,7 @@ test.each([
       tokenRightsCheck,
     ]).then(
       () => 'planned',
-      ({ failure }) => String(failure.next),
+      ({ failure }) => plainFailure(failure).next,
     );
   expect(await adviceOn(2)).toContain('--privs Mapping.Use; pveum acl modify /mapping/cpu/office ');
   expect(await adviceOn(1)).toBe('planned');

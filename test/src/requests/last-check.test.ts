@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { plainFailure } from '../../../src/core/failure.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import type { PolicyNeed } from '../../../src/core/people/policy.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
@@ -97,7 +98,10 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
   };
   const result = await new LastCheck(parts as never).check(request, steps);
   if (result.go) return ['go', ...said].join(': ');
-  return [result.became ?? `${result.failure?.kind}: ${result.failure?.why}`, ...said].join(': ');
+  return [
+    result.became ?? `${result.failure?.kind}: ${result.failure && plainFailure(result.failure).why}`,
+    ...said,
+  ].join(': ');
 }
 
 const voted = (...votes: Vote[]) => ({ request: { votes } });

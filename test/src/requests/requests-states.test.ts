@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { plainFailure } from '../../../src/core/failure.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { Requests } from '../../../src/requests/requests.ts';
 import { START } from '../runs/scripted.ts';
@@ -146,7 +147,7 @@ describe('a vote of Nina', () => {
     expect(
       await proving.then(
         () => 'counted',
-        ({ failure }) => `${failure.kind}: ${failure.why}`,
+        ({ failure }) => `${failure.kind}: ${plainFailure(failure).why}`,
       ),
     ).toMatch(outcome);
   });

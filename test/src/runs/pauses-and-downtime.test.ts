@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { GuestLookup } from '../../../src/core/cluster/guest-lookup.ts';
+import { plainFailure } from '../../../src/core/failure.ts';
 import { protectionStep, renameStep } from '../../../src/core/operations/guest/config.ts';
 import { shutdownStep, startStep } from '../../../src/core/operations/guest/power.ts';
 import { settingsStep } from '../../../src/core/operations/guest/settings.ts';
@@ -206,7 +207,7 @@ describe('units have failed in the copy out of a backup', () => {
     const nodes = { systemFacts: inTurn(facts ? [facts] : []) };
     const said = await compareUnitsWithOriginal({ says: 'checked', result: { failedUnits } }, CT, nodes as never).then(
       ({ says }) => says,
-      ({ failure }) => `${failure.sent}: ${failure.why}`,
+      ({ failure }) => `${failure.sent}: ${plainFailure(failure).why}`,
     );
     expect(said).toMatch(outcome);
   });
