@@ -3,7 +3,7 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { examineStore } from '../../../adapters/store/doctor.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { connectPostgresClient } from '../../../adapters/store/postgres.ts';
-import type { Failed } from '../../../src/core/failure.ts';
+import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { openWorld } from '../../support/fakes/bot-world.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import {
@@ -30,7 +30,8 @@ async function problemOf(url: string): Promise<string> {
   const [finding] = await examineStore({ url });
   const { failure } = (await useStore(url).catch((error: unknown) => error)) as Failed;
   expect(finding).toMatchObject({ state: 'wrong', says: failure.why, remedy: failure.next });
-  return `${failure.why}. Next: ${failure.next}`;
+  const { why, next } = plainFailure(failure);
+  return `${why}. Next: ${next}`;
 }
 
 async function runIn(url: string, statement: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import type { Failed } from '../../../src/core/failure.ts';
+import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { all, contextOf, type Given, planWith, type Scene, sceneWith } from '../../handlers/checks/tables/given.ts';
@@ -23,7 +23,7 @@ export const typed =
   (scene) =>
     Object.assign((scene as CommandScene).options, options);
 
-const describeRefusal = ({ failure }: Failed) => ({ refused: failure.kind, ...failure });
+const describeRefusal = ({ failure }: Failed) => ({ refused: failure.kind, ...plainFailure(failure) });
 
 function withPatterns(expected: unknown): unknown {
   if (expected instanceof RegExp) return expect.stringMatching(expected);
