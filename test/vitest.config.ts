@@ -3,8 +3,8 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { EarlyFailures } from './support/setup/early-failures.ts';
 import { IS_FULL_RUN } from './support/setup/extent.ts';
+import { patience, retry, Shaky } from './support/setup/flaky-tests.ts';
 import { LongestFirst } from './support/setup/longest-first.ts';
-import { patience, retry, Shaky } from './support/setup/shaky.ts';
 import { SlowestFiles } from './support/setup/slowest-files.ts';
 import { TOOLS_FOLDER } from './support/tools/install.ts';
 

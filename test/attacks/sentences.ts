@@ -1,5 +1,5 @@
 import { DefaultReporter, type TestModule } from 'vitest/node';
-import { Shaky } from '../support/setup/shaky.ts';
+import { Shaky } from '../support/setup/flaky-tests.ts';
 
 /** Prints every attack as the sentence it is, and closes with their number. */
 export default class Sentences extends DefaultReporter {

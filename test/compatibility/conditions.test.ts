@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readDetectorMemory } from '../../src/monitoring/detectors/index.ts';
 import { Living } from '../src/monitoring/detector-driver.ts';
-import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, playPoll } from './conditions-scene.ts';
+import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, playPoll } from './conditions-scenario.ts';
 
 /** Each line is what the detectors of a release remembered, and had opened, after the first polls of the scene. */
 const stored: { release: string; open: string[]; memory: unknown }[] = readFileSync(

@@ -23,7 +23,7 @@ import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { metricsText } from '../../src/health/metrics.ts';
-import { makeSqlite } from './opened.ts';
+import { makeSqlite } from './upgraded-world.ts';
 
 /** Whatever people wrote down with a released Bascule goes on working: the YAML files beside this one say what that is. */
 

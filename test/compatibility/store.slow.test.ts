@@ -5,8 +5,8 @@ import { openSecondFactors } from '../../src/app.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
-import { type OpenOptions, openReleased, type Released, stores } from './opened.ts';
-import { AUDIT_KEY, fill } from './scene.ts';
+import { AUDIT_KEY, fill } from './store-fixture.ts';
+import { type OpenOptions, openReleased, type Released, stores } from './upgraded-world.ts';
 
 /** Whoever updates Bascule keeps their store: today's bot goes on where that of each released format was killed. */
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openReleased, type Released } from './opened.ts';
-import { WAITING_LINES } from './scene.ts';
+import { WAITING_LINES } from './store-fixture.ts';
+import { openReleased, type Released } from './upgraded-world.ts';
 
 /** Cards may be reworded between two releases, and what waits must still run without being asked for again. */
 

@@ -7,7 +7,7 @@ import { openSqlite } from '../../adapters/store/sqlite.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
-import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest, WAITING_LINES } from './scene.ts';
+import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest, WAITING_LINES } from './store-fixture.ts';
 
 /**
  * Writes what a killed bot of this version leaves behind into `store-<format>/`: one request that waits for approval, one

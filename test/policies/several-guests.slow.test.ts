@@ -10,7 +10,7 @@ import { membersOfPlan } from '../../src/core/plans/members.ts';
 import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { judgeDecision, judgePlan } from '../../src/requests/plan-verdict.ts';
-import { Dice } from '../fuzz/requests/dice.ts';
+import { Dice } from '../fuzz/requests/seeded-random.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 import { SEED, sweepSize } from '../support/setup/extent.ts';
 import { NOW } from '../support/views/fake-cluster-reader.ts';

@@ -12,7 +12,7 @@ import { endGrantsScript } from '../../adapters/ssh/removal-scripts.ts';
 import { WRITTEN_BY_INIT } from '../../src/cli/systemd/installed.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { eachTestHasContainer, node as guests, key, MARKER, result } from '../adapters/ssh/agent/container.ts';
-import { makeSqlite } from '../compatibility/opened.ts';
+import { makeSqlite } from '../compatibility/upgraded-world.ts';
 import { standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { openTerminal } from '../support/fakes/terminal.ts';

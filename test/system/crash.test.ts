@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { Dice } from '../fuzz/requests/dice.ts';
+import { Dice } from '../fuzz/requests/seeded-random.ts';
 import { killPoints, SEED, sweepSize } from '../support/setup/extent.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 

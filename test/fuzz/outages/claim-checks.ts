@@ -1,8 +1,8 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Claim } from '../../../src/core/chat/claims.ts';
 import type { Statement } from './channel.ts';
+import type { OldCopy, Truth } from './ground-truth.ts';
 import { timeOfDay } from './story-world.ts';
-import type { OldCopy, Truth } from './truth.ts';
 
 /** One check for each kind of claim. A claim is `untested` where the story took a turn that it did not speak of. */
 export type Verdict = 'true' | 'untested' | { readonly but: string };

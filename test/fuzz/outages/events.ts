@@ -1,5 +1,5 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import type { Dice } from '../requests/dice.ts';
+import type { Dice } from '../requests/seeded-random.ts';
 import type { Person } from './person.ts';
 import { GUESTS, type Scenario } from './scenario.ts';
 import type { OutageWorld } from './world.ts';

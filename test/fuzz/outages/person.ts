@@ -1,13 +1,13 @@
 import { haSidOf } from '../../../adapters/simulator/cluster/world.ts';
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
-import type { Dice } from '../requests/dice.ts';
+import type { Dice } from '../requests/seeded-random.ts';
 import { claimsOn, type Message, partsOn, textOf } from './channel.ts';
+import { type Button, Keyboard, type Outcome } from './chat-user.ts';
 import { outagesOf } from './claim-checks.ts';
-import { type Button, Keyboard, type Outcome } from './keyboard.ts';
+import { type Absence, CLOCK_FILE } from './ground-truth.ts';
 import { GUESTS } from './scenario.ts';
 import { timeOfDay } from './story-world.ts';
-import { type Absence, CLOCK_FILE } from './truth.ts';
 import type { OutageWorld } from './world.ts';
 
 const BOOT_SECONDS = MINUTE;

@@ -15,8 +15,8 @@ import { makeLog } from '../../../src/core/log.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { Channel, PLACE } from './channel.ts';
-import { Traffic } from './traffic.ts';
-import type { Truth } from './truth.ts';
+import type { Truth } from './ground-truth.ts';
+import { Traffic } from './pending-calls.ts';
 
 export const BEGINNING = Date.UTC(2027, 0, 13, 9, 10);
 

@@ -1,7 +1,7 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import { Dice } from '../requests/dice.ts';
+import { Dice } from '../requests/seeded-random.ts';
 import { OUTAGE_EVENTS } from './events.ts';
-import { type Judgement, judge } from './judge.ts';
+import { type Judgement, judge } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
 import { OutageWorld } from './world.ts';

@@ -1,9 +1,9 @@
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
+import { Truth } from './ground-truth.ts';
 import { clusterOf, type Scenario } from './scenario.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
-import { Truth } from './truth.ts';
 
 const POLL_INTERVAL = 10;
 

@@ -1,6 +1,6 @@
 import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import type { Dice } from './dice.ts';
+import type { Dice } from './seeded-random.ts';
 
 /** What somebody does to a guest in Proxmox's own web page, without a word to the bot. Each says whether it was possible. */
 const CHANGES = {

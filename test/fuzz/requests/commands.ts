@@ -1,7 +1,7 @@
 import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { Command } from '../../../src/core/commands/command.ts';
-import type { Dice } from './dice.ts';
+import type { Dice } from './seeded-random.ts';
 
 /** What somebody might type with the cluster as it is. Some of it is refused, and that is part of the story. */
 

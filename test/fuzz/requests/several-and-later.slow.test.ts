@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
-import { FATES } from './appointment.ts';
-import { REMOVAL } from './leaver.ts';
+import { REMOVAL } from './access-removal.ts';
+import { FATES } from './scheduled-run.ts';
 import { tellStoryUntil } from './story.ts';
 
 /** A command counts when it has worked for several guests, and a fate when the request has ended as it should. */

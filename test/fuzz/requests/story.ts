@@ -4,17 +4,17 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import type { Appointment } from './appointment.ts';
+import { Leaver, REMOVAL, readmitEverybody } from './access-removal.ts';
+import { type Asked, inLine, STAFF, Staff } from './chat-users.ts';
 import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
-import { Dice } from './dice.ts';
-import { type Draw, drawRequest } from './draws.ts';
-import { Leaver, REMOVAL, readmitEverybody } from './leaver.ts';
-import { type Deed, Promises } from './promises.ts';
-import { openScene } from './scene.ts';
-import { type Asked, inLine, STAFF, Staff } from './staff.ts';
-import { tagsOf, type Wish } from './wishes.ts';
-import { Witness } from './witness.ts';
+import { tagsOf, type Wish } from './expected-changes.ts';
+import { type Deed, Promises } from './invariants.ts';
+import { type Draw, drawRequest } from './random-requests.ts';
+import type { Appointment } from './scheduled-run.ts';
+import { Dice } from './seeded-random.ts';
+import { Witness } from './sequence-checker.ts';
+import { openScene } from './world.ts';
 
 /**
  * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while

@@ -2,8 +2,8 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { DiscordDriver } from '../../contract/discord-driver.ts';
-import { openWired, type Wired } from '../../support/fakes/chat-wires.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
+import { openWired, type Wired } from '../../support/fakes/platform-world.ts';
 
 /** Whoever gets no acknowledgement within three seconds reads that the bot failed, however busy it is with others. */
 

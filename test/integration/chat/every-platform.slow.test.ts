@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { CAN_APPROVE_UNTIL, QUORUM_OK, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
-import { openWired, WIRES, type Wired } from '../../support/fakes/chat-wires.ts';
+import { openWired, WIRES, type Wired } from '../../support/fakes/platform-world.ts';
 
 const named = (simulator: Simulator, hostname: string) =>
   [...simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);

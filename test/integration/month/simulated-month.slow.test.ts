@@ -4,7 +4,7 @@ import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../../sr
 import { detailsBehind } from '../../support/platforms/opened-details.ts';
 import { IS_FULL_RUN } from '../../support/setup/extent.ts';
 import { type Message, titleOf, woke } from './channel.ts';
-import { life } from './life.ts';
+import { life } from './events.ts';
 import { Month, ONCALL, OPS } from './month.ts';
 
 /**

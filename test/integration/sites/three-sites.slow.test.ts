@@ -3,7 +3,7 @@ import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import { APPROVAL_NEEDED, MONITORING_STARTED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { startProxy } from '../../support/fakes/proxy.ts';
-import { type SiteLife, settleOnSite } from '../../support/fakes/site-life.ts';
+import { type SiteLife, settleOnSite } from '../../support/fakes/world-from-init.ts';
 
 /** Three sites go from an empty folder through `bascule init` to a new container, and then live for a week. */
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
 import { enrolled, type Phone } from '../../support/fakes/authenticator.ts';
 import { hurried } from '../../support/fakes/bot-world.ts';
-import { openWired, type Wired } from '../../support/fakes/chat-wires.ts';
+import { openWired, type Wired } from '../../support/fakes/platform-world.ts';
 
 /** Somebody has taken over Bob's chat account, and has everything of Bob's but the phone. */
 

@@ -3,7 +3,16 @@ import { selftestChannelOver } from '../../../adapters/store/selftest-channel.ts
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { readSelftestWish } from '../../../src/selftest/progress.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { agrees, agreeUntil, atTerminal, clusterOf, nextRequest, openStage, progressOf, started } from './stage.ts';
+import {
+  agrees,
+  agreeUntil,
+  atTerminal,
+  clusterOf,
+  nextRequest,
+  openStage,
+  progressOf,
+  started,
+} from './selftest-world.ts';
 
 type Terminal = ReturnType<typeof atTerminal>;
 

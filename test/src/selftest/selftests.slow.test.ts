@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { agrees, agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
+import { agrees, agreeUntil, atTerminal, clusterOf, openStage, started } from './selftest-world.ts';
 
 const openAlerts = async (world: World) => {
   world.clock.passes(20_000);

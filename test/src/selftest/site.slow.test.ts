@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { selftestPlanLines } from '../../../src/selftest/texts.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
+import { agreeUntil, atTerminal, clusterOf, openStage, started } from './selftest-world.ts';
 
 const planOf = async (world: World, wanted = {}) =>
   selftestPlanLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');

@@ -2,8 +2,8 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { refusedByCompiler } from './compiler.ts';
-import { Hunt } from './hunt.ts';
 import { describeMutant, drawSample, instrument, type Mutant } from './mutants.ts';
+import { Hunt } from './mutation-run.ts';
 import { AREA_NAMES, filesInScope } from './scope.ts';
 import { nameOf, TestRunner } from './test-runner.ts';
 

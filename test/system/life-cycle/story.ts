@@ -6,7 +6,7 @@ import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { hasHistory, releasedProgram } from '../../compatibility/node-programs/programs.ts';
 import { runInTerminal } from '../../support/fakes/run-in-terminal.ts';
-import { buildStage, HOME, here, PASSWORD, PROGRAM } from './stage.ts';
+import { buildStage, HOME, here, PASSWORD, PROGRAM } from './environment.ts';
 
 /** Alice follows the manual. This is a program of its own, because it needs namespaces that vitest cannot enter. */
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { wiredNode } from '../../src/monitoring/systems/network/network-world.ts';
-import { Night } from '../../src/monitoring/systems/storage-world.ts';
+import { wiredNode } from '../../src/monitoring/systems/network/network-driver.ts';
+import { Night } from '../../src/monitoring/systems/storage-driver.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 test.skipIf(!hasCeph)(

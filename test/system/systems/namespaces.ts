@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_pr
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
-import { wiredNode } from '../../src/monitoring/systems/network/network-world.ts';
+import { wiredNode } from '../../src/monitoring/systems/network/network-driver.ts';
 
 const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' };
 

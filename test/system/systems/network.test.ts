@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Wired } from '../../src/monitoring/systems/network/network-world.ts';
+import { Wired } from '../../src/monitoring/systems/network/network-driver.ts';
 import { isolatedNode, kill, lacks, SOON, twoNodes } from './namespaces.ts';
 
 test.skipIf(lacks('ping'))(

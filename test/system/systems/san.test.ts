@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeWith } from '../../adapters/ssh/agent/storage-node.ts';
-import { Night, ofNodes } from '../../src/monitoring/systems/storage-world.ts';
+import { Night, ofNodes } from '../../src/monitoring/systems/storage-driver.ts';
 
 /** The real LVM on two files, and blind to all other devices. Nothing is activated, so it needs no device mapper. */
 

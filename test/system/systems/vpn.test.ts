@@ -1,6 +1,6 @@
 import { symlinkSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Wired } from '../../src/monitoring/systems/network/network-world.ts';
+import { Wired } from '../../src/monitoring/systems/network/network-driver.ts';
 import { kill, lacks, SOON, twoNodes } from './namespaces.ts';
 
 /** Waits until the tunnel of each node is so; then what monitoring posts if it stays so. */

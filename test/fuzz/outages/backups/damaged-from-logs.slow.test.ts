@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { textOf } from '../channel.ts';
-import { Keyboard } from '../keyboard.ts';
+import { Keyboard } from '../chat-user.ts';
 import { HINDRANCE_EVENTS } from './events.ts';
 import { DATASTORE, GUESTS, scenarioOf } from './scenario.ts';
 import { BackupWorld } from './world.ts';

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { assignOwner } from '../../../../adapters/simulator/disks/owners.ts';
 import { hostPath, joinRelative, listFolderNames, lstatOf } from '../../../../adapters/simulator/disks/tree.ts';
 import { simulatedOwnerOf } from '../../../../adapters/simulator/node-program/file-versions.ts';
-import type { Dice } from '../../requests/dice.ts';
+import type { Dice } from '../../requests/seeded-random.ts';
 
 /** The files that a guest writes, and how two states of them are compared. Paths have no leading slash. */
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { claimsOn, textOf } from '../channel.ts';
-import { Keyboard } from '../keyboard.ts';
+import { Keyboard } from '../chat-user.ts';
 import { DATASTORE, GUESTS, STORAGES, scenarioOf } from './scenario.ts';
 import { BackupWorld } from './world.ts';
 

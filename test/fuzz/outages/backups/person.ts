@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path';
 import type { SimulatedVolume } from '../../../../adapters/simulator/cluster/state.ts';
 import { lstatOf } from '../../../../adapters/simulator/disks/tree.ts';
 import { claimsOn, textOf } from '../channel.ts';
-import type { Keyboard } from '../keyboard.ts';
+import type { Keyboard } from '../chat-user.ts';
 import { differences, type Files, FOLDERS, filesAfter, isWithin, readFiles, writeDayOfWork } from './files.ts';
-import type { Judge } from './judge.ts';
+import type { Judge } from './oracle.ts';
 import { GUESTS, STORAGES } from './scenario.ts';
 import type { BackupWorld } from './world.ts';
 

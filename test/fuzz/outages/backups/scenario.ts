@@ -1,6 +1,6 @@
 import { basculeRights, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import { Dice } from '../../requests/dice.ts';
+import { Dice } from '../../requests/seeded-random.ts';
 
 /** A seed chooses what breaks in two nights, what hinders the bot meanwhile, and how the bot was set up. */
 

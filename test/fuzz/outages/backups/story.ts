@@ -1,8 +1,8 @@
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
-import type { Judgement } from '../judge.ts';
-import { Keyboard } from '../keyboard.ts';
+import { Keyboard } from '../chat-user.ts';
+import type { Judgement } from '../oracle.ts';
 import { HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
-import { Judge } from './judge.ts';
+import { Judge } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
 import { BackupWorld } from './world.ts';

@@ -8,7 +8,7 @@ import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.
 import { readUpid } from '../../../../src/core/pve/upid.ts';
 import { RELEASED_PBS_TOKEN_LINES } from '../../../compatibility/pbs-token-lines.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
-import { Dice } from '../../requests/dice.ts';
+import { Dice } from '../../requests/seeded-random.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
 import { type Files, isWithin, readFiles, writeDayOfWork } from './files.ts';
 import { clusterOf, DATASTORE, GUESTS, type Scenario, STORAGES } from './scenario.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import type { Question } from '../hangs/ground-truth.ts';
 import { describeTrouble, type Scenario, scenarioOf, type Trouble } from '../hangs/scenario.ts';
 import { Story, TROUBLES_AT } from '../hangs/story.ts';
-import type { Question } from '../hangs/truth.ts';
 import { SERVER_SLEEPS_BY_DAY } from './habits.ts';
 import { ONE_HOST, type Site, THREE_NODES, TWO_NODES } from './sites.ts';
 import { withTeam } from './team.ts';

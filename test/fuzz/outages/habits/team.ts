@@ -1,10 +1,10 @@
 import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { type Message, textOf } from '../channel.ts';
+import { Keyboard } from '../chat-user.ts';
 import type { Scenario } from '../hangs/scenario.ts';
 import { DAILY_STOPS, FIRST_MIDNIGHT, nextTimeOfDay, type Routine } from '../hangs/story.ts';
 import { HangingWorld } from '../hangs/world.ts';
-import { Keyboard } from '../keyboard.ts';
 import { timeOfDay } from '../story-world.ts';
 import { type Act, type Habit, SERVER_SLEEPS_BY_DAY } from './habits.ts';
 import { clusterOfSite, type Site } from './sites.ts';

@@ -1,7 +1,7 @@
 import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { Card, CardText } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString, cardTextParts } from '../../../../src/core/text/card-text.ts';
-import type { Fact, Question } from './truth.ts';
+import type { Fact, Question } from './ground-truth.ts';
 
 /** Finds the ages and times in a card's words, as a reader does. Times are epoch seconds. */
 

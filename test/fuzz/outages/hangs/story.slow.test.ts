@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
-import { COMMANDS } from './judge.ts';
+import { COMMANDS } from './oracle.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playHangs } from './story.ts';
 

@@ -1,12 +1,12 @@
 import { DAY, HOUR, MINUTE, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
-import type { Judgement } from '../judge.ts';
-import { Keyboard } from '../keyboard.ts';
+import { Keyboard } from '../chat-user.ts';
+import type { Judgement } from '../oracle.ts';
 import { BEGINNING } from '../story-world.ts';
 import { allIsMended, ordinaryDayBegins, troubleBegins } from './events.ts';
-import { COMMANDS, type Command, Judge } from './judge.ts';
+import { Truth } from './ground-truth.ts';
+import { COMMANDS, type Command, Judge } from './oracle.ts';
 import type { Scenario } from './scenario.ts';
-import { Truth } from './truth.ts';
 import { HangingWorld } from './world.ts';
 
 /** Times are epoch seconds. The troubles begin on the third day, after two good nights. */

@@ -4,7 +4,7 @@ import { ManualClock, type Simulator, startSimulator } from '../../../../adapter
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { toMs } from '../../../../src/core/basics/time-units.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
-import { Dice } from '../../requests/dice.ts';
+import { Dice } from '../../requests/seeded-random.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
 import { clusterOf, DATASTORE, GUESTS, type Scenario, SERVER_JOBS, STORAGE } from './scenario.ts';
 

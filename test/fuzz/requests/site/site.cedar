@@ -1,4 +1,4 @@
-// The rules of the site in which the story plays. promises.ts says the same in its own words.
+// The rules of the site in which the story plays. invariants.ts says the same in its own words.
 
 @id("site.data-belongs-to-admins")
 @says("Guests of the pool data are changed by admins only.")

@@ -5,8 +5,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { EXPECTED_LABEL } from '../../../../src/core/alerts/expected-offer.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { RUN_IT } from '../../../../src/core/text/common-words.ts';
-import { openWired, WIRES } from '../../../support/fakes/chat-wires.ts';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
+import { openWired, WIRES } from '../../../support/fakes/platform-world.ts';
 import { at, cards, close, HOUR, MINUTE, news, open, openOne, take, tick, world } from '../../incidents/news-world.ts';
 
 const full = (percent: number, more: Partial<News> = {}) =>

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
 import { LivingAlone } from '../detector-driver.ts';
-import { type Case, NOW, Watched } from './course.ts';
+import { type Case, NOW, Watched } from './alert-state.ts';
 
 /** How the alerts about certificates, corosync links, votes and the QDevice end. */
 

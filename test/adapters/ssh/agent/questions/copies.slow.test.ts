@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { diskCopyStatusOf } from '../../../../../src/core/systems/zfs-copies.ts';
-import { Night } from '../../../../src/monitoring/systems/storage-world.ts';
+import { Night } from '../../../../src/monitoring/systems/storage-driver.ts';
 import { T0 } from '../../../../src/monitoring/timeline.ts';
 import { mounted, nodeWith } from '../storage-node.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-world.ts';
+import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
 
 const recordings = new URL('../../../../fixtures/recordings/programs/corosync/', import.meta.url).pathname;
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night } from '../../../../src/monitoring/systems/storage-world.ts';
+import { Night } from '../../../../src/monitoring/systems/storage-driver.ts';
 import { mounted, nodeWith } from '../storage-node.ts';
 
 /** Inputs made from multipath-tools' print.c, lvs(8), pvesm(1), udev's database and the kernel's iSCSI and enclosure classes. */

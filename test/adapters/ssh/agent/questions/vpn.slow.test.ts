@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, utimesSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-world.ts';
+import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
 import { useRealTime } from '../../../../support/setup/time.ts';
 
 // Perl judges the age of a status file.

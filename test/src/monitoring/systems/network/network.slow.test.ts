@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { foldTableRow } from '../../../../../src/core/text/table.ts';
-import { type Answers, Wired } from './network-world.ts';
+import { type Answers, Wired } from './network-driver.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/network.test.ts. */
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night, ofNodes } from '../storage-world.ts';
+import { Night, ofNodes } from '../storage-driver.ts';
 
 /** Made from multipath-tools' print.c, the kernel's iSCSI class, lvs(8) and the API description of Proxmox VE 9.2. */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { T0 } from '../../timeline.ts';
-import { Night, NODES, noAccessTo, ofNodes } from '../storage-world.ts';
+import { Night, NODES, noAccessTo, ofNodes } from '../storage-driver.ts';
 
 /** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in test/adapters/ssh/agent/questions/storage.slow.test.ts. */
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../../../src/monitoring/detectors/index.ts';
 import { notifying } from '../notifying-titles.ts';
-import { container, Filling, GIB, node, storage } from './space-world.ts';
+import { container, Filling, GIB, node, storage } from './space-driver.ts';
 
 const pool = (name: string, used: number, total: number) => ({
   name,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Answers, Wired } from '../network/network-world.ts';
+import { type Answers, Wired } from '../network/network-driver.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/vpn.test.ts. */
 

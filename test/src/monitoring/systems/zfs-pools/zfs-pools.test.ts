@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { describeScanProgress } from '../../../../../src/monitoring/systems/zfs-pools/status.ts';
-import { Night } from '../storage-world.ts';
+import { Night } from '../storage-driver.ts';
 
 /** Made from pve-storage's API2/Disks/ZFS.pm and the texts of OpenZFS's zpool status; scrubs are recorded ones. */
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night, noAccessTo } from '../../storage-world.ts';
+import { Night, noAccessTo } from '../../storage-driver.ts';
 
 /** Answers in the form that the node's program gives in test/system/systems/external-ceph.test.ts. */
 

@@ -3,7 +3,7 @@ import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.t
 import type { StoredStep } from '../../../src/core/store/store.ts';
 import { type Name, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import type { Dice } from './dice.ts';
+import type { Dice } from './seeded-random.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import { openScene } from './scene.ts';
-import { hasOscarsKey } from './wishes.ts';
+import { hasOscarsKey } from './expected-changes.ts';
+import { openScene } from './world.ts';
 
 test('a key is looked for on the disks that a guest has left behind', async () => {
   const world = await openScene();

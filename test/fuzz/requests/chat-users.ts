@@ -2,7 +2,7 @@ import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { type Name, OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { isWaitingNote } from '../../support/fakes/somebody.ts';
 import type { SlackMessage } from '../../support/platforms/slack.ts';
-import type { Deed } from './promises.ts';
+import type { Deed } from './invariants.ts';
 
 export const STAFF: readonly Name[] = ['alice', 'oscar', 'nina'];
 

@@ -2,10 +2,10 @@ import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import type { Message } from '../channel.ts';
-import type { Judgement } from '../judge.ts';
+import type { Judgement } from '../oracle.ts';
 import { timeOfDay } from '../story-world.ts';
 import { agesOn, lastingPhrasesOn, linesOf } from './ages.ts';
-import type { Fact, Truth } from './truth.ts';
+import type { Fact, Truth } from './ground-truth.ts';
 import type { HangingWorld } from './world.ts';
 
 /** Compares the printed cards with the simulated servers. It knows nothing of the bot's outcomes, alerts or claims. */

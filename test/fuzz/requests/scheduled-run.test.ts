@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { Appointment } from './appointment.ts';
-import { Dice } from './dice.ts';
-import { openScene } from './scene.ts';
-import { Staff } from './staff.ts';
+import { Staff } from './chat-users.ts';
+import { Appointment } from './scheduled-run.ts';
+import { Dice } from './seeded-random.ts';
+import { openScene } from './world.ts';
 
 test('a drain is held up only once the calls of its parallel moves have arrived', async () => {
   const world = await openScene();

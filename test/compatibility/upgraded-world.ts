@@ -13,7 +13,7 @@ import { systemClock } from '../../src/core/clock.ts';
 import { type Effect, fillPlaceholders, type Json, type Plan } from '../../src/core/plans/plan.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
-import { AUDIT_KEY, fill, type Rest } from './scene.ts';
+import { AUDIT_KEY, fill, type Rest } from './store-fixture.ts';
 
 /** The bot of today on the store of a release, in the channel and between the nodes that its bot left. */
 

@@ -2,9 +2,9 @@ import { readmit } from '../../../src/cli/readmit.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import type { Dice } from './dice.ts';
-import type { Asked, Staff } from './staff.ts';
-import { hasOscarsKey } from './wishes.ts';
+import type { Asked, Staff } from './chat-users.ts';
+import { hasOscarsKey } from './expected-changes.ts';
+import type { Dice } from './seeded-random.ts';
 
 export const REMOVAL = 'a removal ends a request';
 

@@ -3,7 +3,7 @@ import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/si
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { ALL_RULES, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { withConfusingNames } from '../../support/fakes/confusing-names.ts';
-import { listMount, SERVERS } from './wishes.ts';
+import { listMount, SERVERS } from './expected-changes.ts';
 
 const DAY = 86_400;
 

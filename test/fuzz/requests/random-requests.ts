@@ -1,7 +1,7 @@
 import type { World } from '../../support/fakes/bot-world.ts';
-import { Appointment, FATES } from './appointment.ts';
-import type { Dice } from './dice.ts';
-import { mountWish, someWish, type Wish } from './wishes.ts';
+import { mountWish, someWish, type Wish } from './expected-changes.ts';
+import { Appointment, FATES } from './scheduled-run.ts';
+import type { Dice } from './seeded-random.ts';
 
 /** A request for several guests, for a set time, or with a mount. */
 export interface Draw {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import type { Dice } from './dice.ts';
+import type { Dice } from './seeded-random.ts';
 
 /** A typed line, with the guests that it meant at that moment and the way to see in the cluster that one has its change. */
 export interface Wish {

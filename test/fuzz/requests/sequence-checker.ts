@@ -1,5 +1,5 @@
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import type { Wish } from './wishes.ts';
+import type { Wish } from './expected-changes.ts';
 
 const INTERRUPTING_TASK = /^(vz|qm?)(start|stop|shutdown|reboot|migrate)$/;
 const ONCE = ['reboot', 'migrate', 'backup', 'snapshot', 'replication.create', 'create', 'ct.mount'];
